@@ -1,4 +1,4 @@
-# The program in an image; the folder of the download is all that it needs: docker build -t ordo .
+# Build this image in the folder of an unpacked release: docker build -t ordo .
 FROM mcr.microsoft.com/dotnet/runtime-deps:10.0
 COPY ordo /usr/local/bin/
 RUN install --directory --owner=$APP_UID --mode=700 /data

@@ -2,7 +2,7 @@
 rule_files: [alerts.yml]
 evaluation_interval: 1m
 tests:
-  - name: A healthy cluster wakes nobody
+  - name: A healthy cluster raises no alerts
     interval: 30s
     input_series:
       - { series: 'up{job="ordo", instance="a"}', values: "1x200" }
@@ -34,7 +34,7 @@ tests:
       - { alertname: OrdoCertificateExpires, eval_time: 90m }
       - { alertname: OrdoVersionMismatch, eval_time: 90m }
 
-  - name: Everything hurts
+  - name: Each failure raises its alert
     interval: 30s
     input_series:
       - { series: 'up{job="ordo", instance="b"}', values: "0x200" }
@@ -66,7 +66,7 @@ tests:
           - { labels: '{alertname="OrdoQuotaAlmostUsed", severity="ticket"}', value: 1 }
           - { labels: '{alertname="OrdoCertificateExpires", severity="ticket"}', value: 1 }
 
-  - name: An upgrade may take a day, and no longer
+  - name: Mixed versions raise an alert after one day
     interval: 4m
     input_series:
       - { series: 'ordo_build_info{job="ordo", instance="a", version="1"}', values: "1x400" }
@@ -79,4 +79,4 @@ tests:
           - exp_labels: { job: ordo, severity: ticket }
             exp_annotations:
               summary: "The members of ordo have run 2 versions for a day."
-              action: "Finish the upgrade: features that only the new version has wait for the last member."
+              action: "Finish the upgrade. New features are unavailable until all members are upgraded."

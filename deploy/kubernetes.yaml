@@ -1,4 +1,5 @@
-# A cluster of three members, each on a node and a volume of its own: kubectl apply -f kubernetes.yaml. Kubernetes 1.28 or later.
+# A cluster of three members, each with its own node and volume. It requires Kubernetes 1.28 or later.
+# Deploy it with: kubectl apply -f kubernetes.yaml
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -16,11 +17,12 @@ data:
       "listen": "*",
       // The names by which HTTP clients reach the members. Add others, such as ordo.NAMESPACE or an ingress.
       "http": { "allowedHosts": "ordo, ordo-members, *.svc, *.svc.cluster.local" },
-      // For a network where you trust everybody. docs/guides/security.md has TLS and users; then probes need `scheme: HTTPS`.
+      // Use this only on a trusted network. See docs/guides/security.md to enable TLS and authentication.
+      // With TLS, the probes need `scheme: HTTPS`.
       "insecure": true
     }
 ---
-# Where clients connect: only members that are ready.
+# Clients connect to this service, which routes only to ready members.
 apiVersion: v1
 kind: Service
 metadata:
@@ -31,7 +33,7 @@ spec:
   ports:
     - { name: api, port: 7410 }
 ---
-# The names of the members. They must find each other before any of them is ready.
+# This service gives each member a DNS name. Members must reach each other before they can become ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -45,7 +47,7 @@ spec:
     - { name: api, port: 7410 }
     - { name: peers, port: 7412 }
 ---
-# The majority stays, whatever is drained.
+# Preserves the quorum while nodes are drained.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -64,7 +66,7 @@ spec:
   replicas: 3
   # Pod ordo-1 is member 1.
   ordinals: { start: 1 }
-  # A member is ready once a majority is there: none waits for the one before it.
+  # Start all pods together, because a member cannot become ready without a quorum.
   podManagementPolicy: Parallel
   selector:
     matchLabels: { app: ordo }
@@ -73,7 +75,7 @@ spec:
       labels: { app: ordo }
     spec:
       terminationGracePeriodSeconds: 10
-      # Variables named after the services would look like settings of ours.
+      # Service links would add ORDO_* environment variables, which Ordo would read as settings.
       enableServiceLinks: false
       securityContext:
         runAsNonRoot: true

@@ -3,13 +3,13 @@ using Microsoft.Data.Sqlite;
 
 namespace Shop;
 
-/// <summary>The documents in the database, within a transaction when something is written.</summary>
+/// <summary>Reads and writes invoices and credit notes. Pass a transaction for writes.</summary>
 internal sealed class DocumentRepository(SqliteConnection connection, SqliteTransaction? transaction)
 {
     private const string SelectDocumentsSql =
         "SELECT number, date, order_id, customer, cents, credited_invoice FROM documents";
 
-    /// <summary>The invoice of an order, or the credit note that takes it back.</summary>
+    /// <summary>Returns an order's invoice or credit note, or null if there is none.</summary>
     public Document? FindByOrderId(string orderId, bool isCreditNote) =>
         QueryDocuments(
                 $"{SelectDocumentsSql} WHERE order_id = $order AND (credited_invoice IS NOT NULL) = $isCreditNote",
@@ -19,7 +19,8 @@ internal sealed class DocumentRepository(SqliteConnection connection, SqliteTran
             .SingleOrDefault();
 
     /// <summary>
-    /// Keys are forgotten after a while; who gave an order up should not be surprised by its invoice then.
+    /// Records that an order was abandoned. Without this record, a late retry could get an invoice after the
+    /// idempotency key has expired.
     /// </summary>
     public void MarkOrderAbandoned(string orderId)
     {
@@ -88,7 +89,7 @@ internal sealed class DocumentRepository(SqliteConnection connection, SqliteTran
     {
         var command = connection.CreateCommand();
         command.Transaction = transaction;
-#pragma warning disable CA2100 // Every text is a constant of this file; what comes from outside is a parameter.
+#pragma warning disable CA2100 // The SQL is constant, and all external values are parameters.
         command.CommandText = sql;
 #pragma warning restore CA2100
         foreach (var (name, value) in parameters)

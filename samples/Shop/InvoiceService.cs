@@ -3,32 +3,28 @@ using Ordo.Client;
 
 namespace Shop;
 
-/// <summary>
-/// Orders and their invoices, numbered without gaps, from 1 on in each year. The number is taken inside the transaction
-/// that writes the invoice, under a key made of the order's id: when the transaction rolls back, the number stays the
-/// order's, and the next attempt gets it again.
-/// </summary>
+/// <summary>Issues invoices with gap-free numbers that restart at 1 each year.</summary>
+/// <remarks>
+/// The number is requested inside the database transaction, with the order ID as the idempotency key. If the
+/// transaction rolls back, a retry gets the same number.
+/// </remarks>
 internal sealed class InvoiceService(ShopDatabase database, IOrdoClient ordo, TimeProvider clock)
 {
     private readonly ISequence _invoiceSequence = ordo.GetSequence("invoices");
     private readonly ISequence _creditNoteSequence = ordo.GetSequence("credit-notes");
     private bool _sequencesCreated;
 
-    /// <summary>What a document of this moment is dated, where the shop is: its year ends there, and not at midnight in
-    /// Greenwich.</summary>
+    /// <summary>The date in the shop's time zone, so that the numbering restarts at the local new year.</summary>
     private DateOnly Today => DateOnly.FromDateTime(clock.GetLocalNow().DateTime);
 
     /// <summary>
-    /// Places an order and issues its invoice. The same order sent again gets the same invoice; after a failure that is
-    /// no refusal, sending it again is what to do.
+    /// Places an order and issues its invoice. Repeating the order returns the same invoice. A failed call writes
+    /// nothing to the database.
     /// </summary>
-    /// <returns>Null when the order was given up.</returns>
-    /// <exception cref="OrdoRejectedException">There is no number for it, and there will be none until somebody sees to
-    /// it; nothing was written.</exception>
-    /// <exception cref="OrdoException">No number was had; nothing was written.</exception>
-    /// <exception cref="SqliteException">
-    /// The database refused; nothing was written, and the number waits for the next attempt.
-    /// </exception>
+    /// <returns>The invoice, or null if the order was abandoned.</returns>
+    /// <exception cref="OrdoRejectedException">Ordo rejected the request. Fix the cause before retrying.</exception>
+    /// <exception cref="OrdoException">No number was received. Retry the order.</exception>
+    /// <exception cref="SqliteException">The database failed. A retry gets the same number.</exception>
     public Task<Document?> PlaceOrderAsync(Order order, CancellationToken cancellationToken) =>
         RunInTransactionAsync(
             async documents =>
@@ -46,11 +42,10 @@ internal sealed class InvoiceService(ShopDatabase database, IOrdoClient ordo, Ti
         );
 
     /// <summary>
-    /// Takes an order back. Its invoice stays, as it is out in the world: a credit note with a number of its own names
-    /// it. An order that has none was given up, perhaps after its number was taken: that is void then, for the reason
-    /// that is given, and the order gets none any more.
+    /// Cancels an order. An existing invoice is kept and reversed with a credit note. If there is no invoice, the
+    /// order's number is voided and the order is marked as abandoned.
     /// </summary>
-    /// <returns>The credit note; null when there was no invoice.</returns>
+    /// <returns>The credit note, or null if there was no invoice.</returns>
     public Task<Document?> CancelOrderAsync(string orderId, string reason, CancellationToken cancellationToken) =>
         RunInTransactionAsync(
             async documents =>
@@ -74,15 +69,17 @@ internal sealed class InvoiceService(ShopDatabase database, IOrdoClient ordo, Ti
             cancellationToken
         );
 
-    /// <summary>The whole book, in the order in which it was written.</summary>
+    /// <summary>Returns all documents in the order in which they were written.</summary>
     public IReadOnlyList<Document> ListDocuments()
     {
         using var connection = database.OpenConnection();
         return new DocumentRepository(connection, transaction: null).GetAll();
     }
 
-    /// <summary>Nobody knows whether an order that failed has got a number. Asking with its key tells, or takes one,
-    /// and then it is void.</summary>
+    /// <summary>
+    /// Voids an order's invoice number. A failed order may or may not have a number, so this first repeats the request
+    /// with the same idempotency key, which returns the existing number or issues one.
+    /// </summary>
     private async Task IssueAndVoidInvoiceNumberAsync(
         string orderId,
         string reason,
@@ -96,12 +93,11 @@ internal sealed class InvoiceService(ShopDatabase database, IOrdoClient ordo, Ti
         }
         catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.NumberVoided)
         {
-            // It was given up before.
+            // An earlier attempt already voided the number.
         }
     }
 
-    /// <summary>The next number of a kind, and the date that its document must bear. Whoever asks for the same order
-    /// gets the same.</summary>
+    /// <summary>Issues a document number and its date. Retries for the same order return the same values.</summary>
     private async Task<(string Number, DateOnly Date)> IssueNumberAsync(
         ISequence sequence,
         string orderId,
@@ -110,7 +106,8 @@ internal sealed class InvoiceService(ShopDatabase database, IOrdoClient ordo, Ti
     {
         if (!_sequencesCreated)
         {
-            await _invoiceSequence.CreateAsync(CreateYearlyFormat("INV"), cancellationToken); // The same again changes nothing.
+            // Creating a sequence again with the same format has no effect.
+            await _invoiceSequence.CreateAsync(CreateYearlyFormat("INV"), cancellationToken);
             await _creditNoteSequence.CreateAsync(CreateYearlyFormat("CN"), cancellationToken);
             _sequencesCreated = true;
         }
@@ -126,10 +123,11 @@ internal sealed class InvoiceService(ShopDatabase database, IOrdoClient ordo, Ti
     private static NumberFormat CreateYearlyFormat(string prefix) =>
         new($"{prefix}-{{yyyy}}-{{id:00000}}", NumberPeriod.Year) { IsChronological = true };
 
-    /// <summary>
-    /// Does some work in a transaction. SQLite takes one writer at a time, and lets a thread wait for each of the
-    /// others; here they wait without one, because the writer itself needs a thread when its number comes.
-    /// </summary>
+    /// <summary>Runs work in a transaction, one writer at a time.</summary>
+    /// <remarks>
+    /// SQLite blocks a thread for each waiting writer, which could starve the active writer of a thread when its number
+    /// arrives. Writers therefore wait asynchronously on a semaphore.
+    /// </remarks>
     private async Task<T> RunInTransactionAsync<T>(
         Func<DocumentRepository, Task<T>> work,
         CancellationToken cancellationToken

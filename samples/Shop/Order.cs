@@ -1,13 +1,12 @@
 namespace Shop;
 
-/// <summary>What a customer orders.</summary>
-/// <param name="Id">The customer's own name for the order, so that the same order sent twice is one; letters, digits
-/// and dashes, 64 at most.</param>
-/// <param name="Customer">Who orders.</param>
-/// <param name="Cents">What it costs, at least 1.</param>
+/// <summary>A customer's order.</summary>
+/// <param name="Id">A client-chosen ID that identifies retries. It has 1 to 64 letters, digits or dashes.</param>
+/// <param name="Customer">The customer's name.</param>
+/// <param name="Cents">The price in cents, at least 1.</param>
 internal sealed record Order(string Id, string Customer, long Cents)
 {
-    /// <summary>What is wrong with it; null when nothing is.</summary>
+    /// <summary>Returns an error message, or null if the order is valid.</summary>
     public string? Validate() =>
         ValidateId(Id)
         ?? (
@@ -16,26 +15,26 @@ internal sealed record Order(string Id, string Customer, long Cents)
             : null
         );
 
-    /// <summary>What is wrong with a reason to give an order up; null when nothing is.</summary>
+    /// <summary>Returns an error message, or null if the reason is valid.</summary>
     public static string? ValidateCancellationReason(string? reason) =>
         reason is null or { Length: > 0 and <= 400 } && reason?.Any(char.IsControl) != true
             ? null
             : "reason must be 1 to 400 characters on one line.";
 
-    /// <summary>What is wrong with an order's id; null when nothing is.</summary>
+    /// <summary>Returns an error message, or null if the ID is valid.</summary>
     public static string? ValidateId(string? id) =>
         id is { Length: > 0 and <= 64 } && id.All(character => char.IsAsciiLetterOrDigit(character) || character == '-')
             ? null
             : "id must be 1 to 64 letters, digits and dashes.";
 }
 
-/// <summary>An invoice, or a credit note that takes one back.</summary>
-/// <param name="Number">As it is printed, such as INV-2026-00017.</param>
-/// <param name="Date">What it is dated.</param>
-/// <param name="OrderId">The order it is for.</param>
-/// <param name="Customer">Who ordered.</param>
-/// <param name="Cents">What it costs; below 0 for a credit note.</param>
-/// <param name="CreditedInvoice">The number of the invoice that a credit note takes back; null for an invoice.</param>
+/// <summary>An invoice, or a credit note that reverses an invoice.</summary>
+/// <param name="Number">The formatted number, such as INV-2026-00017.</param>
+/// <param name="Date">The document date.</param>
+/// <param name="OrderId">The ID of the order.</param>
+/// <param name="Customer">The customer's name.</param>
+/// <param name="Cents">The amount in cents, which is negative for a credit note.</param>
+/// <param name="CreditedInvoice">The number of the reversed invoice, or null if this is an invoice.</param>
 internal sealed record Document(
     string Number,
     DateOnly Date,

@@ -2,8 +2,8 @@ using Shop;
 
 var builder = WebApplication.CreateBuilder(args);
 
-// A cluster is named: its client. None is named: a member in this process, with its data below the content root. What
-// follows cannot tell the two apart.
+// Connect to a cluster if one is configured. Otherwise, embed a member that stores its data under the content root.
+// Both provide the same IOrdoClient interface.
 if (builder.Configuration.GetSection("Ordo:Endpoints").Exists())
 {
     builder.Services.AddOrdoClient();

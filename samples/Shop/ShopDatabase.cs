@@ -20,7 +20,7 @@ internal sealed class ShopDatabase : IDisposable
         command.ExecuteNonQuery();
     }
 
-    /// <summary>Whoever writes has it.</summary>
+    /// <summary>The lock that every write transaction must hold.</summary>
     public SemaphoreSlim WriteLock { get; } = new(1);
 
     public void Dispose() => WriteLock.Dispose();

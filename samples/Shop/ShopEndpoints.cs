@@ -3,8 +3,7 @@ using Ordo.Client;
 
 namespace Shop;
 
-/// <summary>What the shop answers. After 503 nothing was written, and the same request may be sent again; after 409
-/// that would change nothing.</summary>
+/// <summary>The shop's HTTP handlers. Clients should retry after status 503, but not after status 409.</summary>
 internal static class ShopEndpoints
 {
     public static Task<IResult> PlaceOrderAsync(
@@ -20,7 +19,7 @@ internal static class ShopEndpoints
                     : OrderAbandonedResult
             );
 
-    /// <summary>The credit note; or nothing (204) when there was no invoice to take back.</summary>
+    /// <summary>Cancels an order. Returns the credit note, or status 204 if there was no invoice.</summary>
     public static Task<IResult> CancelOrderAsync(
         string id,
         string? reason,
@@ -36,12 +35,11 @@ internal static class ShopEndpoints
             );
 
     private static IResult OrderAbandonedResult =>
-        Results.Problem("This order was given up. Order under another id.", statusCode: StatusCodes.Status409Conflict);
+        Results.Problem("This order was canceled. Use a new order ID.", statusCode: StatusCodes.Status409Conflict);
 
     /// <summary>
-    /// A failure of any kind leaves nothing in the database. A refusal is for a person to look at: asking again is of
-    /// no use until something else changes. After every other failure it is what to do, and the key makes the next
-    /// attempt get the number of this one, if it got one.
+    /// Maps rejections to status 409 and other failures to status 503. Retrying is safe, because the transaction was
+    /// rolled back and the idempotency key returns any number that was already issued.
     /// </summary>
     private static async Task<IResult> HandleErrorsAsync(Func<Task<IResult>> handler)
     {
@@ -51,7 +49,7 @@ internal static class ShopEndpoints
         }
         catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.NumberVoided)
         {
-            return OrderAbandonedResult; // The shop fell before it could write that down.
+            return OrderAbandonedResult; // The shop voided the number but failed before recording the cancellation.
         }
         catch (OrdoRejectedException rejection)
         {

@@ -1,6 +1,6 @@
 namespace Shop;
 
-/// <summary>The page at <c>/</c>: a form for an order, and the book of invoices.</summary>
+/// <summary>Serves the home page, which has an order form and the list of documents.</summary>
 internal static class ShopPage
 {
     public static IResult Render() =>

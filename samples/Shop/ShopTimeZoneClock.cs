@@ -1,7 +1,7 @@
 namespace Shop;
 
-/// <summary>The time where the shop is, wherever its servers are.</summary>
-/// <param name="timeZoneId">Such as <c>Europe/Berlin</c>; null for the zone of this machine.</param>
+/// <summary>A clock in the shop's time zone, which may differ from the server's.</summary>
+/// <param name="timeZoneId">A zone such as <c>Europe/Berlin</c>, or null for the machine's zone.</param>
 internal sealed class ShopTimeZoneClock(string? timeZoneId) : TimeProvider
 {
     public override TimeZoneInfo LocalTimeZone { get; } =

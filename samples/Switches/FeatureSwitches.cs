@@ -2,19 +2,19 @@ using Ordo.Client;
 
 namespace Switches;
 
-/// <summary>Somebody has switched a feature on or off.</summary>
+/// <summary>A command that turns a feature on or off.</summary>
 internal sealed record SetSwitchCommand(string Name, bool On);
 
 /// <summary>
-/// The feature switches, the same in every program. It says how a command changes them; all else is the library's.
+/// The feature switches. This class defines how commands change them, and Ordo replicates the commands.
 /// </summary>
 internal sealed class FeatureSwitches : IReplicatedState<SetSwitchCommand, bool>
 {
     public HashSet<string> On { get; } = [];
 
     /// <summary>
-    /// Gives whether the feature was on before. The same commands must do the same everywhere: no clock, no chance, no
-    /// I/O.
+    /// Sets a switch and returns its previous value. This method must be deterministic, so it must not use clocks,
+    /// randomness or I/O.
     /// </summary>
     public bool Apply(SetSwitchCommand command) => command.On ? !On.Add(command.Name) : On.Remove(command.Name);
 }

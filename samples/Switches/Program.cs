@@ -2,21 +2,21 @@ using Ordo.Client;
 using Switches;
 
 var builder = WebApplication.CreateBuilder(args);
-builder.AddOrdoMember(); // Three of these programs are a cluster: appsettings.json lists them. With AddOrdoClient() they would use one that runs elsewhere.
-builder.Services.AddReplica<FeatureSwitches>("switches"); // Every program has the whole board in its memory, before it takes its first request.
+builder.AddOrdoMember(); // appsettings.json lists the three members. Use AddOrdoClient() for an external cluster.
+builder.Services.AddReplica<FeatureSwitches>("switches"); // Loads the state before the first request is served.
 builder.Services.AddProblemDetails();
 
 var app = builder.Build();
 app.UseExceptionHandler(
     new ExceptionHandlerOptions { StatusCodeSelector = failure => failure is OrdoException ? 503 : 500 }
-); // Without a majority nothing changes.
+); // Writes fail with status 503 when there is no quorum.
 
-// Changed in every program, in one order; the answer is what the switch was before.
+// Every instance applies changes in the same order. The response is the switch's previous value.
 app.MapPut("/switches/{name}", (string name, bool on, IReplica<FeatureSwitches> replica) =>
     replica.SubmitAsync(new SetSwitchCommand(name, on))
 );
 
-// From this program's own memory, without asking anybody.
+// Reads use local memory and need no network request.
 app.MapGet("/switches/{name}", (string name, IReplica<FeatureSwitches> replica) =>
     replica.Read(state => state.On.Contains(name))
 );

@@ -2,7 +2,7 @@ using Worker;
 
 var builder = Host.CreateApplicationBuilder(args);
 
-// A cluster is named: its client. None is named: a member in this process.
+// Connect to a cluster if one is configured. Otherwise, embed a member in this process.
 if (builder.Configuration.GetSection("Ordo:Endpoints").Exists())
 {
     builder.Services.AddOrdoClient();

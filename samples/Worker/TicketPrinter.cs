@@ -3,8 +3,8 @@ using Ordo.Client;
 namespace Worker;
 
 /// <summary>
-/// Takes a ticket number every now and then and prints it: <c>Interval</c> (default one second) and <c>Count</c>
-/// (default without end) come from the configuration.
+/// Requests and prints ticket numbers. The settings are <c>Interval</c> (one second by default) and <c>Count</c>
+/// (unlimited by default).
 /// </summary>
 internal sealed partial class TicketPrinter(
     IOrdoClient ordo,
@@ -25,8 +25,7 @@ internal sealed partial class TicketPrinter(
         }
         catch (OrdoRejectedException rejection)
         {
-            // Asking again changes nothing: the numbers are used up, or the cluster is another one. Somebody has to see
-            // to it.
+            // A retry cannot help. For example, the sequence is exhausted or the client reached a different cluster.
             LogTicketRequestRejected(rejection.Message);
             Environment.ExitCode = 1;
         }
@@ -57,9 +56,9 @@ internal sealed partial class TicketPrinter(
         }
         catch (OrdoCanceledException canceled)
         {
-            // The program stops while a number is on its way. Nobody will have it, so it is told here.
+            // The program is stopping during a request. Log the number, because it will never be used.
             var outcome = await canceled.Outcome.ContinueWith(
-                task => task.IsCompletedSuccessfully ? $"{task.Result}" : "none that is known of",
+                task => task.IsCompletedSuccessfully ? $"{task.Result}" : "none known",
                 TaskScheduler.Default
             );
             LogUnusedTicket(outcome);
@@ -72,18 +71,18 @@ internal sealed partial class TicketPrinter(
         }
         catch (OrdoOutcomeUnknownException failure)
         {
-            // A ticket without a key: if a number was given, nobody has it. Where that matters, use a key.
+            // A number may have been issued and lost. Use an idempotency key if such a gap matters.
             LogTicketRequestFailed(failure.Message);
             return false;
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "No ticket: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Ticket request failed: {Reason}")]
     private partial void LogTicketRequestFailed(string reason);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "No more tickets: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Error, Message = "Ticket request rejected: {Reason}")]
     private partial void LogTicketRequestRejected(string reason);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Stopped on the way: ticket {Outcome} stays unused.")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Stopped during a request. Unused ticket: {Outcome}.")]
     private partial void LogUnusedTicket(string outcome);
 }

@@ -42,7 +42,9 @@ internal static class EnvironmentVariableChecker
             var isForApplication = name.StartsWith(DotNetConfigurationPrefix, StringComparison.OrdinalIgnoreCase);
             if (runsMembers || (similar is not null && !isForApplication))
             {
-                var hint = similar is null ? "docs/guides/operations.md lists the settings." : $"Did you mean {similar}?";
+                var hint = similar is null
+                    ? "docs/reference/configuration.md lists the settings."
+                    : $"Did you mean {similar}?";
                 yield return $"warning: The environment variable {name} is not a setting and is ignored. {hint}";
             }
         }

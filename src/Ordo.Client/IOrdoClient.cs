@@ -91,7 +91,7 @@ public sealed record ClusterInfo(
 /// <param name="Endpoints">
 /// The servers of an external backend. Empty if the members replicate the log themselves.
 /// </param>
-/// <param name="IsHealthy">Whether the member can have commands committed.</param>
+/// <param name="IsHealthy">Whether the member's log backend can commit commands.</param>
 /// <param name="Detail">Why the backend is not healthy, or an empty string if it is.</param>
 public sealed record ClusterBackend(string Name, IReadOnlyList<string> Endpoints, bool IsHealthy, string Detail);
 

@@ -6,7 +6,8 @@ namespace Ordo.Primitives;
 
 /// <summary>Reads what <see cref="ByteWriter"/> wrote, and never throws.</summary>
 /// <remarks>
-/// After a read that goes wrong <see cref="HasFailed"/> is set, and all later ones give zero: a codec checks once.
+/// A failed read sets <see cref="HasFailed"/>, and all later reads return zero or an empty value. A decoder therefore
+/// needs to check for failure only once, at the end.
 /// </remarks>
 public ref struct ByteReader(ReadOnlySpan<byte> bytes)
 {
@@ -16,13 +17,13 @@ public ref struct ByteReader(ReadOnlySpan<byte> bytes)
     public bool HasFailed { get; private set; }
     public readonly int RemainingBytes => _bytes.Length - Position;
 
-    /// <summary>Whether all reads went well and nothing is left over.</summary>
+    /// <summary>Whether all reads succeeded and no bytes remain.</summary>
     public readonly bool IsFullyConsumed => !HasFailed && RemainingBytes == 0;
 
     /// <summary>Marks the input as malformed, for a codec that finds a value out of its range.</summary>
     public void MarkFailed() => HasFailed = true;
 
-    /// <summary>Reads <paramref name="count"/> raw bytes; an empty span when they are not there.</summary>
+    /// <summary>Reads <paramref name="count"/> bytes. Fails and returns an empty span if too few remain.</summary>
     public ReadOnlySpan<byte> ReadBytes(int count)
     {
         if (HasFailed || count < 0 || RemainingBytes < count)
@@ -50,12 +51,12 @@ public ref struct ByteReader(ReadOnlySpan<byte> bytes)
 
     public ulong ReadUInt64() => ReadBytes(8) is { Length: 8 } span ? BinaryPrimitives.ReadUInt64LittleEndian(span) : 0;
 
-    /// <summary>Reads what <see cref="ByteWriter.WriteVarUInt64"/> wrote: at most 10 bytes, and no bit above the 64th.</summary>
+    /// <summary>Reads an unsigned LEB128 number. Fails if it exceeds 10 bytes or 64 bits.</summary>
     public ulong ReadVarUInt64()
     {
         if (!HasFailed && Position < _bytes.Length && _bytes[Position] < 0x80)
         {
-            return _bytes[Position++]; // Most numbers are as short as that.
+            return _bytes[Position++]; // Most numbers fit in one byte.
         }
 
         ulong value = 0;

@@ -5,27 +5,25 @@ using System.Text;
 
 namespace Ordo.Primitives;
 
-/// <summary>A growing buffer that commands, snapshots and frames are written with.</summary>
-/// <remarks>Numbers of 4 and 8 bytes are little-endian. <see cref="ByteReader"/> reads all of it again.</remarks>
+/// <summary>A growable buffer for encoding commands, snapshots and frames.</summary>
+/// <remarks>Fixed-size numbers are little-endian. Use <see cref="ByteReader"/> to decode the result.</remarks>
 public sealed class ByteWriter(int capacity = 256)
 {
     private byte[] _bytes = new byte[capacity];
 
     public int Length { get; private set; }
 
-    // What is written, valid until the next write.
+    // These views are valid only until the next write.
     public ReadOnlySpan<byte> WrittenSpan => _bytes.AsSpan(0, Length);
     public ReadOnlyMemory<byte> WrittenMemory => _bytes.AsMemory(0, Length);
 
-    /// <summary>What is written, open to corrections: a length or checksum that is known only at the end.</summary>
+    /// <summary>Returns a writable view of written bytes, for filling in a length or checksum afterward.</summary>
     public Span<byte> GetWrittenSlice(int offset, int count) => _bytes.AsSpan(0, Length).Slice(offset, count);
 
-    /// <summary>Forgets what is written and keeps the buffer.</summary>
+    /// <summary>Resets the length to zero without releasing the buffer.</summary>
     public void Clear() => Length = 0;
 
-    /// <summary>
-    /// Makes room for <paramref name="count"/> bytes and hands them out to be filled; they count as written.
-    /// </summary>
+    /// <summary>Appends <paramref name="count"/> bytes and returns them for the caller to fill.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public Span<byte> AppendSpan(int count)
     {

@@ -5,7 +5,8 @@ using System.Numerics;
 namespace Ordo.Primitives;
 
 /// <summary>
-/// CRC-32C (Castagnoli; RFC 3720, appendix B.4); the checksum of a followed by b is <c>Of(b, Of(a))</c>.
+/// Computes CRC-32C (Castagnoli, RFC 3720, appendix B.4). The checksum of a followed by b is <c>Compute(b,
+/// Compute(a))</c>.
 /// </summary>
 public static class Crc32C
 {
@@ -26,6 +27,6 @@ public static class Crc32C
         return ~crc;
     }
 
-    /// <summary>The checksum of a number as 8 bytes, little-endian.</summary>
+    /// <summary>Computes the checksum of a number's 8 little-endian bytes.</summary>
     public static uint Compute(ulong value, uint seed = 0) => ~BitOperations.Crc32C(~seed, value);
 }

@@ -5,16 +5,14 @@ using System.Runtime.Intrinsics.X86;
 
 namespace Ordo.Primitives;
 
-/// <summary>
-/// A fast 64-bit hash of bytes that is the same everywhere, to find flipped bits and differing states.
-/// </summary>
-/// <remarks>It is no protection against somebody who forges them.</remarks>
+/// <summary>A fast, platform-independent 64-bit hash for detecting corruption and diverged state.</summary>
+/// <remarks>The hash is not cryptographic and does not protect against tampering.</remarks>
 public static class Hash64
 {
     private const ulong MixConstant1 = 0xA0761D6478BD642F;
     private const ulong MixConstant2 = 0xE7037ED1A0B428DB;
 
-    /// <summary>The hash of <paramref name="bytes"/>, continued from <paramref name="seed"/>.</summary>
+    /// <summary>Hashes bytes. To chain hashes, pass the previous result as <paramref name="seed"/>.</summary>
     public static ulong Compute(ReadOnlySpan<byte> bytes, ulong seed = 0)
     {
         var hash = seed ^ MixConstant1;

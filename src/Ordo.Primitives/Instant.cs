@@ -4,14 +4,15 @@ using System.Globalization;
 namespace Ordo.Primitives;
 
 /// <summary>
-/// A point on a monotonic clock in microseconds. Only differences mean something; no machine reads a clock by itself.
+/// A point on a monotonic clock, in microseconds. Only differences are meaningful. State machines receive the time as
+/// an argument and never read a clock.
 /// </summary>
 public readonly record struct Instant(long Microseconds)
 {
-    /// <summary>Before every other instant: "never happened".</summary>
+    /// <summary>An instant before all others, used for an event that has never happened.</summary>
     public static Instant DistantPast => new(long.MinValue / 4);
 
-    /// <summary>After every other instant: "no timer set".</summary>
+    /// <summary>An instant after all others, used for a timer that is not set.</summary>
     public static Instant DistantFuture => new(long.MaxValue / 4);
 
     public static Instant operator +(Instant instant, TimeSpan span) =>

@@ -5,12 +5,12 @@ using System.Text;
 
 namespace Ordo.Primitives;
 
-/// <summary>Text for one line of a terminal or a log, whoever wrote it.</summary>
-/// <remarks>A stranger's words cannot move the cursor, change colours or begin a line of their own.</remarks>
+/// <summary>Makes untrusted text safe to print on one line of a terminal or log.</summary>
+/// <remarks>Sanitized text cannot move the cursor, change colors or start a new line.</remarks>
 public static class LineSanitizer
 {
     /// <summary>
-    /// The text with a blank for each line end and tab, and <c>\u001b</c> for every other character that controls.
+    /// Replaces line endings and tabs with spaces, and other control characters with escapes such as <c>\u001b</c>.
     /// </summary>
     public static string Sanitize(string text)
     {
@@ -37,7 +37,8 @@ public static class LineSanitizer
     }
 
     /// <summary>
-    /// Whether a character controls instead of showing something, as one does that turns the direction of text.
+    /// Returns whether a character is a control, line separator or formatting character, such as a right-to-left
+    /// override.
     /// </summary>
     public static bool IsControlCharacter(char character) =>
         char.GetUnicodeCategory(character)

@@ -3,28 +3,27 @@ using System.Globalization;
 namespace Ordo.Primitives;
 
 /// <summary>
-/// One member of a cluster: its number, 1 to <see cref="MaxValue"/>, and which of its lives; number 0 is nobody.
+/// Identifies a member by its number (1 to <see cref="MaxValue"/>) and its generation. Number 0 means no member.
 /// </summary>
-/// <remarks>Whoever takes the place of a member that lost its directory has the same number and a later life. To the
-/// order that is somebody else, bound by nothing that the one before had promised. People see the number
-/// only.</remarks>
+/// <remarks>
+/// The replacement for a member that lost its data directory has the same number and a higher generation. Raft treats
+/// it as a different member, so the earlier votes and acknowledgments do not apply to it. Users see only the number.
+/// </remarks>
 public readonly record struct MemberId(int Value, int Generation = 0)
 {
-    /// <summary>The largest member number. One byte on the wire; a cluster has at most a handful of voters.</summary>
+    /// <summary>The largest member number. The number is encoded in one byte.</summary>
     public const int MaxValue = 255;
 
-    /// <summary>No member: an unknown leader, a vote not given.</summary>
+    /// <summary>The absence of a member, as when the leader is unknown or no vote was cast.</summary>
     public static MemberId None => default;
 
     public bool IsNone => Value == 0;
 
-    /// <summary>The number alone, for what goes on from life to life.</summary>
+    /// <summary>The ID with generation 0, for state that outlasts the replacement of a member.</summary>
     public MemberId WithoutGeneration => new(Value);
 
     public override string ToString() => Value.ToString(CultureInfo.InvariantCulture);
 }
 
-/// <summary>
-/// What one member sends to another: each algorithm derives its own, and the shell moves them without knowing more.
-/// </summary>
+/// <summary>The base type of messages between members. Each algorithm derives its own message types.</summary>
 public abstract record PeerMessage;

@@ -2,7 +2,6 @@ using System.Reflection;
 
 namespace Ordo.Primitives;
 
-/// <summary>Which Ordo this is.</summary>
 public static class ProductVersion
 {
     /// <summary>

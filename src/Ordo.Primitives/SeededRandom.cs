@@ -4,9 +4,9 @@ using System.Numerics;
 namespace Ordo.Primitives;
 
 /// <summary>
-/// The only randomness a machine may use: the same seed gives the same numbers on every machine and every version.
+/// The only source of randomness for state machines. A seed produces the same numbers on every platform and version.
 /// </summary>
-/// <remarks>It is xoshiro256** (Blackman and Vigna, 2018), its state filled from the seed by SplitMix64.</remarks>
+/// <remarks>The algorithm is xoshiro256** (Blackman and Vigna, 2018), seeded with SplitMix64.</remarks>
 public sealed class SeededRandom
 {
     private ulong _state0;
@@ -35,25 +35,25 @@ public sealed class SeededRandom
         return result;
     }
 
-    /// <summary>A number from 0 to <paramref name="bound"/> − 1. The bias below 2⁻³² does not matter here.</summary>
+    /// <summary>Returns a number from 0 to <paramref name="bound"/> - 1, with a negligible bias (below 2⁻³²).</summary>
     public int Next(int bound)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(bound);
         return (int)Math.BigMul(NextUInt64(), (ulong)bound, out _);
     }
 
-    /// <summary>A number from <paramref name="min"/> to <paramref name="max"/>, both included.</summary>
+    /// <summary>Returns a number from <paramref name="min"/> to <paramref name="max"/>, inclusive.</summary>
     public long NextInRange(long min, long max)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(max, min);
         return min + (long)Math.BigMul(NextUInt64(), (ulong)(max - min) + 1, out _);
     }
 
-    /// <summary>A span from <paramref name="min"/> to <paramref name="max"/>, in whole microseconds.</summary>
+    /// <summary>Returns a duration in the inclusive range, in whole microseconds.</summary>
     public TimeSpan NextInRange(TimeSpan min, TimeSpan max) =>
         TimeSpan.FromMicroseconds(NextInRange((long)min.TotalMicroseconds, (long)max.TotalMicroseconds));
 
-    /// <summary>True with the given probability (0 to 1).</summary>
+    /// <summary>Returns true with the given probability (0 to 1).</summary>
     public bool NextBool(double probability) => (NextUInt64() >> 11) * (1.0 / (1UL << 53)) < probability;
 
     private static ulong SplitMix64(ref ulong state)

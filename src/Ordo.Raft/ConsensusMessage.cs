@@ -3,23 +3,23 @@ using Ordo.Primitives;
 
 namespace Ordo.Raft;
 
-/// <summary>What a member does in its term.</summary>
+/// <summary>The role of a member in the current term.</summary>
 public enum ConsensusRole
 {
-    /// <summary>Takes the order from a leader.</summary>
+    /// <summary>Replicates the leader's log.</summary>
     Follower,
 
     /// <summary>Looks for a leader, or tries to become it.</summary>
     Candidate,
 
-    /// <summary>Orders the commands.</summary>
+    /// <summary>Accepts proposals and appends them to the log.</summary>
     Leader,
 }
 
-/// <summary>A message between the same order protocol on two members. One sealed record per kind.</summary>
+/// <summary>The base type of the consensus protocol's messages.</summary>
 public abstract record ConsensusMessage : PeerMessage;
 
 /// <summary>
-/// A rule that the protocol rests on does not hold: memory, disk or code is broken, and the member must stop.
+/// A Raft invariant was violated because of a memory error, a disk error or a bug. The member must stop.
 /// </summary>
 public sealed class RaftInvariantException(string message) : Exception(message);

@@ -6,18 +6,18 @@ namespace Ordo.Raft;
 /// <summary>How the leader sends to one follower.</summary>
 internal enum ReplicationMode
 {
-    /// <summary>One message, then wait for its answer: where the logs agree is not known yet.</summary>
+    /// <summary>The leader sends one message at a time until it finds the index at which the logs match.</summary>
     Probe,
 
-    /// <summary>Messages follow each other without waiting, up to the window.</summary>
+    /// <summary>The leader sends messages without waiting for replies, up to the in-flight limit.</summary>
     Pipeline,
 
-    /// <summary>The follower needs entries that are cut off; it gets a snapshot.</summary>
+    /// <summary>The leader sends a snapshot, because the entries that the follower needs were compacted.</summary>
     Snapshot,
 }
 
 /// <summary>
-/// What a leader knows of one follower (nextIndex and matchIndex of figure 2, and the window of messages under way).
+/// The leader's state for one follower: nextIndex and matchIndex (paper figure 2), and the messages in flight.
 /// </summary>
 internal sealed class FollowerProgress(MemberId member)
 {
@@ -28,69 +28,73 @@ internal sealed class FollowerProgress(MemberId member)
 
     public ReplicationMode Mode { get; private set; }
 
-    /// <summary>The log is known to agree and to be flushed there up to here.</summary>
+    /// <summary>The highest index that the follower has flushed and that is known to match the leader's log.</summary>
     public LogIndex MatchIndex { get; private set; }
 
     /// <summary>The next entry to send.</summary>
     public LogIndex NextIndex { get; private set; }
 
-    /// <summary>In <see cref="ReplicationMode.Probe"/>: the one message is under way.</summary>
+    /// <summary>Whether a probe is waiting for its reply.</summary>
     public bool IsProbeInFlight { get; set; }
 
-    /// <summary>In <see cref="ReplicationMode.Probe"/>: the last entry that the message carried.</summary>
+    /// <summary>The index of the last entry in the most recent probe.</summary>
     public LogIndex ProbeLastIndex { get; set; }
 
-    /// <summary>Heard from since the last quorum check.</summary>
+    /// <summary>Whether the follower has replied since the last quorum check.</summary>
     public bool IsRecentlyActive { get; set; }
 
     /// <summary>
-    /// Heard from since the check before the last one: a silence right after a check gives nothing up.
+    /// Whether the follower has replied in this quorum check period or the previous one. Counting both keeps a snapshot
+    /// transfer from being abandoned right after a check resets the flag.
     /// </summary>
     public bool WasActiveInLastTwoQuorumChecks => IsRecentlyActive || _wasActiveInPreviousQuorumCheck;
 
-    /// <summary>The newest read round it confirmed.</summary>
+    /// <summary>The latest heartbeat round that the follower has acknowledged.</summary>
     public long AckedHeartbeatRound { get; set; }
 
     /// <summary>
-    /// The last entry sent before the heartbeat of <see cref="LossDetectionHeartbeatRound"/>: the answer must show it as received.
+    /// The last entry sent before heartbeat <see cref="LossDetectionHeartbeatRound"/>. If the reply to that heartbeat
+    /// reports a lower index, the leader assumes that a message was lost.
     /// </summary>
     public LogIndex LastIndexSentBeforeHeartbeat { get; private set; }
 
-    /// <summary>The heartbeat whose answer is awaited to find what is lost.</summary>
+    /// <summary>The heartbeat round whose reply is used to detect lost messages.</summary>
     public long LossDetectionHeartbeatRound { get; private set; }
 
-    /// <summary>The commit index that this follower was told.</summary>
+    /// <summary>The highest commit index sent to the follower.</summary>
     public LogIndex SentCommitIndex { get; set; }
 
     /// <summary>Clients of this follower wait until this index is committed.</summary>
     public LogIndex CommitIndexAwaitedByClients { get; set; }
 
-    /// <summary>In <see cref="ReplicationMode.Snapshot"/>: so much of it is on the follower's disk.</summary>
+    /// <summary>The number of snapshot bytes that the follower has written to disk.</summary>
     public long SnapshotAckedOffset { get; set; }
 
-    /// <summary>So much of it is there or under way, and whether no more is sent for now.</summary>
+    /// <summary>The number of snapshot bytes that are acknowledged or in flight.</summary>
     public long SnapshotSentOffset { get; set; }
 
     public bool IsSnapshotSendPaused { get; set; }
 
-    /// <summary>The part of it that was read last, and whether the next one is being read.</summary>
+    /// <summary>The snapshot part that was last read from disk for this follower.</summary>
     public SnapshotPart? BufferedSnapshotPart { get; set; }
 
     public bool IsSnapshotReadPending { get; set; }
 
     /// <summary>
-    /// What was sent is lost, or the follower takes nothing for now: one piece is sent, and more once it has moved on.
+    /// Whether only one chunk is sent until the follower reports progress. This is set when chunks were lost or
+    /// ignored.
     /// </summary>
     public bool IsSendingOneChunkAtATime { get; set; }
 
     /// <summary>
-    /// The round of heartbeats behind which the probe or piece was sent: the answer to a later one shows a loss.
+    /// The heartbeat round in which the last probe or chunk was sent. If the follower replies to a later round first,
+    /// the leader assumes that the message was lost.
     /// </summary>
     public long HeartbeatRoundAtLastProbeOrChunk { get; set; }
 
     public int InflightAppendCount => _inflightAppendLastIndexes.Count;
 
-    /// <summary>A new term: nothing is known but that the follower may have everything.</summary>
+    /// <summary>Resets the state, and starts probing at the end of the leader's log.</summary>
     public void ResetForNewTerm(LogIndex lastIndex)
     {
         MatchIndex = default;
@@ -104,24 +108,24 @@ internal sealed class FollowerProgress(MemberId member)
         BecomeProbe(lastIndex + 1);
     }
 
-    /// <summary>The follower has lost entries that it acknowledged: nothing is known to be there.</summary>
+    /// <summary>Restarts replication from index 1 for a follower that has lost acknowledged entries.</summary>
     public void ResetMatchIndexAndProbe()
     {
         MatchIndex = default;
         BecomeProbe(new LogIndex(1));
     }
 
-    /// <summary>A quorum check begins to listen anew.</summary>
     public void StartNewQuorumCheckPeriod()
     {
         _wasActiveInPreviousQuorumCheck = IsRecentlyActive;
         IsRecentlyActive = false;
     }
 
-    /// <summary>A heartbeat leaves behind everything sent so far.</summary>
+    /// <summary>Records how much was sent before a heartbeat, so that its reply can reveal lost messages.</summary>
     public void OnHeartbeatSent(long round)
     {
-        if (AckedHeartbeatRound >= LossDetectionHeartbeatRound) // Rounds of reads may follow each other faster than a farther member answers.
+        // Keep the earlier round until it is acknowledged. Reads can start rounds faster than a distant member replies.
+        if (AckedHeartbeatRound >= LossDetectionHeartbeatRound)
         {
             LossDetectionHeartbeatRound = round;
             LastIndexSentBeforeHeartbeat = NextIndex - 1;
@@ -149,14 +153,14 @@ internal sealed class FollowerProgress(MemberId member)
         _inflightAppendLastIndexes.Clear();
     }
 
-    /// <summary>A message that ends at <paramref name="lastIndex"/> is on its way.</summary>
+    /// <summary>Records an in-flight message whose last entry is <paramref name="lastIndex"/>.</summary>
     public void OnEntriesSent(LogIndex lastIndex)
     {
         NextIndex = lastIndex + 1;
         _inflightAppendLastIndexes.Enqueue(lastIndex);
     }
 
-    /// <summary>The follower has everything up to <paramref name="matchIndex"/>. True when that is news.</summary>
+    /// <summary>Records an acknowledgment, and returns whether the match index advanced.</summary>
     public bool TryAdvanceMatchIndex(LogIndex matchIndex)
     {
         while (_inflightAppendLastIndexes.TryPeek(out var sent) && sent <= matchIndex)
@@ -175,7 +179,8 @@ internal sealed class FollowerProgress(MemberId member)
     }
 
     /// <summary>
-    /// The logs agree up to <paramref name="receivedIndex"/>, flushed there or not: from now on messages follow each other.
+    /// Starts pipelining. The logs must match up to <paramref name="receivedIndex"/>, but the follower need not have
+    /// flushed that far.
     /// </summary>
     public void BecomePipeline(LogIndex receivedIndex)
     {

@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace Ordo.Raft;
 
-/// <summary>A term of leadership: at most one leader each. 0 before the first election.</summary>
+/// <summary>A Raft term, which has at most one leader. The term is 0 before the first election.</summary>
 public readonly record struct Term(long Value) : IComparable<Term>
 {
     public static bool operator <(Term left, Term right) => left.Value < right.Value;
@@ -21,7 +21,7 @@ public readonly record struct Term(long Value) : IComparable<Term>
     public override string ToString() => Value.ToString(CultureInfo.InvariantCulture);
 }
 
-/// <summary>The place of an entry in the log: 1 for the first; 0 is "before the first".</summary>
+/// <summary>The position of an entry in the log. The first entry has index 1, and 0 means no entry.</summary>
 public readonly record struct LogIndex(long Value) : IComparable<LogIndex>
 {
     public static LogIndex operator +(LogIndex index, long count) => new(index.Value + count);
@@ -50,7 +50,7 @@ public readonly record struct LogIndex(long Value) : IComparable<LogIndex>
 /// <summary>What an entry holds.</summary>
 public enum EntryKind : byte
 {
-    /// <summary>A client command, opaque to the order.</summary>
+    /// <summary>A client command. Raft does not interpret it.</summary>
     Command = 0,
 
     /// <summary>
@@ -59,7 +59,7 @@ public enum EntryKind : byte
     NoOp = 1,
 
     /// <summary>
-    /// Says who takes part from here on: a <see cref="Membership"/>, and behind it what the driver wrote.
+    /// A new cluster configuration. The entry holds a <see cref="Membership"/>, followed by the caller's own data.
     /// </summary>
     ConfigurationChange = 2,
 }
@@ -67,8 +67,6 @@ public enum EntryKind : byte
 /// <summary>One entry of the log.</summary>
 public readonly record struct RaftEntry(LogIndex Index, Term Term, EntryKind Kind, ReadOnlyMemory<byte> Command)
 {
-    /// <summary>
-    /// What an entry counts for in limits of batches and memory: its command and a fixed part for the rest.
-    /// </summary>
+    /// <summary>The size that counts toward batch and memory limits, which includes a fixed overhead.</summary>
     public int EstimatedBytes => Command.Length + 32;
 }

@@ -5,12 +5,8 @@ using Ordo.Primitives;
 
 namespace Ordo.Raft;
 
-/// <summary>
-/// Who takes part: those with a vote, and learners, who get everything and never vote (thesis §4.2.1).
-/// </summary>
-/// <remarks>
-/// It comes as an entry of its own kind, and is in force from the moment that an entry is in the log (thesis §4.1).
-/// </remarks>
+/// <summary>The voters and learners of a cluster. Learners replicate the log but do not vote (thesis §4.2.1).</summary>
+/// <remarks>A membership takes effect as soon as its entry is appended, before it is committed (thesis §4.1).</remarks>
 public sealed class Membership
 {
     public Membership(IEnumerable<MemberId> voters, IEnumerable<MemberId>? learners = null)
@@ -20,7 +16,7 @@ public sealed class Membership
         AllMembers = [.. Voters.Concat(Learners).OrderBy(member => member.Value)];
         if (Voters.Count == 0 || AllMembers.DistinctBy(member => member.Value).Count() != AllMembers.Count)
         {
-            throw new ArgumentException("There must be a voter, and nobody twice.", nameof(voters));
+            throw new ArgumentException("A membership requires a voter and unique member IDs.", nameof(voters));
         }
     }
 
@@ -30,22 +26,20 @@ public sealed class Membership
 
     public IReadOnlyList<MemberId> AllMembers { get; }
 
-    /// <summary>
-    /// Reads what stands at the beginning of an entry's command; what follows it there is the driver's.
-    /// </summary>
+    /// <summary>Reads the membership at the start of a configuration entry, and ignores the rest.</summary>
     public static Membership Read(ReadOnlySpan<byte> command)
     {
         var reader = new ByteReader(command);
         return Read(ref reader);
     }
 
-    /// <summary>The same for a reader that goes on behind it.</summary>
+    /// <summary>Reads a membership and advances the reader past it.</summary>
     public static Membership Read(ref ByteReader reader)
     {
         var voters = ReadMemberIds(ref reader);
         var learners = ReadMemberIds(ref reader);
         return reader.HasFailed
-            ? throw new RaftInvariantException("An entry that changes the members cannot be read.")
+            ? throw new RaftInvariantException("A cluster configuration entry is malformed.")
             : new Membership(voters, learners);
     }
 
@@ -63,7 +57,7 @@ public sealed class Membership
     }
 
     /// <summary>
-    /// Whether any majority of the one has a member in common with any majority of the other: one vote differs at most.
+    /// Returns whether at most one voter was added or removed, which guarantees that old and new quorums overlap.
     /// </summary>
     public bool DiffersByAtMostOneVoter(Membership previous) =>
         Voters.Except(previous.Voters).Count() + previous.Voters.Except(Voters).Count() <= 1;

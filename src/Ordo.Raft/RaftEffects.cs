@@ -5,38 +5,37 @@ using Ordo.Primitives;
 namespace Ordo.Raft;
 
 /// <summary>
-/// What a machine wants done at the end of a turn. One object is used again and again: it is valid until the next turn.
+/// The actions that the caller must perform after a step. The object is reused, so its content is valid only until the
+/// next step.
 /// </summary>
 public sealed class RaftEffects
 {
-    /// <summary>
-    /// What to write and flush as one batch; null when nothing changed or a batch is still under way.
-    /// </summary>
+    /// <summary>The batch to write and flush, or null if nothing changed or the disk is still busy.</summary>
     public PersistBatch? BatchToPersist { get; set; }
 
-    /// <summary>Messages to send now. Everything they assert is flushed already.</summary>
+    /// <summary>Messages to send now. Any term, vote or acknowledgment in them is already durable.</summary>
     public List<(MemberId To, ConsensusMessage Message)> MessagesToSend { get; } = [];
 
-    /// <summary>Committed entries, flushed here too, in order, each once.</summary>
+    /// <summary>Entries to apply, in log order. Each is committed, flushed locally, and returned only once.</summary>
     public List<RaftEntry> CommittedEntries { get; } = [];
 
-    /// <summary>Barriers that hold once the entry at the given index is delivered.</summary>
+    /// <summary>Read barriers whose reads may proceed once the entry at the given index is applied.</summary>
     public List<(long BarrierId, LogIndex Index)> CompletedReadBarriers { get; } = [];
 
-    /// <summary>Barriers that will never hold: the leader is gone. Asking again is harmless.</summary>
+    /// <summary>Read barriers that failed, usually because the leader changed. They are safe to retry.</summary>
     public List<long> FailedReadBarriers { get; } = [];
 
     /// <summary>Whether the newest snapshot has to be opened, for a member that is too far behind.</summary>
     public bool ShouldOpenOutgoingSnapshot { get; set; }
 
-    /// <summary>Parts of the open snapshot to be read: for whom, and from which byte on.</summary>
+    /// <summary>The parts of the open snapshot to read, each with its recipient and byte offset.</summary>
     public List<(MemberId To, long Offset)> SnapshotPartsToRead { get; } = [];
 
-    /// <summary>Whether the open snapshot is of no use any more.</summary>
+    /// <summary>Whether the open snapshot is no longer needed.</summary>
     public bool ShouldCloseOutgoingSnapshot { get; set; }
 
     /// <summary>
-    /// Parts of the leader's snapshot, in their order: to be written, and to replace the state with the last one.
+    /// Parts of the leader's snapshot. The caller writes them in order, and installs the snapshot after the last one.
     /// </summary>
     public List<SnapshotPart> ReceivedSnapshotParts { get; } = [];
 
@@ -55,13 +54,16 @@ public sealed class RaftEffects
 }
 
 /// <summary>
-/// One write-ahead record: the hard state, and the entries that replace all behind <paramref name="PrevLogIndex"/>.
+/// One write-ahead log record. It holds the term, the vote, and entries that replace everything after
+/// <paramref name="PrevLogIndex"/>.
 /// </summary>
-/// <remarks>Where the entry at <paramref name="PrevLogIndex"/> has another term than <paramref name="PrevLogTerm"/>, all
-/// entries before it are void too: a snapshot was installed between.</remarks>
-/// <param name="PersistId">The number to report back when it is flushed; rises by one.</param>
+/// <remarks>
+/// If the stored entry at <paramref name="PrevLogIndex"/> does not have <paramref name="PrevLogTerm"/>, a snapshot was
+/// installed since the previous record. Recovery must then discard the earlier entries too.
+/// </remarks>
+/// <param name="PersistId">The consecutive batch number to pass to <see cref="RaftMachine.OnPersisted"/>.</param>
 /// <param name="CommitIndex">
-/// Up to where everything is ordered for ever, as far as known: after a restart no leader may replace it.
+/// The known commit index. No leader may replace entries up to it, even after a restart.
 /// </param>
 public sealed record PersistBatch(
     long PersistId,
@@ -73,12 +75,12 @@ public sealed record PersistBatch(
     LogIndex CommitIndex
 );
 
-/// <summary>Bytes of a snapshot: of the state after the entry at <paramref name="Index"/>.</summary>
-/// <remarks>Of those that come in, one at offset 0 begins anew: those before it are of no use any more.</remarks>
-/// <param name="TotalBytes">How many bytes the whole has; 0 where none follows.</param>
+/// <summary>A byte range of the snapshot that includes all entries up to <paramref name="Index"/>.</summary>
+/// <remarks>A received part at offset 0 starts a new transfer, so the caller must discard earlier parts.</remarks>
+/// <param name="TotalBytes">The size of the whole snapshot, or 0 to abort the transfer.</param>
 public sealed record SnapshotPart(LogIndex Index, Term Term, long Offset, long TotalBytes, ReadOnlyMemory<byte> Bytes)
 {
-    /// <summary>Behind the last byte.</summary>
+    /// <summary>The exclusive end of the range.</summary>
     public long EndOffset => Offset + Bytes.Length;
 
     public bool IsLast => TotalBytes > 0 && EndOffset == TotalBytes;

@@ -3,18 +3,14 @@ using System.Collections.Generic;
 
 namespace Ordo.Raft;
 
-/// <summary>
-/// The end of the log that is kept in memory: everything behind <see cref="LastCompactedIndex"/>, the last entry that was cut off.
-/// </summary>
-/// <remarks>
-/// It also knows how far the log is flushed, also while entries are replaced under a flush that is under way.
-/// </remarks>
+/// <summary>The in-memory part of the log, which holds all entries after <see cref="LastCompactedIndex"/>.</summary>
+/// <remarks>It also tracks the flushed index, which stays correct if entries are replaced during a flush.</remarks>
 public sealed class RaftLog
 {
     private readonly List<RaftEntry> _entries = [];
     private RaftEntry[] _cachedSlice = [];
 
-    /// <summary>Creates a log from what recovery found: all of it is flushed.</summary>
+    /// <summary>Creates a log from recovered entries, which count as flushed.</summary>
     public RaftLog(LogIndex baseIndex, Term baseTerm, ReadOnlySpan<RaftEntry> entries)
     {
         LastCompactedIndex = baseIndex;
@@ -37,19 +33,17 @@ public sealed class RaftLog
 
     public Term LastTerm => _entries.Count == 0 ? LastCompactedTerm : _entries[^1].Term;
 
-    /// <summary>Up to here the log as it is now is flushed.</summary>
+    /// <summary>The index up to which the current entries are durable.</summary>
     public LogIndex FlushedIndex { get; private set; }
 
-    /// <summary>
-    /// The last entry that was taken to be written; it is flushed when <see cref="MarkTakenEntriesFlushed"/> says so.
-    /// </summary>
+    /// <summary>The last index returned by <see cref="TakeUnwrittenEntries"/>. It may not be flushed yet.</summary>
     public LogIndex LastIndexTakenForWrite { get; private set; }
 
     public bool HasUnwrittenEntries => LastIndexTakenForWrite < LastIndex;
 
     public RaftEntry this[LogIndex index] => _entries[checked((int)(index - LastCompactedIndex - 1))];
 
-    /// <summary>The term at an index, or null when it is cut off or beyond the end.</summary>
+    /// <summary>Returns the term of an entry, or null if the index is compacted or past the end.</summary>
     public Term? TermAt(LogIndex index)
     {
         if (index < LastCompactedIndex || index > LastIndex)
@@ -80,7 +74,8 @@ public sealed class RaftLog
     }
 
     /// <summary>
-    /// Removes all entries behind <paramref name="lastIndex"/>; also from what a flush under way will report.
+    /// Removes all entries after <paramref name="lastIndex"/>. A flush in progress will not mark their replacements as
+    /// durable.
     /// </summary>
     public void TruncateAfter(LogIndex lastIndex)
     {
@@ -90,7 +85,7 @@ public sealed class RaftLog
         LastIndexTakenForWrite = LogIndex.Min(LastIndexTakenForWrite, lastIndex);
     }
 
-    /// <summary>Forgets everything: the log goes on behind a snapshot that is durable.</summary>
+    /// <summary>Discards all entries, and continues the log after a durable snapshot.</summary>
     public void ResetToSnapshot(LogIndex index, Term term)
     {
         _entries.Clear();
@@ -102,7 +97,7 @@ public sealed class RaftLog
     }
 
     /// <summary>
-    /// How far back from an index the log goes with so many entries of so many bytes; at most to <see cref="LastCompactedIndex"/>.
+    /// Returns the index to compact to so that the entries retained up to <paramref name="from"/> fit both limits.
     /// </summary>
     public LogIndex FindCompactionIndex(LogIndex from, int maxEntries, long maxBytes)
     {
@@ -128,7 +123,7 @@ public sealed class RaftLog
         }
 
         var term = TermAt(index)
-            ?? throw new RaftInvariantException($"Cannot cut the log at {index}: it ends at {LastIndex}.");
+            ?? throw new RaftInvariantException($"Cannot compact to index {index}. The log ends at {LastIndex}.");
         _entries.RemoveRange(0, checked((int)(index - LastCompactedIndex)));
         _cachedSlice = [];
         LastCompactedIndex = index;
@@ -138,7 +133,8 @@ public sealed class RaftLog
     }
 
     /// <summary>
-    /// The entries from an index on that fit, at least one. Two followers at the same place share the copy.
+    /// Returns entries from an index up to a size limit, which the first entry may exceed. The copy is cached, so
+    /// followers at the same index share it.
     /// </summary>
     public ReadOnlyMemory<RaftEntry> Slice(LogIndex from, int maxBytes)
     {
@@ -175,11 +171,12 @@ public sealed class RaftLog
         return entries;
     }
 
-    /// <summary>What was taken last is flushed.</summary>
+    /// <summary>Records that the entries from <see cref="TakeUnwrittenEntries"/> are durable.</summary>
     public void MarkTakenEntriesFlushed() => FlushedIndex = LogIndex.Max(FlushedIndex, LastIndexTakenForWrite);
 
     /// <summary>
-    /// The largest index up to one whose term is at most <paramref name="term"/>: nothing behind it can match.
+    /// Searches backward from an index for an entry whose term is at most <paramref name="term"/>. The skipped entries
+    /// cannot match a log that has that term at that index.
     /// </summary>
     public LogIndex FindLastIndexWithTermAtMost(LogIndex index, Term term)
     {

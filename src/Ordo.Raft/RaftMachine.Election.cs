@@ -4,8 +4,8 @@ using Ordo.Primitives;
 
 namespace Ordo.Raft;
 
-// Elections and leadership: paper §5.2 and §5.4.1; pre-vote: thesis §9.6; check-quorum: thesis §6.2; a member that
-// hears a leader does not vote: thesis §4.2.3.
+// Leader election (paper §5.2 and §5.4.1), with pre-vote (thesis §9.6) and check-quorum (thesis §6.2). A member that is
+// in contact with a leader ignores vote requests (thesis §4.2.3).
 public sealed partial class RaftMachine
 {
     private readonly HashSet<MemberId> _votesGranted = [];
@@ -13,12 +13,12 @@ public sealed partial class RaftMachine
     private Instant _lastLeaderContact = Instant.DistantPast;
     private bool _isLeadershipTransferCampaign;
 
-    // The connection of the leader _lost closed: until then the others campaign in turn.
+    // After the leader's connection closes, the other voters campaign one after another until this period ends.
     private MemberId _disconnectedLeaderId;
     private Instant _staggeredElectionPeriodEnd = Instant.DistantPast;
 
     /// <summary>
-    /// A leader was heard within the shortest election time-out, so that nobody else may be elected meanwhile.
+    /// Whether a leader was active within the minimum election timeout. If so, this member supports no candidate.
     /// </summary>
     private bool HasRecentLeaderContact =>
         (_options.PreVote || _options.CheckQuorum)
@@ -27,28 +27,33 @@ public sealed partial class RaftMachine
     private void ResetElectionTimer() =>
         _electionDeadline = _now + _random.NextInRange(_options.ElectionTimeoutMin, _options.ElectionTimeoutMax);
 
-    /// <summary>Whose turn it is after the lost leader: 0 for the next member in the list.</summary>
+    /// <summary>
+    /// Returns a member's position in the campaign order. The voter after the lost leader has position 0.
+    /// </summary>
     private int GetStaggeredCampaignPosition(MemberId member) =>
         _voters.GetRingDistance(_disconnectedLeaderId, member) - 1;
 
-    /// <summary>How long to ask for pre-votes; votes get a whole time-out, since they wait for disks.</summary>
+    /// <summary>
+    /// Sets the pre-vote deadline. Only this phase may be shortened, because real votes must wait for disk flushes.
+    /// </summary>
     private void ResetPreVoteTimer()
     {
         ResetElectionTimer();
         if (_now < _staggeredElectionPeriodEnd)
         {
-            // Everybody has a turn before this member's next: a refusal by one that still heard the leader costs no
-            // whole time-out.
+            // Retry as soon as every voter has had a chance to campaign. Otherwise a rejection from a member that had
+            // not yet noticed the disconnect would cost a full election timeout.
             _electionDeadline = _now + (_voters.Count * _options.LeaderDisconnectElectionStagger);
         }
     }
 
-    /// <summary>The time-out passed, or the leader's connection closed, without a leader.</summary>
+    /// <summary>Starts a pre-vote or an election after the election timer has expired.</summary>
     private void Campaign()
     {
         if (IsDiskStalled)
         {
-            ResetElectionTimer(); // It could flush no vote, and depose those who can.
+            // This member cannot flush its own vote, so its campaign would only disrupt healthy members.
+            ResetElectionTimer();
             return;
         }
 
@@ -97,7 +102,7 @@ public sealed partial class RaftMachine
             && !HasCampaignPriorityOver(from, request);
         if (granted && _now < _staggeredElectionPeriodEnd)
         {
-            // Its campaign is under way: this member's turn comes when that has had its time.
+            // Postpone this member's campaign so that the sender has time to finish its own.
             _electionDeadline = Instant.Max(
                 _electionDeadline,
                 _now + (_voters.Count * _options.LeaderDisconnectElectionStagger)
@@ -107,7 +112,7 @@ public sealed partial class RaftMachine
         Send(from, new PreVoteReply(granted ? request.Term : Term, granted));
     }
 
-    /// <summary>Of two with equal logs that campaign at once after a lost leader, the first in turn goes on.</summary>
+    /// <summary>Breaks the tie between simultaneous pre-candidates with equal logs by their campaign order.</summary>
     private bool HasCampaignPriorityOver(MemberId other, PreVoteRequest request) =>
         Role == RaftRole.PreCandidate
         && _now < _staggeredElectionPeriodEnd
@@ -152,7 +157,7 @@ public sealed partial class RaftMachine
         BecomeLeaderIfElected();
     }
 
-    /// <summary>A candidate's own vote counts like any other: once it is flushed.</summary>
+    /// <summary>Counts the candidate's own vote. Call this only after the vote is flushed.</summary>
     private void CountOwnVote()
     {
         if (Role == RaftRole.Candidate)
@@ -240,7 +245,8 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>
-    /// A majority has flushed more than this leader: it goes on without it. Where members share a disk, none is ahead.
+    /// Returns whether a quorum has flushed more than the leader, which means that a leadership transfer would help. If
+    /// all members share the slow disk, none is ahead.
     /// </summary>
     private bool AreFollowersAheadOfLeader()
     {
@@ -248,15 +254,12 @@ public sealed partial class RaftMachine
             .FindAll(_voterProgress, voter => voter.Member != _options.Self && voter.MatchIndex > _log.FlushedIndex)
             .Length;
 
-        // When the disk hangs for long, one suffices: the others may lag behind just because this leader cannot read
-        // its snapshot for them.
+        // After a long stall, one voter is enough. The others may lag only because the leader cannot read its snapshot
+        // for them.
         return ahead >= (_now - _persistStartedAt < 2 * _options.ElectionTimeoutMax ? _voters.QuorumSize : 1);
     }
 
-    /// <summary>
-    /// A new term: what is held back for the old one is void, and nothing is known to match the log of a leader to
-    /// come.
-    /// </summary>
+    /// <summary>Enters a new term, and discards the unsent messages and the replication state of the old one.</summary>
     private void EnterTerm(Term term, MemberId vote)
     {
         _messagesAwaitingFlush.Clear();
@@ -268,9 +271,7 @@ public sealed partial class RaftMachine
         SetHardState(term, vote);
     }
 
-    /// <summary>
-    /// Follows in a term, maybe without knowing its leader yet; whatever belonged to an earlier term is over.
-    /// </summary>
+    /// <summary>Becomes a follower. The leader is <see cref="MemberId.None"/> if it is not known yet.</summary>
     private void BecomeFollower(Term term, MemberId leader)
     {
         if (Role == RaftRole.Leader)
@@ -297,7 +298,7 @@ public sealed partial class RaftMachine
         Leader = leader;
     }
 
-    /// <summary>A message of the term's leader: everybody follows it, and its time-out starts anew.</summary>
+    /// <summary>Follows the leader of the current term, and restarts the election timer.</summary>
     private void OnLeaderContact(MemberId leader)
     {
         if (Role == RaftRole.Leader || (!Leader.IsNone && Leader != leader))

@@ -5,26 +5,27 @@ using Ordo.Primitives;
 
 namespace Ordo.Raft;
 
-// Members come and go by one vote at a time: thesis §4.1 to §4.2.2. As its author found later (raft-dev, July 2015), a
-// leader must have committed an entry of its own term before: else an uncommitted change of an earlier leader and its
-// own could have separate majorities.
+// Membership changes add or remove one voter at a time (thesis §4.1 to §4.2.2). A leader must first commit an entry of
+// its own term (Ongaro's correction on raft-dev, July 2015). Otherwise its change and an uncommitted change of an
+// earlier leader could have disjoint quorums.
 public sealed partial class RaftMachine
 {
-    private readonly List<(LogIndex Since, Membership Members)> _membershipHistory = []; // The one of the snapshot, and those of the log behind it.
+    // The membership of the snapshot, followed by that of each later configuration entry.
+    private readonly List<(LogIndex Since, Membership Members)> _membershipHistory = [];
     private VoterSet _voters = null!;
-    private FollowerProgress[] _memberProgress = []; // Of all members, this one included, by their numbers.
+    private FollowerProgress[] _memberProgress = []; // Sorted by member ID. Includes this member.
     private FollowerProgress[] _peerProgress = [];
-    private FollowerProgress[] _voterProgress = []; // By place among the voters.
+    private FollowerProgress[] _voterProgress = []; // In the same order as _voters.
     private long[] _matchIndexBuffer = [];
 
-    /// <summary>Who takes part, by the last entry that says so, committed or not.</summary>
+    /// <summary>The latest membership in the log, whether or not it is committed.</summary>
     public Membership Membership => _membershipHistory[^1].Members;
 
     private bool IsVoter => _voters.IndexOf(_options.Self) >= 0;
 
     /// <summary>
-    /// Whether it may stand for election: until its removal is committed nobody else may be able to win (thesis
-    /// §4.2.2).
+    /// Whether this member may start an election. A removed voter may do so until its removal is committed, because it
+    /// may be the only member that can win (thesis §4.2.2).
     /// </summary>
     private bool CanCampaign
     {
@@ -48,22 +49,24 @@ public sealed partial class RaftMachine
         }
     }
 
-    /// <summary>Who votes, by the same entry.</summary>
+    /// <summary>The voters of the latest membership.</summary>
     public VoterSet Voters => _voters;
 
     /// <summary>
-    /// Whether this member leads, and another one holds all that was committed at the last heartbeat.
+    /// Returns whether a follower has every entry that was committed at the last heartbeat. Returns false if this
+    /// member is not the leader.
     /// </summary>
     public bool IsFollowerCaughtUp(MemberId member) =>
         Role == RaftRole.Leader
         && FindFollowerProgress(member) is { Mode: ReplicationMode.Pipeline } progress
         && progress.MatchIndex >= _commitIndexAtLastHeartbeat;
 
-    /// <summary>Offers another membership, of which one vote differs at most.</summary>
-    /// <remarks>
-    /// False when this member does not lead, or the change before is not committed yet: it may be offered again.
-    /// </remarks>
-    /// <param name="command">It begins with the <see cref="Raft.Membership"/>.</param>
+    /// <summary>Proposes a membership that differs from the current one by at most one voter.</summary>
+    /// <param name="command">The entry's content, which must start with a <see cref="Raft.Membership"/>.</param>
+    /// <returns>
+    /// False if more than one voter differs, if this member cannot accept proposals, or if the previous change or the
+    /// first entry of this term is not committed yet.
+    /// </returns>
     public bool TryProposeMembershipChange(MemberId origin, ReadOnlyMemory<byte> command)
     {
         if (
@@ -77,7 +80,7 @@ public sealed partial class RaftMachine
         return TryAppendProposal(origin, command, EntryKind.ConfigurationChange, notifyAll: true);
     }
 
-    /// <summary>An entry is in the log: what it says of the members is in force.</summary>
+    /// <summary>Activates the membership in a newly appended entry, if it has one.</summary>
     private void TrackMembershipChange(in RaftEntry entry)
     {
         if (entry.Kind == EntryKind.ConfigurationChange)
@@ -87,7 +90,7 @@ public sealed partial class RaftMachine
         }
     }
 
-    /// <summary>Entries were replaced: what they said of the members is void.</summary>
+    /// <summary>Undoes the membership changes of truncated entries.</summary>
     private void RevertMembershipAfter(LogIndex lastIndex)
     {
         if (_membershipHistory.RemoveAll(membership => membership.Since > lastIndex) > 0)
@@ -96,7 +99,7 @@ public sealed partial class RaftMachine
         }
     }
 
-    /// <summary>A snapshot stands for the log up to an index, and for the membership of that moment.</summary>
+    /// <summary>Replaces the membership history up to an index with the snapshot's membership.</summary>
     private void RestoreMembershipFromSnapshot(LogIndex index, Membership members)
     {
         _membershipHistory.RemoveAll(membership => membership.Since <= index || membership.Since > _log.LastIndex);
@@ -129,7 +132,7 @@ public sealed partial class RaftMachine
         return progress;
     }
 
-    /// <summary>Null for somebody who does not take part, or does no more.</summary>
+    /// <summary>Returns a member's progress, or null if it is not in the current membership.</summary>
     private FollowerProgress? FindFollowerProgress(MemberId member)
     {
         foreach (var progress in _memberProgress)
@@ -143,7 +146,7 @@ public sealed partial class RaftMachine
         return null;
     }
 
-    /// <summary>How many voters meet a condition; this one counts if it has a vote.</summary>
+    /// <summary>Counts the voters that meet a condition. If this member is a voter, it always counts.</summary>
     private int CountVotersWhere(Predicate<FollowerProgress> predicate)
     {
         var count = 0;
@@ -156,7 +159,8 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>
-    /// A leader without a vote goes once that is committed, and has the most advanced voter take over (thesis §4.2.2).
+    /// Steps down once the leader's own removal is committed, and asks the most up-to-date voter to take over (thesis
+    /// §4.2.2).
     /// </summary>
     private void StepDownIfRemoved()
     {

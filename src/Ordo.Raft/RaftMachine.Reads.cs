@@ -3,17 +3,17 @@ using Ordo.Primitives;
 
 namespace Ordo.Raft;
 
-// Linearizable reads without a log entry: ReadIndex, paper §8 and thesis §6.4. There is no lease: a leader's clock
-// proves nothing.
+// Linearizable reads with ReadIndex, which needs no log entry (paper §8 and thesis §6.4). Leader leases are not used,
+// because their safety depends on clocks.
 public sealed partial class RaftMachine
 {
     /// <summary>
-    /// The most barriers of followers that wait at a leader; beyond it they are dropped and asked again.
+    /// The queue length at which a leader drops read barriers from followers. The followers retry them.
     /// </summary>
     private const int MaxWaitingReadBarriers = 65_536;
 
     /// <summary>
-    /// The most barriers that wait for a leader's answer; when it is reached, all of them are asked anew.
+    /// The maximum number of barriers that wait for the leader's reply. At the limit, all fail and must be retried.
     /// </summary>
     private const int MaxForwardedReadBarriers = 1024;
 
@@ -24,10 +24,12 @@ public sealed partial class RaftMachine
     private long _heartbeatRoundConfirmingReads;
     private long _heartbeatRound;
 
-    /// <summary>Asks for a point in the order that covers everything acknowledged before this call.</summary>
-    /// <remarks>The effects answer with the same ticket, unless the answer is lost: the caller asks again under a new
-    /// one after a while. Tickets are never used again, not after a restart either: a late answer must not pass a newer
-    /// barrier.</remarks>
+    /// <summary>Requests a log index that includes every write acknowledged before this call.</summary>
+    /// <remarks>
+    /// The result appears in the effects with the same ID. If a message is lost, no result appears, so the caller must
+    /// time out and retry with a new ID. Never reuse an ID, even after a restart. A delayed reply could otherwise
+    /// complete a newer barrier with a stale index.
+    /// </remarks>
     public void RequestReadBarrier(long barrierId)
     {
         if (Role == RaftRole.Leader)
@@ -77,10 +79,12 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>
-    /// Ends the round under way when a majority has confirmed it, then starts the next for those who waited.
+    /// Completes the current read round if a quorum has confirmed it, and starts the next one if reads are waiting.
     /// </summary>
     /// <remarks>
-    /// A read joins only a round that starts after it came; none starts before an entry of the own term is committed.
+    /// A read may only join a round that starts after it arrived, because earlier replies do not prove that this member
+    /// is still the leader. No round starts until an entry of this term is committed, because the commit index may be
+    /// stale until then.
     /// </remarks>
     private void AdvanceReadIndexRounds()
     {
@@ -145,7 +149,7 @@ public sealed partial class RaftMachine
         _readBarriersInCurrentRound.Clear();
     }
 
-    /// <summary>The leadership is over: own barriers fail, followers ask the next leader.</summary>
+    /// <summary>Fails local barriers when leadership ends. Followers retry theirs with the next leader.</summary>
     private void FailOwnReadsAndDropFollowerReads()
     {
         FailOwnReadsAndClearList(_readBarriersAwaitingNextRound);

@@ -3,7 +3,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Raft;
 
-// Log replication: paper §5.3 and §5.4.2; batching, pipelining and writing in parallel to the disk: thesis §10.2.
+// Log replication (paper §5.3 and §5.4.2), with batching, pipelining and parallel disk writes (thesis §10.2).
 public sealed partial class RaftMachine
 {
     private Instant _nextHeartbeatAt;
@@ -12,8 +12,7 @@ public sealed partial class RaftMachine
     private LogIndex _termStartIndex;
     private long _uncommittedBytes;
 
-    // Follower: how far the log is known to equal the leader's, how far that is committed as told, and what of it was
-    // acknowledged.
+    // Follower state, which is reset in each term.
     private LogIndex _lastIndexMatchingLeader;
     private LogIndex _leaderCommitIndex;
     private LogIndex _lastIndexAckedToLeader;
@@ -28,10 +27,10 @@ public sealed partial class RaftMachine
         && _uncommittedBytes <= _options.MaxUncommittedBytes;
 
     /// <summary>
-    /// Offers a command of a member. False when this one does not order or is too busy: it may be offered again.
+    /// Proposes a command. Returns false if this member is not the leader or is busy. The caller may then retry.
     /// </summary>
     /// <param name="notifyAll">
-    /// Whether somebody at any member may wait for it: then all hear at once that it is ordered.
+    /// Whether all members are notified as soon as the entry commits, instead of only its origin.
     /// </param>
     public bool TryPropose(MemberId origin, ReadOnlyMemory<byte> command, bool notifyAll = false) =>
         TryAppendProposal(origin, command, EntryKind.Command, notifyAll);
@@ -75,7 +74,8 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>
-    /// Commits what a majority has flushed, if it is of the own term (figure 8: never an older one by counting).
+    /// Commits up to the last entry that a quorum has flushed, if that entry is from the current term. An entry from an
+    /// earlier term can still be overwritten even when a quorum has it (paper §5.4.2, figure 8).
     /// </summary>
     private void AdvanceCommitIndexByQuorum()
     {
@@ -150,7 +150,7 @@ public sealed partial class RaftMachine
     private LogIndex SendAppendEntries(FollowerProgress follower)
     {
         var previous = follower.NextIndex - 1;
-        var previousTerm = _log.TermAt(previous) ?? throw new RaftInvariantException($"Entry {previous} is cut off.");
+        var previousTerm = _log.TermAt(previous) ?? throw new RaftInvariantException($"Entry {previous} is compacted.");
         var entries = _log.Slice(follower.NextIndex, _options.MaxAppendBytes);
         var last = previous + entries.Length;
         follower.SentCommitIndex = LogIndex.Max(follower.SentCommitIndex, LogIndex.Min(CommitIndex, last));
@@ -159,7 +159,7 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>
-    /// Members with waiting clients hear of a new commit index at once, even before they have flushed so far.
+    /// Sends a new commit index immediately to a follower with waiting clients, even if it has not flushed that far.
     /// </summary>
     private void SendCommitNotice(FollowerProgress follower)
     {
@@ -174,7 +174,7 @@ public sealed partial class RaftMachine
         }
     }
 
-    /// <summary>The AppendEntries receiver of figure 2.</summary>
+    /// <summary>Implements the receiver rules of AppendEntries (paper figure 2).</summary>
     private void HandleAppendEntries(MemberId from, AppendRequest request)
     {
         OnLeaderContact(from);
@@ -182,7 +182,7 @@ public sealed partial class RaftMachine
         var entries = request.Entries.Span;
         if (previous <= CommitIndex)
         {
-            // What is committed agrees by the Leader Completeness Property, and some of it may be cut off here.
+            // Skip committed entries. They match by the Leader Completeness Property, and some may be compacted.
             var committedCount = (int)Math.Min(CommitIndex - previous, entries.Length);
             AssertCommittedEntryMatches(from, previous, request.PrevLogTerm);
             if (committedCount > 0)
@@ -206,15 +206,17 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>
-    /// A leader with another entry in the place of a committed one has won by the votes of members that forgot it.
+    /// Throws if the leader's log conflicts with a committed entry. This means that the leader was elected by members
+    /// that had lost the entry.
     /// </summary>
     private void AssertCommittedEntryMatches(MemberId leader, LogIndex index, Term term)
     {
         if (_log.TermAt(index) is { } localTerm && localTerm != term)
         {
             throw new RaftInvariantException(
-                $"Entry {index} is ordered for ever, and member {leader} leads with another one in its place: members were set back to older copies of their directories, and ids were given twice. "
-                    + "See docs/guides/operations.md, \"Never restore a directory\"."
+                $"The log of leader {leader} conflicts with committed entry {index}. Data directories were rolled "
+                    + "back to older copies, and IDs may have been issued twice. "
+                    + "See docs/guides/troubleshooting.md, \"Never restore a directory\"."
             );
         }
     }
@@ -256,7 +258,7 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>
-    /// Acknowledges what of the leader's log is flushed; with a flush still to come, it waits for that.
+    /// Acknowledges the entries that match the leader's log and are flushed. Other entries wait for their flush.
     /// </summary>
     private void AcknowledgeFlushedEntries()
     {
@@ -291,14 +293,15 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>
-    /// The follower has flushed up to one index and has up to another in memory: what it has need not be sent again.
+    /// Records how far a follower has flushed (<paramref name="matchIndex"/>) and how far it has received entries
+    /// (<paramref name="receivedIndex"/>). Received entries are not sent again.
     /// </summary>
     private void UpdateFollowerProgress(FollowerProgress follower, LogIndex matchIndex, LogIndex receivedIndex)
     {
         if (matchIndex > _log.LastIndex)
         {
             throw new RaftInvariantException(
-                $"Member {follower.Member} acknowledges {matchIndex}, the log ends at {_log.LastIndex}."
+                $"Member {follower.Member} acknowledged index {matchIndex}, but the log ends at {_log.LastIndex}."
             );
         }
 
@@ -390,7 +393,7 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>
-    /// What is under way may be lost: a pipeline goes back to the match, and a probe asks for its own again.
+    /// Rewinds a follower's progress after a possible message loss, so that unacknowledged data is sent again.
     /// </summary>
     private static void ResendUnacknowledgedData(FollowerProgress progress)
     {

@@ -3,15 +3,15 @@ using Ordo.Primitives;
 
 namespace Ordo.Raft;
 
-// Snapshots: paper §7. The machine decides who needs one and moves its pieces; the driver writes, reads and installs
-// it.
+// Snapshot transfer (paper §7). This class decides which followers need a snapshot and sends the chunks. The caller
+// reads, writes and installs the files.
 public sealed partial class RaftMachine
 {
-    // Leader: the snapshot that is open for others, without its bytes.
+    // On a leader, the metadata of the snapshot that is being sent.
     private SnapshotPart? _outgoingSnapshot;
     private bool _isSnapshotOpenPending;
 
-    // Follower: the snapshot that is coming in. Its bytes are with the driver.
+    // On a follower, the metadata of the snapshot that is being received. The caller stores its bytes.
     private LogIndex _incomingSnapshotIndex;
     private Term _incomingSnapshotTerm;
     private long _incomingSnapshotTotalBytes;
@@ -19,16 +19,19 @@ public sealed partial class RaftMachine
     private long _snapshotWrittenOffset;
     private Instant _incomingSnapshotRetryAt = Instant.DistantPast;
 
-    /// <summary>A snapshot up to this index is durable here, so that entries up to it may go.</summary>
-    /// <remarks>The last <paramref name="retainEntries"/> of them stay, as far as they weigh no more than
-    /// <paramref name="retainBytes"/>: they spare a member that is a little behind the whole snapshot.</remarks>
+    /// <summary>Discards entries that a durable local snapshot includes.</summary>
+    /// <remarks>
+    /// The last <paramref name="retainEntries"/> of them are kept, up to <paramref name="retainBytes"/>, so that a
+    /// follower that lags slightly can catch up without a snapshot.
+    /// </remarks>
     public void CompactLog(LogIndex snapshotIndex, int retainEntries, long retainBytes)
     {
         var covered = LogIndex.Min(LogIndex.Min(snapshotIndex, _lastApplied), _log.LastIndex);
         var limit = _log.FindCompactionIndex(covered, retainEntries, retainBytes);
         if (_outgoingSnapshot is { } sending && IsSendingSnapshot())
         {
-            // Whoever gets it would need the next one if what comes behind it were gone by then. That has a limit, too.
+            // Keep the entries after the snapshot that is being sent, up to a limit. Without them, the follower would
+            // immediately need another snapshot.
             limit = LogIndex.Min(
                 limit,
                 LogIndex.Max(
@@ -42,7 +45,7 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>
-    /// The snapshot asked for by <see cref="RaftEffects.ShouldOpenOutgoingSnapshot"/> is open; this says which one it is.
+    /// Accepts the metadata of the snapshot opened for <see cref="RaftEffects.ShouldOpenOutgoingSnapshot"/>.
     /// </summary>
     public void OnOutgoingSnapshotOpened(SnapshotPart snapshot)
     {
@@ -57,9 +60,7 @@ public sealed partial class RaftMachine
         }
     }
 
-    /// <summary>
-    /// The open snapshot was damaged, and there is another one: whoever takes it begins anew with that.
-    /// </summary>
+    /// <summary>Restarts all snapshot transfers after a damaged snapshot has been replaced.</summary>
     public void OnOutgoingSnapshotReplaced()
     {
         foreach (var progress in _memberProgress)
@@ -74,7 +75,7 @@ public sealed partial class RaftMachine
         CloseOutgoingSnapshot();
     }
 
-    /// <summary>A part asked for by <see cref="RaftEffects.SnapshotPartsToRead"/>.</summary>
+    /// <summary>Accepts a part that was requested in <see cref="RaftEffects.SnapshotPartsToRead"/>.</summary>
     public void OnSnapshotPartRead(MemberId to, SnapshotPart part)
     {
         if (FindFollowerProgress(to) is { IsSnapshotReadPending: true } progress)
@@ -84,10 +85,9 @@ public sealed partial class RaftMachine
         }
     }
 
-    /// <summary>
-    /// The snapshot to install is durable. False: more was delivered meanwhile, so that it must not become the state.
-    /// </summary>
-    /// <param name="members">Who took part at that index; null for those of <see cref="RaftOptions.Voters"/>.</param>
+    /// <summary>Advances the log to a received snapshot, which must already be durable.</summary>
+    /// <param name="members">The membership at that index, or null to use <see cref="RaftOptions.Voters"/>.</param>
+    /// <returns>False if the index is already applied. The caller must then keep its current state.</returns>
     public bool TryInstallSnapshot(LogIndex index, Term term, Membership? members = null)
     {
         if (index >= _incomingSnapshotIndex)
@@ -102,7 +102,7 @@ public sealed partial class RaftMachine
 
         if (_log.ContainsEntry(index, term))
         {
-            _log.CompactTo(index); // The log goes on beyond it (figure 13, rule 6): what follows stays.
+            _log.CompactTo(index); // Keep the entries after the snapshot (paper figure 13, rule 6).
         }
         else
         {
@@ -119,7 +119,7 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>
-    /// The disk has taken the parts of that snapshot up to <paramref name="endOffset"/>: the leader may send more.
+    /// Reports to the leader that the snapshot is written up to <paramref name="endOffset"/>, so that it sends more.
     /// </summary>
     public void OnSnapshotPartWritten(LogIndex index, long endOffset)
     {
@@ -129,7 +129,7 @@ public sealed partial class RaftMachine
             || endOffset > _snapshotReceivedOffset
         )
         {
-            return; // It belongs to another leader's.
+            return; // The write belongs to an earlier transfer.
         }
 
         _snapshotWrittenOffset = endOffset;
@@ -139,9 +139,7 @@ public sealed partial class RaftMachine
         }
     }
 
-    /// <summary>
-    /// That snapshot could not be written for want of room: nothing changed, and after a while it is asked for again.
-    /// </summary>
+    /// <summary>Abandons an incoming snapshot because the disk is full. The transfer restarts after a delay.</summary>
     public void OnIncomingSnapshotWriteFailed(LogIndex index, Instant now)
     {
         _now = now;
@@ -149,13 +147,16 @@ public sealed partial class RaftMachine
         _incomingSnapshotRetryAt = now + _options.SnapshotDiskFullRetryDelay;
     }
 
-    /// <summary>A follower that does not answer takes nothing: neither an open file nor log is kept for it.</summary>
+    /// <summary>
+    /// Returns whether a responsive follower needs a snapshot. Unresponsive followers do not count, so they neither
+    /// keep the file open nor delay compaction.
+    /// </summary>
     private bool IsSendingSnapshot() =>
         Array.Exists(_memberProgress, p =>
             p is { Mode: ReplicationMode.Snapshot, WasActiveInLastTwoQuorumChecks: true }
         );
 
-    /// <summary>Sends pieces until so many are under way that the follower always has one to take in.</summary>
+    /// <summary>Sends chunks until the in-flight limit is reached or the next part must be read from disk.</summary>
     private void SendSnapshotChunks(FollowerProgress follower)
     {
         if (follower.IsSnapshotSendPaused || !follower.WasActiveInLastTwoQuorumChecks)
@@ -229,15 +230,16 @@ public sealed partial class RaftMachine
             && reply.NextOffset != progress.SnapshotAckedOffset
         )
         {
-            // An answer that moves nothing is a second one to the same piece: answered by another piece, it would
-            // double all that follow.
+            // Replies with an unchanged offset are duplicates and are excluded above. Sending a chunk for each of them
+            // would duplicate all later chunks too.
             progress.SnapshotSentOffset =
                 reply.NextOffset < progress.SnapshotAckedOffset
                     ? reply.NextOffset
                     : Math.Max(progress.SnapshotSentOffset, reply.NextOffset);
             progress.SnapshotAckedOffset = reply.NextOffset;
             progress.IsSendingOneChunkAtATime = false;
-            progress.IsSnapshotSendPaused = progress.SnapshotSentOffset >= snapshot.TotalBytes; // All under way: the acknowledgement comes after the install.
+            // After the last chunk, wait for the follower to install the snapshot and acknowledge it.
+            progress.IsSnapshotSendPaused = progress.SnapshotSentOffset >= snapshot.TotalBytes;
         }
     }
 
@@ -254,14 +256,15 @@ public sealed partial class RaftMachine
             return;
         }
 
-        // Without room none is begun; one under way ends when its file finds none, and then makes room again.
+        // Do not start a transfer on a full disk. A running transfer continues until a write fails, which deletes its
+        // partial file.
         if (
             chunk.TotalBytes < 0
             || (!_hasFreeSpace && chunk.LastIncludedIndex != _incomingSnapshotIndex)
             || _now < _incomingSnapshotRetryAt
         )
         {
-            return; // The leader asks again with each round of heartbeats, with one piece.
+            return; // The leader retries with one chunk in each heartbeat round.
         }
 
         if (
@@ -298,7 +301,7 @@ public sealed partial class RaftMachine
         }
         else
         {
-            SendSnapshotProgress(from); // It came before, or one before it is lost.
+            SendSnapshotProgress(from); // The chunk is a duplicate, or an earlier chunk was lost.
         }
     }
 
@@ -306,7 +309,8 @@ public sealed partial class RaftMachine
         Send(leader, new SnapshotProgress(Term, _incomingSnapshotIndex, _snapshotWrittenOffset));
 
     /// <summary>
-    /// Another leader's snapshot of the same index may have other bytes: its pieces do not go with these.
+    /// Discards a partly received snapshot. A new leader cannot resume the transfer, because its snapshot of the same
+    /// index may have different bytes.
     /// </summary>
     private void AbortIncomingSnapshot()
     {

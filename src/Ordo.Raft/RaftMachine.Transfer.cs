@@ -9,11 +9,10 @@ public sealed partial class RaftMachine
     private Instant _leadershipTransferDeadline;
     private bool _isTimeoutNowSent;
 
-    /// <summary>
-    /// Hands leadership to another member, or to the one that suits best; no commands are taken meanwhile.
-    /// </summary>
+    /// <summary>Starts a leadership transfer. The leader accepts no proposals until the transfer ends.</summary>
     /// <remarks>
-    /// It ends without success after an election time-out. Without a target the member with the most entries is chosen.
+    /// If the target is <see cref="MemberId.None"/>, the most up-to-date voter is chosen. The transfer is abandoned
+    /// after the minimum election timeout.
     /// </remarks>
     public bool TryTransferLeadership(MemberId to, Instant now)
     {
@@ -30,7 +29,10 @@ public sealed partial class RaftMachine
         return true;
     }
 
-    /// <summary>Of equally advanced members the one heard last: a dead one may have everything as well.</summary>
+    /// <summary>
+    /// Returns the other voter with the highest match index. Ties go to the one that replied most recently, because a
+    /// crashed voter can also have a complete log.
+    /// </summary>
     private MemberId FindMostUpToDateVoter()
     {
         FollowerProgress? best = null;

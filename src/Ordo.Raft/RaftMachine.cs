@@ -4,10 +4,10 @@ using Ordo.Primitives;
 
 namespace Ordo.Raft;
 
-/// <summary>What a member does in its term (paper figure 4, with the pre-candidate of the thesis §9.6).</summary>
+/// <summary>The role of a member (paper figure 4, plus the pre-candidate of thesis §9.6).</summary>
 public enum RaftRole
 {
-    /// <summary>Takes entries from the leader.</summary>
+    /// <summary>Replicates the leader's log.</summary>
     Follower,
 
     /// <summary>Asks whether an election would succeed, without raising the term.</summary>
@@ -16,14 +16,14 @@ public enum RaftRole
     /// <summary>Asks for votes.</summary>
     Candidate,
 
-    /// <summary>Orders the commands.</summary>
+    /// <summary>Accepts proposals and appends them to the log.</summary>
     Leader,
 }
 
-/// <summary>What a Raft member knows after a restart, read from its disk.</summary>
+/// <summary>The Raft state that a member reads from disk at startup.</summary>
 /// <param name="SnapshotIndex">The last entry that the snapshot covers; 0 without one.</param>
 /// <param name="Membership">
-/// Who took part at the end of the snapshot; null for those of <see cref="RaftOptions.Voters"/>.
+/// The membership in the snapshot, or null to use <see cref="RaftOptions.Voters"/>.
 /// </param>
 public sealed record RaftRecoveredState(
     Term Term,
@@ -35,24 +35,34 @@ public sealed record RaftRecoveredState(
     Membership? Membership = null
 )
 {
-    /// <summary>A member that was just formed.</summary>
+    /// <summary>The state of a newly bootstrapped member.</summary>
     public static RaftRecoveredState Empty { get; } = new(default, default, default, default, default, default);
 }
 
-/// <summary>Raft as a pure machine. This file holds the state of figure 2 and the rules for all servers.</summary>
+/// <summary>Implements Raft as a state machine without I/O, clocks or threads.</summary>
 /// <remarks>
-/// <para>It is driven by calls, never waits, and <see cref="EndStepAndCollectEffects"/> gives what it wants done after a turn. Duties of
-/// the driver: (1) persist what <see cref="RaftEffects.BatchToPersist"/> holds and call <see cref="OnPersisted"/> once it is
-/// flushed, one batch at a time; (2) send <see cref="RaftEffects.MessagesToSend"/> at once: the machine holds back by itself
-/// what asserts something not yet flushed; (3) hand <see cref="RaftEffects.CommittedEntries"/> to the state machine in order.
-/// A broken invariant throws <see cref="RaftInvariantException"/>, upon which the member stops.</para>
-/// <para>"Paper" is Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", extended version,
-/// 2014; "thesis" is Ongaro, 2014.</para>
-/// <para>Persist before send: a message is created only by <see cref="Send"/>, which holds it back until the term and
-/// vote of that moment are flushed, and an acknowledgement of entries is never created before they are flushed
-/// (<see cref="RaftLog.FlushedIndex"/>). The one exception is the paper's (thesis §10.2.1): a leader sends entries while its
-/// own flush runs, and counts itself only up to what is flushed. Delivery never passes min(commit, flushed
-/// here).</para>
+/// <para>
+/// In each step, the caller passes in messages, proposals and the time, and then calls
+/// <see cref="EndStepAndCollectEffects"/>. The caller must handle the effects as follows.
+/// </para>
+/// <list type="number">
+/// <item>Write and flush <see cref="RaftEffects.BatchToPersist"/>, and only then call <see cref="OnPersisted"/>. At
+/// most one batch is in progress.</item>
+/// <item>Send <see cref="RaftEffects.MessagesToSend"/> without waiting for that flush.</item>
+/// <item>Apply <see cref="RaftEffects.CommittedEntries"/> in order.</item>
+/// </list>
+/// <para>
+/// A vote or acknowledgment must be durable before it is sent, or a restarted member could contradict it. This class
+/// enforces that rule. <see cref="Send"/> delays messages until the current term and vote are flushed, and entries are
+/// acknowledged only up to <see cref="RaftLog.FlushedIndex"/>. A leader does send entries during its own flush, but
+/// counts itself toward the quorum only afterward (thesis §10.2.1). An entry is applied only when it is both committed
+/// and flushed locally.
+/// </para>
+/// <para>If a method throws <see cref="RaftInvariantException"/>, the member must stop.</para>
+/// <para>
+/// In comments, "paper" is Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm" (extended
+/// version, 2014). "Thesis" is Ongaro, "Consensus: Bridging Theory and Practice" (2014).
+/// </para>
 /// </remarks>
 public sealed partial class RaftMachine
 {
@@ -94,55 +104,48 @@ public sealed partial class RaftMachine
         ResetElectionTimer();
         if (_voters.Count == 1 && IsVoter)
         {
-            _electionDeadline = now; // There is nobody to hear from first.
+            _electionDeadline = now; // The only voter does not need to wait for another leader.
         }
     }
 
-    /// <summary>
-    /// Counts the leaders: each new one has a higher term. What a leader of an older term does is void.
-    /// </summary>
+    /// <summary>The latest term that this member has seen (currentTerm in paper figure 2).</summary>
     public Term Term { get; private set; }
 
-    /// <summary>What this member does in that term.</summary>
     public RaftRole Role { get; private set; }
 
-    /// <summary>
-    /// The member that orders at the moment, as far as known here; <see cref="MemberId.None"/> otherwise.
-    /// </summary>
+    /// <summary>The current leader, or <see cref="MemberId.None"/> if it is unknown.</summary>
     public MemberId Leader { get; private set; }
 
-    /// <summary>Everything up to here is ordered for ever, as far as known here.</summary>
+    /// <summary>The highest index that this member knows to be committed.</summary>
     public LogIndex CommitIndex { get; private set; }
 
-    /// <summary>The last entry held here, flushed or not.</summary>
+    /// <summary>The last index in the local log, whether or not it is flushed.</summary>
     public LogIndex LastIndex => _log.LastIndex;
 
-    /// <summary>The last entry that is flushed here.</summary>
+    /// <summary>The last index that is durable on this member.</summary>
     public LogIndex FlushedIndex => _log.FlushedIndex;
 
     /// <summary>The last entry that the log no longer holds in memory.</summary>
     public LogIndex LastCompactedIndex => _log.LastCompactedIndex;
 
-    /// <summary>
-    /// The term of an entry, or null when it is cut off or not there. For checkers and for naming snapshots.
-    /// </summary>
+    /// <summary>Returns the term of an entry, or null if the index is compacted or past the end.</summary>
     public Term? TermAt(LogIndex index) => _log.TermAt(index);
 
-    /// <summary>The entry at an index behind <see cref="LastCompactedIndex"/>. For checkers.</summary>
+    /// <summary>Returns an entry after <see cref="LastCompactedIndex"/>, for invariant checks.</summary>
     public RaftEntry EntryAt(LogIndex index) => _log[index];
 
-    /// <summary>When <see cref="Tick"/> wants to be called next.</summary>
+    /// <summary>The time at which the caller must next call <see cref="Tick"/>.</summary>
     public Instant NextTickAt =>
         _lastApplied < MaxAppliableIndex ? _now
         : Role == RaftRole.Leader ? NextHeartbeatOrQuorumCheckAt
         : _electionDeadline;
 
-    /// <summary>Whether the batch under way takes longer to be flushed than an election does.</summary>
+    /// <summary>Whether the current flush has been running for at least the minimum election timeout.</summary>
     private bool IsDiskStalled => _isPersistInFlight && _now - _persistStartedAt >= _options.ElectionTimeoutMin;
 
     private LogIndex MaxAppliableIndex => LogIndex.Min(CommitIndex, _log.FlushedIndex);
 
-    /// <summary>Lets time pass: timers that are due fire.</summary>
+    /// <summary>Advances the time and fires the timers that are due.</summary>
     public void Tick(Instant now)
     {
         _now = now;
@@ -156,7 +159,7 @@ public sealed partial class RaftMachine
         }
     }
 
-    /// <summary>Takes a message of another member.</summary>
+    /// <summary>Handles a message from another member.</summary>
     public void Receive(MemberId from, ConsensusMessage message, Instant now)
     {
         _now = now;
@@ -165,7 +168,7 @@ public sealed partial class RaftMachine
             return;
         }
 
-        // Asking for a pre-vote changes nobody's term, and its yes carries a term that does not exist yet.
+        // Pre-vote requests and grants carry a future term, so they must not update this member's term.
         switch (raftMessage)
         {
             case PreVoteRequest request:
@@ -176,7 +179,7 @@ public sealed partial class RaftMachine
                 return;
             case VoteRequest request
                 when request.Term > Term && !request.IsLeadershipTransfer && HasRecentLeaderContact:
-                return; // Thesis §4.2.3: whoever hears a leader is not disturbed by a campaign.
+                return; // Ignore candidates while a leader is active (thesis §4.2.3).
         }
 
         if (raftMessage.Term > Term)
@@ -193,7 +196,7 @@ public sealed partial class RaftMachine
         DispatchMessage(from, raftMessage);
     }
 
-    /// <summary>A connection to or from a peer is open again.</summary>
+    /// <summary>Resends unacknowledged data after a connection to or from a peer has opened.</summary>
     public void OnPeerConnected(MemberId peer)
     {
         if (Role == RaftRole.Leader && FindFollowerProgress(peer) is { } progress && peer != _options.Self)
@@ -202,7 +205,7 @@ public sealed partial class RaftMachine
         }
     }
 
-    /// <summary>A peer's connection is closed: its process most likely ended.</summary>
+    /// <summary>Schedules an early election if the peer was the leader, whose process has probably exited.</summary>
     public void OnPeerDisconnected(MemberId peer, Instant now)
     {
         _now = now;
@@ -211,9 +214,8 @@ public sealed partial class RaftMachine
             return;
         }
 
-        // The members behind the lost leader go in turn: two that campaign at once would split the vote, and that costs
-        // a whole time-out. The first one waits a little too, until the others have seen it: who still hears the leader
-        // gives no pre-vote.
+        // The voters campaign one after another, because a split vote would cost a full election timeout. Even the
+        // first one waits briefly, because the others reject pre-votes until they notice the disconnect too.
         ForgetLeaderAndFailForwardedReads();
         (_disconnectedLeaderId, _staggeredElectionPeriodEnd) = (peer, now + _options.ElectionTimeoutMin);
         _electionDeadline = Instant.Min(
@@ -227,13 +229,13 @@ public sealed partial class RaftMachine
         );
     }
 
-    /// <summary>The batch with this mark is flushed.</summary>
+    /// <summary>Records that a batch is flushed, and releases the messages that waited for it.</summary>
     public void OnPersisted(long persistId)
     {
         if (!_isPersistInFlight || persistId != _lastPersistId)
         {
             throw new RaftInvariantException(
-                $"Batch {persistId} is reported as flushed, but {_lastPersistId} is under way."
+                $"Batch {persistId} was reported as flushed but is not in progress. The last batch is {_lastPersistId}."
             );
         }
 
@@ -248,9 +250,9 @@ public sealed partial class RaftMachine
         }
     }
 
-    /// <summary>The disk has no room for more, or has room again.</summary>
+    /// <summary>Records whether the disk has free space.</summary>
     /// <remarks>
-    /// Without room nothing is taken in that would have to be written, and coordination is handed over where possible.
+    /// On a full disk, a follower ignores new entries and snapshots, and a leader tries to transfer leadership.
     /// </remarks>
     public void OnFreeSpaceChanged(bool hasFreeSpace, Instant now)
     {
@@ -262,10 +264,11 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>
-    /// Ends the turn and gives what has to be done. With <paramref name="diskIdle"/> a batch to write may be among it.
+    /// Ends the step and returns its effects. They include a batch to persist only if <paramref name="diskIdle"/> is
+    /// true.
     /// </summary>
     /// <remarks>
-    /// The driver calls <see cref="ClearEffects"/> when it has carried out the effects, before it calls anything else.
+    /// The caller must handle the effects and call <see cref="ClearEffects"/> before calling any other method.
     /// </remarks>
     public RaftEffects EndStepAndCollectEffects(bool diskIdle)
     {
@@ -293,7 +296,7 @@ public sealed partial class RaftMachine
         return _effects;
     }
 
-    /// <summary>Empties the effects that <see cref="EndStepAndCollectEffects"/> gave.</summary>
+    /// <summary>Clears the effects returned by <see cref="EndStepAndCollectEffects"/>.</summary>
     public void ClearEffects() => _effects.Clear();
 
     private void DispatchMessage(MemberId from, RaftMessage message)
@@ -343,14 +346,14 @@ public sealed partial class RaftMachine
                 HandleTimeoutNow(from);
                 break;
             case PreVoteReply:
-                break; // A no of the own term: the campaign ends by its timer.
+                break; // A rejected pre-vote needs no action. The campaign times out.
             default:
-                throw new RaftInvariantException($"No rule for {message.GetType().Name}.");
+                throw new RaftInvariantException($"Unexpected Raft message type {message.GetType().Name}.");
         }
     }
 
     /// <summary>
-    /// Somebody is behind: tell the new term, so that a leader or candidate of an old one steps down (paper §5.1).
+    /// Replies with the current term, so that a leader or candidate of an earlier term steps down (paper §5.1).
     /// </summary>
     private void ReplyToStaleMessage(MemberId from, RaftMessage message)
     {
@@ -363,8 +366,8 @@ public sealed partial class RaftMachine
                 Send(from, new AppendRejected(Term, request.PrevLogIndex, default, default));
                 break;
             case Heartbeat:
-                // Its round is one of its own term: in the newer one, whose leader may be the same member, it confirms
-                // no read.
+                // Do not echo the round. Rounds restart in each term, and the sender may lead the new term too. It
+                // would then mistake the old round for the confirmation of a new read.
                 Send(from, new HeartbeatReply(Term, Round: 0, default, default));
                 break;
             case SnapshotChunk chunk:
@@ -373,7 +376,9 @@ public sealed partial class RaftMachine
         }
     }
 
-    /// <summary>The only way out for a message: it leaves when the term and vote of this moment are flushed.</summary>
+    /// <summary>
+    /// Queues a message to be sent once the current term and vote are flushed. All messages must use this method.
+    /// </summary>
     private void Send(MemberId to, ConsensusMessage message)
     {
         if (_flushedHardStateVersion == _hardStateVersion)
@@ -422,7 +427,7 @@ public sealed partial class RaftMachine
         _shouldPersistCommitIndex = false;
         var previous = _log.LastIndexTakenForWrite;
         var previousTerm = _log.TermAt(previous)
-            ?? throw new RaftInvariantException($"No entry {previous} to write behind.");
+            ?? throw new RaftInvariantException($"Cannot persist entries after {previous}, which is not in the log.");
         var entries = _log.TakeUnwrittenEntries(_options.MaxPersistBatchBytes);
         _flushingHardStateVersion = _hardStateVersion;
         _isPersistInFlight = true;
@@ -443,8 +448,9 @@ public sealed partial class RaftMachine
         if (index > _log.LastIndex)
         {
             throw new RaftInvariantException(
-                $"Index {index} is committed and was acknowledged here, but the log ends at {_log.LastIndex}: this disk has lost it. "
-                    + "Keep this member stopped and its directory aside; the others go on without it (docs/reference/guarantees.md)."
+                $"This member acknowledged committed index {index}, but its log ends at {_log.LastIndex}. "
+                    + "The disk has lost data. Keep this member stopped and quarantine its data directory. The "
+                    + "other members continue if they have a quorum. See docs/reference/guarantees.md."
             );
         }
 
@@ -452,7 +458,7 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>
-    /// After a restart a whole log may be due: it is delivered in parts, so that heartbeats and votes do not wait.
+    /// Emits a limited number of committed entries, so that replaying a long log does not delay heartbeats and votes.
     /// </summary>
     private void EmitCommittedEntries()
     {
@@ -465,7 +471,7 @@ public sealed partial class RaftMachine
 
         if (_incomingSnapshotIndex <= _lastApplied)
         {
-            AbortIncomingSnapshot(); // The log has brought what it would.
+            AbortIncomingSnapshot(); // The applied entries have made the snapshot unnecessary.
         }
     }
 }

@@ -2,25 +2,30 @@ using System;
 
 namespace Ordo.Raft;
 
-/// <summary>What every Raft message carries: the sender's term (paper §5.1).</summary>
+/// <summary>The base type of Raft messages, which all carry a term (paper §5.1).</summary>
 public abstract record RaftMessage(Term Term) : ConsensusMessage;
 
-/// <summary>Would you vote for me in <paramref name="Term"/>? Nobody's term changes by asking (thesis §9.6).</summary>
+/// <summary>
+/// Asks whether the receiver would vote for the sender in <paramref name="Term"/>, without changing either member's
+/// term (thesis §9.6).
+/// </summary>
 public sealed record PreVoteRequest(Term Term, LogIndex LastLogIndex, Term LastLogTerm) : RaftMessage(Term);
 
 /// <summary>
-/// The answer: with a yes <paramref name="Term"/> is the term asked for, with a no the answerer's own.
+/// The reply to a pre-vote. A grant carries the requested term, and a rejection carries the sender's current term.
 /// </summary>
 public sealed record PreVoteReply(Term Term, bool Granted) : RaftMessage(Term);
 
-/// <summary>RequestVote of figure 2. <paramref name="IsLeadershipTransfer"/>: the leader itself asked for this election.</summary>
+/// <summary>
+/// RequestVote (paper figure 2). <paramref name="IsLeadershipTransfer"/> is true if the leader requested the election.
+/// </summary>
 public sealed record VoteRequest(Term Term, LogIndex LastLogIndex, Term LastLogTerm, bool IsLeadershipTransfer)
     : RaftMessage(Term);
 
 /// <summary>The answer to <see cref="VoteRequest"/>.</summary>
 public sealed record VoteReply(Term Term, bool Granted) : RaftMessage(Term);
 
-/// <summary>AppendEntries of figure 2; never used as a bare heartbeat, so that it is always about the log.</summary>
+/// <summary>AppendEntries (paper figure 2). Unlike in the paper, heartbeats are a separate message.</summary>
 public sealed record AppendRequest(
     Term Term,
     LogIndex PrevLogIndex,
@@ -29,33 +34,35 @@ public sealed record AppendRequest(
     ReadOnlyMemory<RaftEntry> Entries
 ) : RaftMessage(Term);
 
-/// <summary>The follower's log equals the leader's up to <paramref name="MatchIndex"/>, and that is flushed.</summary>
+/// <summary>Confirms that the follower has flushed the leader's entries up to <paramref name="MatchIndex"/>.</summary>
 public sealed record AppendAccepted(Term Term, LogIndex MatchIndex) : RaftMessage(Term);
 
 /// <summary>
-/// The consistency check at <paramref name="RejectedIndex"/> failed; behind the hint's index nothing can match (paper §5.3).
+/// Reports that the consistency check at <paramref name="RejectedIndex"/> failed. No entry after
+/// <paramref name="HintIndex"/> can match (paper §5.3).
 /// </summary>
 public sealed record AppendRejected(Term Term, LogIndex RejectedIndex, LogIndex HintIndex, Term HintTerm)
     : RaftMessage(Term);
 
 /// <summary>
-/// The leader lives. <paramref name="Round"/> counts the rounds that confirm reads (ReadIndex, thesis §6.4).
+/// Shows that the leader is alive. Replies to a <paramref name="Round"/> also confirm reads (thesis §6.4).
 /// </summary>
 public sealed record Heartbeat(Term Term, LogIndex LeaderCommit, long Round) : RaftMessage(Term);
 
 /// <summary>
-/// The follower heard it. It has <paramref name="ReceivedIndex"/> in memory, and <paramref name="MatchIndex"/> flushed.
+/// Acknowledges a heartbeat. The follower has received entries up to <paramref name="ReceivedIndex"/> and flushed them
+/// up to <paramref name="MatchIndex"/>.
 /// </summary>
 public sealed record HeartbeatReply(Term Term, long Round, LogIndex ReceivedIndex, LogIndex MatchIndex)
     : RaftMessage(Term);
 
-/// <summary>The commit index moved: sent at once to a member whose clients wait for it. Not answered.</summary>
+/// <summary>Announces a new commit index to a follower with waiting clients. It has no reply.</summary>
 public sealed record CommitNotice(Term Term, LogIndex LeaderCommit) : RaftMessage(Term);
 
-/// <summary>A follower's barrier: which index covers everything acknowledged by now?</summary>
+/// <summary>Asks the leader for an index that includes every write acknowledged so far.</summary>
 public sealed record ReadIndexRequest(Term Term, long RequestId) : RaftMessage(Term);
 
-/// <summary>The answer, given after a majority confirmed the leader.</summary>
+/// <summary>Carries the read index, after a quorum has confirmed that the sender is still the leader.</summary>
 public sealed record ReadIndexReply(Term Term, long RequestId, LogIndex ReadIndex) : RaftMessage(Term);
 
 /// <summary>One piece of a snapshot (paper §7, figure 13).</summary>
@@ -71,5 +78,5 @@ public sealed record SnapshotChunk(
 /// <summary>The follower's disk has the snapshot up to <paramref name="NextOffset"/>.</summary>
 public sealed record SnapshotProgress(Term Term, LogIndex LastIncludedIndex, long NextOffset) : RaftMessage(Term);
 
-/// <summary>The leader hands over: campaign now (thesis §3.10).</summary>
+/// <summary>Asks the target of a leadership transfer to start an election immediately (thesis §3.10).</summary>
 public sealed record TimeoutNow(Term Term) : RaftMessage(Term);

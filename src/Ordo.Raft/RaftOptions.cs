@@ -4,51 +4,55 @@ using Ordo.Primitives;
 
 namespace Ordo.Raft;
 
-/// <summary>How one Raft member behaves. Every protection beyond the paper's figure 2 can be switched off.</summary>
+/// <summary>The settings of one Raft member, including optional extensions to the basic algorithm.</summary>
 public sealed record RaftOptions
 {
     public required MemberId Self { get; init; }
 
-    /// <summary>All members with a vote, this one included.</summary>
+    /// <summary>The initial voters. A membership in the snapshot or the log overrides them.</summary>
     public required IReadOnlyList<MemberId> Voters { get; init; }
 
-    /// <summary>The shortest election time-out; sane: at least 5 heartbeats.</summary>
+    /// <summary>The minimum election timeout. It should be at least five heartbeat intervals.</summary>
     public required TimeSpan ElectionTimeoutMin { get; init; }
 
     /// <summary>
-    /// The longest election time-out; each is drawn anew between the two (paper §5.2). Equal ones switch that off.
+    /// The maximum election timeout. Each timeout is chosen at random between the minimum and this value (paper §5.2).
     /// </summary>
     public required TimeSpan ElectionTimeoutMax { get; init; }
 
-    /// <summary>How often a leader shows that it lives.</summary>
+    /// <summary>The time between the leader's heartbeats.</summary>
     public required TimeSpan HeartbeatInterval { get; init; }
 
     /// <summary>
-    /// How much later each further member campaigns when the leader's connection closes. Zero or less: no fast path.
+    /// The delay between the campaigns of successive voters after the leader's connection closes. Zero or less disables
+    /// these early elections.
     /// </summary>
-    /// <remarks>The next member in the list campaigns almost at once (an eighth of this) instead of waiting for its
-    /// time-out, and each further one this much later; when everybody had a turn it goes on so for the shortest
-    /// election time-out. Default 30 ms: an election with its flushes.</remarks>
+    /// <remarks>
+    /// The voter after the leader in ID order campaigns after one eighth of this delay. The rotation repeats until the
+    /// minimum election timeout has passed. The default of 30 ms allows for one election, including its flushes.
+    /// </remarks>
     public TimeSpan LeaderDisconnectElectionStagger { get; init; } = TimeSpan.FromMilliseconds(30);
 
     /// <summary>
-    /// Ask before raising the term (thesis §9.6), so that who was cut off or removed deposes no working leader.
+    /// Whether to hold a pre-vote before incrementing the term, so that a partitioned or removed member cannot disrupt
+    /// a working leader (thesis §9.6).
     /// </summary>
     public bool PreVote { get; init; } = true;
 
-    /// <summary>A leader that hears no majority for an election time-out steps down (thesis §6.2).</summary>
+    /// <summary>
+    /// Whether a leader steps down after an election timeout without replies from a quorum (thesis §6.2).
+    /// </summary>
     public bool CheckQuorum { get; init; } = true;
 
     /// <summary>
-    /// Answer a failed consistency check with the conflicting term, so that the leader skips it at once (paper §5.3).
+    /// Whether a rejected append includes a hint that lets the leader skip many conflicting entries at once (paper
+    /// §5.3).
     /// </summary>
     public bool UseConflictHints { get; init; } = true;
 
-    /// <summary>
-    /// A follower may come back without what it acknowledged: the leader then sends it everything anew. Default off.
-    /// </summary>
+    /// <summary>Whether the leader resends the whole log to a follower that has lost acknowledged entries.</summary>
     /// <remarks>
-    /// Only for members without a disk: one that forgets may bring a leader to power that lacks committed entries.
+    /// Use this only for members without a disk. Such a member can help elect a leader that lacks committed entries.
     /// </remarks>
     public bool AllowFollowerLogLoss { get; init; }
 
@@ -62,44 +66,38 @@ public sealed record RaftOptions
     /// </remarks>
     public bool SkipNoOpWhenLogIsFullyCommitted { get; init; }
 
-    /// <summary>
-    /// The most bytes of entries in one append message; one larger entry travels alone. Default 512 KiB.
-    /// </summary>
+    /// <summary>The maximum size of the entries in one append message. A larger entry is sent alone.</summary>
     public int MaxAppendBytes { get; init; } = 512 * 1024;
 
     /// <summary>
-    /// The most append messages under way to one follower. Default 64: enough for any round trip on one site.
+    /// The maximum number of unacknowledged append messages per follower. The default suits one data center.
     /// </summary>
     public int MaxInflightAppends { get; init; } = 64;
 
     /// <summary>
-    /// The most bytes of entries in one record of the log; with one entry more it stays below the storage's 8 MiB.
+    /// The maximum size of the entries in one write-ahead log record. This value plus one entry must stay below the
+    /// record limit of 8 MiB.
     /// </summary>
     public int MaxPersistBatchBytes { get; init; } = 4 * 1024 * 1024;
 
-    /// <summary>
-    /// The most bytes a leader takes in without having committed them; beyond it commands are refused as busy.
-    /// </summary>
+    /// <summary>The total size of uncommitted entries above which the leader stops accepting proposals.</summary>
     public int MaxUncommittedBytes { get; init; } = 64 * 1024 * 1024;
 
-    /// <summary>
-    /// The most entries delivered in one turn. Default 4096: some milliseconds of work for the state.
-    /// </summary>
+    /// <summary>The maximum number of entries to apply in one step. The default takes a few milliseconds.</summary>
     public int MaxAppliedEntriesPerStep { get; init; } = 4096;
 
-    /// <summary>How long no snapshot is taken from a leader after one found no room on the disk. Default 5 s.</summary>
+    /// <summary>How long a follower ignores snapshot chunks after a transfer failed on a full disk.</summary>
     public TimeSpan SnapshotDiskFullRetryDelay { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>The size of one piece of a snapshot on the wire. Default 64 KiB, at most 1 MiB.</summary>
     public int SnapshotChunkBytes { get; init; } = 64 * 1024;
 
     /// <summary>
-    /// How much log stays for a follower that gets or installs a snapshot. Default 1 GiB: many seconds of full load.
+    /// The maximum size of the log retained for a follower that is receiving or installing a snapshot. The default
+    /// covers many seconds at full load.
     /// </summary>
     public long MaxLogBytesDuringSnapshotTransfer { get; init; } = 1024L * 1024 * 1024;
 
-    /// <summary>
-    /// The most pieces of it under way to one follower, so that there is always one to take in. Default 32.
-    /// </summary>
+    /// <summary>The maximum number of unacknowledged snapshot chunks per follower.</summary>
     public int MaxInflightSnapshotChunks { get; init; } = 32;
 }

@@ -5,7 +5,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Raft;
 
-/// <summary>Who votes, and what a majority of them is.</summary>
+/// <summary>The voters of a cluster, sorted by ID, with quorum calculations.</summary>
 public sealed class VoterSet
 {
     private readonly MemberId[] _voterIds;
@@ -22,7 +22,7 @@ public sealed class VoterSet
         )
         {
             throw new ArgumentException(
-                $"Voters must be different numbers from 1 to {MemberId.MaxValue}.",
+                $"At least one voter is required, and voter IDs must be unique and from 1 to {MemberId.MaxValue}.",
                 nameof(members)
             );
         }
@@ -33,16 +33,15 @@ public sealed class VoterSet
     /// <summary>The smallest number that is more than half.</summary>
     public int QuorumSize => (_voterIds.Length / 2) + 1;
 
-    /// <summary>The voter at a place, ascending by number.</summary>
     public MemberId this[int index] => _voterIds[index];
 
-    /// <summary>The place of a voter, or −1.</summary>
+    /// <summary>Returns the index of a voter, or -1 if the member is not a voter.</summary>
     public int IndexOf(MemberId member) => Array.IndexOf(_voterIds, member);
 
-    /// <summary>How many steps behind one voter another one stands, going round: 1 for the next one.</summary>
+    /// <summary>Returns the forward distance between two voters, wrapping around at the end of the list.</summary>
     public int GetRingDistance(MemberId from, MemberId to) => (IndexOf(to) - IndexOf(from) + Count) % Count;
 
-    /// <summary>The largest value that a majority has reached; <paramref name="values"/> by place.</summary>
+    /// <summary>Returns the highest value that a quorum has reached, given one value per voter.</summary>
     public long ComputeQuorumIndex(ReadOnlySpan<long> values)
     {
         values.CopyTo(_sortBuffer);

@@ -9,7 +9,7 @@ namespace Ordo.Replication;
 /// <para>
 /// Callers that send a new request after each response tend to arrive together. The leader therefore holds a batch
 /// until most callers of the previous batch have returned. With 64 callers, this reduces the cost of a command by a
-/// quarter (docs/reference/benchmarks.md).
+/// quarter.
 /// </para>
 /// <para>
 /// Waiting does not help if callers return late, or if they send without waiting for responses. Batching is then

@@ -153,7 +153,7 @@ public sealed class Member
     {
         if (!_isInStep)
         {
-            throw new MemberInvariantException("A step ended that had not begun.");
+            throw new MemberInvariantException("Cannot end a step that has not begun.");
         }
 
         foreach (var entry in LogBackend.CommittedEntries)

@@ -25,7 +25,8 @@ internal readonly struct FileDescriptorBudget(int limit)
         {
             throw new ServerStartException(
                 $"The open file limit is only {OpenFileLimit}, but a member needs "
-                    + $"{ReservedDescriptors + MinAvailableDescriptors}. Raise the limit (ulimit -n 1024) and start again."
+                    + $"{ReservedDescriptors + MinAvailableDescriptors}. "
+                    + "Raise the limit (ulimit -n 1024) and start again."
             );
         }
     }

@@ -3,19 +3,17 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord;
 
-/// <summary>
-/// What this system adds to the executable <c>ordo</c>, which finds it by its name and calls it when the verb is typed.
-/// </summary>
+/// <summary>The entry point of <c>ordo chord</c>. The <c>ordo</c> executable finds this class by its name.</summary>
 public static class SystemCommand
 {
-    /// <summary>The word on the command line.</summary>
+    /// <summary>The name of the command.</summary>
     public const string Name = "chord";
 
-    /// <summary>Builds the verb with one line for each of its own verbs.</summary>
+    /// <summary>Creates the command and its subcommands.</summary>
     public static CliCommand Create() =>
         new(
             Name,
-            "A ring of nodes that keeps texts under keys.",
+            "Runs and queries a Chord distributed hash table.",
             $"ordo {Name} up",
             $"ordo {Name} put Kazan 'This is text for Kazan'"
         )

@@ -7,16 +7,16 @@ using Ordo.CommandLine;
 namespace Ordo.Classics;
 
 /// <summary>
-/// What this system adds to the executable <c>ordo</c>, which finds it by its name and calls it when the verb is typed.
+/// Adds the command <c>ordo classic</c>. The build finds this class by its name.
 /// </summary>
 public static class SystemCommand
 {
-    /// <summary>The word on the command line.</summary>
+    /// <summary>The name of the command.</summary>
     public const string Name = "classic";
 
-    /// <summary>Builds the verb with one line for each of its own verbs.</summary>
+    /// <summary>Creates the command and its subcommands.</summary>
     public static CliCommand Create() =>
-        new(Name, "Classic distributed systems, for the clients that they have.", $"ordo {Name} sequencer")
+        new(Name, "Runs classic distributed systems that work with their original clients.", $"ordo {Name} sequencer")
         {
             SequencerCliCommand.Create(),
             PrimaryBackupCliCommand.Create(),

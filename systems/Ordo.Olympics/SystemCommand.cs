@@ -3,15 +3,13 @@ using Ordo.Olympics.Commands;
 
 namespace Ordo.Olympics;
 
-/// <summary>
-/// What this system adds to the executable <c>ordo</c>, which finds it by its name and calls it when the verb is typed.
-/// </summary>
+/// <summary>The entry point of <c>ordo olympics</c>. The <c>ordo</c> executable finds this class by name.</summary>
 public static class SystemCommand
 {
-    /// <summary>The word on the command line.</summary>
+    /// <summary>The name of the command.</summary>
     public const string Name = "olympics";
 
-    /// <summary>Builds the verb with one line for each of its own verbs.</summary>
+    /// <summary>Creates the command and its subcommands.</summary>
     public static CliCommand Create() =>
         new(Name, "Run a multi-tier score service for the Olympic games.", $"ordo {Name} up")
         {

@@ -11,7 +11,7 @@ using Ordo.Systems.Hosting;
 
 namespace Ordo.Systems;
 
-/// <summary>What a system stands on: a cluster that runs, or a member of its own in this process.</summary>
+/// <summary>The Ordo cluster that stores a system's state, either external or embedded in this process.</summary>
 public sealed class BackingCluster : IAsyncDisposable
 {
     private readonly IHost? _embeddedMemberHost;
@@ -40,17 +40,20 @@ public sealed class BackingCluster : IAsyncDisposable
         {
             await client.DisposeAsync();
             throw new CommandException(
-                $"no member of a cluster answers at {server}: 'ordo up' shows the address of each (api)."
+                $"No cluster member responded at {server}. Check the address, or start a cluster with 'ordo up'."
             );
         }
     }
 
-    /// <summary>Uses a cluster that may come later.</summary>
-    /// <param name="endpoints">Some of its members, as <see cref="OrdoClientOptions.Endpoints"/> has them.</param>
+    /// <summary>Creates a client without checking that the cluster is running.</summary>
+    /// <param name="endpoints">Member addresses, in the format of <see cref="OrdoClientOptions.Endpoints"/>.</param>
     public static BackingCluster ForEndpoints(IList<string> endpoints, TimeSpan timeout) =>
         new(new OrdoClient(new OrdoClientOptions { Endpoints = endpoints, Timeout = timeout }), member: null);
 
-    /// <summary>Starts a member, by itself a cluster of one; its directory may be missing.</summary>
+    /// <summary>
+    /// Starts a member in this process, and creates its data directory if necessary. By default, it forms a
+    /// single-member cluster.
+    /// </summary>
     /// <exception cref="CommandException">The directory is in use or cannot be used, or a port is taken.</exception>
     public static async Task<BackingCluster> StartEmbeddedAsync(
         Action<OrdoMemberOptions> configure,
@@ -82,8 +85,10 @@ public sealed class BackingCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Runs what stands on the cluster until it ends, or the member cannot go on.</summary>
-    /// <exception cref="CommandException">The member cannot go on; it has told why on standard error.</exception>
+    /// <summary>Runs a service, and cancels it if the embedded member stops.</summary>
+    /// <exception cref="CommandException">
+    /// The member has stopped. It has logged the cause to standard error.
+    /// </exception>
     public async Task RunServiceWhileMemberRunsAsync(Func<CancellationToken, Task> serve, CancellationToken stop)
     {
         var memberStopping = _embeddedMemberHost
@@ -97,7 +102,7 @@ public sealed class BackingCluster : IAsyncDisposable
         catch (OperationCanceledException)
             when (memberStopping.IsCancellationRequested && !stop.IsCancellationRequested)
         {
-            throw new CommandException("the member of this server cannot go on, and ends with it.");
+            throw new CommandException("The embedded cluster member has stopped. See the errors above for the cause.");
         }
     }
 

@@ -2,28 +2,27 @@ using System.Threading.Channels;
 
 namespace Ordo.Systems;
 
-/// <summary>What a <see cref="LinePrinter"/> does with a reader that is slow.</summary>
+/// <summary>Controls how a <see cref="LinePrinter"/> behaves when its output is slow.</summary>
 public sealed record LinePrinterOptions
 {
-    /// <summary>How many lines may wait. The default is some hundred KB.</summary>
+    /// <summary>The capacity of the queue. The default amounts to a few hundred KB.</summary>
     public int MaxQueuedLines { get; init; } = 4096;
 
-    /// <summary>
-    /// Whether lines that find no room are left out themselves; otherwise they push the oldest ones out.
-    /// </summary>
+    /// <summary>Whether a full queue drops new lines. By default, it drops the oldest lines.</summary>
     public bool DropNewest { get; init; }
 
     /// <summary>
-    /// Makes the line that tells, once the reader takes lines again, how many were left out; null tells nothing.
+    /// Formats a notice with the number of dropped lines. If this is null, lines are dropped silently.
     /// </summary>
     public Func<long, string>? FormatDropNotice { get; init; }
 
-    /// <summary>How long the last lines may take in the end.</summary>
+    /// <summary>How long disposal waits for the queued lines to be written.</summary>
     public TimeSpan FlushOnDisposeTimeout { get; init; } = TimeSpan.FromSeconds(1);
 }
 
 /// <summary>
-/// Writes lines to an output that remains the caller's; for a slow reader it leaves some out, so that nobody waits.
+/// Writes lines in the background. If the output is slow, the printer drops lines instead of blocking its callers. It
+/// does not dispose the output.
 /// </summary>
 public sealed class LinePrinter : IAsyncDisposable
 {
@@ -65,7 +64,7 @@ public sealed class LinePrinter : IAsyncDisposable
             }
             catch (IOException)
             {
-                // Nobody reads the lines any more; nothing depends on them.
+                // The output is closed. The lines are only informational, so the server keeps running.
             }
         }
     }

@@ -4,10 +4,10 @@ using Ordo.CommandLine;
 
 namespace Ordo.Systems;
 
-/// <summary>What the verb of every server does alike.</summary>
+/// <summary>Command-line behavior that the reference systems share.</summary>
 public static class ServerCommandHelpers
 {
-    /// <summary>Lets a verb run until Ctrl-C, or until the process ends that started it.</summary>
+    /// <summary>Makes a command run until it receives a shutdown signal or its parent process exits.</summary>
     public static void SetRunUntilShutdownAction(
         this CliCommand command,
         Func<ParseResult, CancellationToken, Task> run
@@ -39,13 +39,13 @@ public static class ServerCommandHelpers
                 }
                 catch (OrdoException failure)
                 {
-                    throw new CommandException($"the cluster does not do its part: {failure.Message}");
+                    throw new CommandException($"A request to the cluster failed: {failure.Message}");
                 }
             }
         );
     }
 
-    /// <summary>The verb <c>client</c>, which asks one server.</summary>
+    /// <summary>Creates a <c>client HOST PORT</c> command.</summary>
     public static CliCommand CreateClientCommand(
         string description,
         string example,
@@ -53,7 +53,7 @@ public static class ServerCommandHelpers
     )
     {
         var host = new Argument<string>("HOST") { Description = "The server's address." };
-        var port = CliOptions.PortArgument("Its port for clients.");
+        var port = CliOptions.PortArgument("The server's client port.");
         var command = new CliCommand("client", description, example) { host, port };
         command.SetAction(
             async (parseResult, cancellation) =>

@@ -2,7 +2,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Systems;
 
-/// <summary>Servers in processes of their own, which end with this one. Any may be killed, and started again.</summary>
+/// <summary>Runs servers as child processes that exit with this process. Each can be killed and restarted.</summary>
 public sealed class ServerProcessGroup : IAsyncDisposable
 {
     private readonly List<ChildProcess> _children = [];
@@ -11,8 +11,8 @@ public sealed class ServerProcessGroup : IAsyncDisposable
     private readonly int _serverCount;
     private volatile bool _isStopping;
 
-    /// <param name="servers">The verb and the words of each.</param>
-    /// <param name="onOutput">Gets the lines that they print, each with the place of its server.</param>
+    /// <param name="servers">The command-line arguments of each server.</param>
+    /// <param name="onOutput">Receives the index of a server and a line of its output.</param>
     public ServerProcessGroup(IEnumerable<IReadOnlyList<string>> servers, Action<int, string> onOutput)
     {
         var serverArguments = servers.ToList();
@@ -24,13 +24,12 @@ public sealed class ServerProcessGroup : IAsyncDisposable
     }
 
     /// <summary>
-    /// Runs the servers of a whole configuration until told to stop; each line has the number of its server before it.
+    /// Runs all servers of a configuration file until canceled, and prefixes each output line with the number of its
+    /// server.
     /// </summary>
-    /// <param name="configPath">
-    /// The configuration, which is written where there is none, so that an empty folder suffices.
-    /// </param>
-    /// <param name="defaultConfig">What it says then.</param>
-    /// <param name="readServers">Gives the number of each server in it, and what starts it.</param>
+    /// <param name="configPath">The configuration file, which is created if it does not exist.</param>
+    /// <param name="defaultConfig">The content of a newly created file.</param>
+    /// <param name="readServers">Reads the file and returns the number and the arguments of each server.</param>
     public static async Task EnsureConfigAndRunServersAsync(
         string configPath,
         string defaultConfig,
@@ -43,7 +42,7 @@ public sealed class ServerProcessGroup : IAsyncDisposable
         {
             Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(configPath))!);
             await File.WriteAllTextAsync(configPath, defaultConfig, stop);
-            StandardError.WriteLine($"{configPath} was written, with three servers on this machine.");
+            StandardError.WriteLine($"Created {configPath} with three servers on this machine.");
         }
 
         var servers = readServers(configPath).ToList();
@@ -53,8 +52,10 @@ public sealed class ServerProcessGroup : IAsyncDisposable
         await processes.WaitUntilCanceledOrAllExitedAsync(stop);
     }
 
-    /// <summary>Completes when each has printed that it is there.</summary>
-    /// <exception cref="ChildStartupFailedException">One ended before; the others may wait for it.</exception>
+    /// <summary>Waits until every server has printed its first line.</summary>
+    /// <exception cref="ChildStartupFailedException">
+    /// A server exited first. This is reported immediately, because the other servers may be waiting for it.
+    /// </exception>
     public async Task WaitUntilStartedAsync(CancellationToken stop)
     {
         await foreach (
@@ -65,10 +66,9 @@ public sealed class ServerProcessGroup : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends a server as a crash does.</summary>
+    /// <summary>Kills a server to simulate a crash.</summary>
     public void KillServer(int index) => _ = _children[index].KillAsync();
 
-    /// <summary>Starts a server again that has ended; one that runs goes on.</summary>
     public void RestartServerIfExited(int index)
     {
         lock (_lock)
@@ -88,8 +88,8 @@ public sealed class ServerProcessGroup : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits until told to stop.</summary>
-    /// <exception cref="CommandException">All have ended by themselves.</exception>
+    /// <summary>Waits until canceled.</summary>
+    /// <exception cref="CommandException">All servers have exited.</exception>
     public async Task WaitUntilCanceledOrAllExitedAsync(CancellationToken stop)
     {
         while (_children.Find(child => !child.ExitTask.IsCompleted) is { } running)
@@ -97,7 +97,7 @@ public sealed class ServerProcessGroup : IAsyncDisposable
             await running.ExitTask.WaitAsync(stop);
         }
 
-        throw new CommandException("all servers have ended: their own lines say why.");
+        throw new CommandException("All servers have exited. See their output for the cause.");
     }
 
     public async ValueTask DisposeAsync()
@@ -124,7 +124,8 @@ public sealed class ServerProcessGroup : IAsyncDisposable
         if (!_isStopping)
         {
             StandardError.WriteLine(
-                $"process {child.ProcessId} ended ({exit}); this starts it again: {ChildProcess.FormatOrdoCommandLine(child.Arguments)}"
+                $"Process {child.ProcessId} exited ({exit}). To restart it, run: "
+                    + ChildProcess.FormatOrdoCommandLine(child.Arguments)
             );
         }
     }

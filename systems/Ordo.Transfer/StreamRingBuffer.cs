@@ -1,39 +1,41 @@
 namespace Ordo.Transfer;
 
-/// <summary>The bytes of a stream between the loop that owns the port and the thread that owns the files.</summary>
+/// <summary>A fixed-size ring buffer that passes stream data between the event loop and a file worker.</summary>
 /// <remarks>
-/// It is a ring of fixed size, so that a file of any size takes the same memory. What lies between <see cref="StartOffset"/>
-/// and <see cref="EndOffset"/> is whole; only one thread moves each of the two.
+/// The bytes between <see cref="StartOffset"/> and <see cref="EndOffset"/> are valid. Only the consumer advances the
+/// start, and only the producer advances the end.
 /// </remarks>
 internal sealed class StreamRingBuffer(int size)
 {
     private readonly byte[] _bytes = GC.AllocateUninitializedArray<byte>(size);
-    private readonly object _lock = new(); // A monitor, since one side waits for the other.
+    private readonly object _lock = new(); // Monitor.Wait requires an object instead of a Lock.
     private long _startOffset;
     private long _endOffset;
     private long _highestReadOffset;
     private bool _isClosed;
 
-    /// <summary>Whether nobody waits for it any more: long work on its behalf ends, too.</summary>
+    /// <summary>Whether the buffer is closed. Workers also use this as a cancellation signal.</summary>
     public bool IsClosed => Volatile.Read(ref _isClosed);
 
-    /// <summary>Everything before is done with.</summary>
+    /// <summary>The stream offset of the first byte that is still needed.</summary>
     public long StartOffset => Volatile.Read(ref _startOffset);
 
-    /// <summary>Everything before is there.</summary>
+    /// <summary>The stream offset after the last readable byte.</summary>
     public long EndOffset => Volatile.Read(ref _endOffset);
 
-    /// <summary>How far it has been copied out: nobody can have what lies behind.</summary>
+    /// <summary>The highest offset that <see cref="CopyTo"/> has reached. Later bytes cannot have been sent.</summary>
     public long HighestReadOffset => Volatile.Read(ref _highestReadOffset);
 
-    /// <summary>The room at a place of the stream, up to where the ring turns over.</summary>
+    /// <summary>
+    /// Returns the memory at a stream offset. The span is shorter than requested where the ring wraps around.
+    /// </summary>
     public Span<byte> GetSpan(long offset, int maxLength)
     {
         var index = (int)(offset % _bytes.Length);
         return _bytes.AsSpan(index, Math.Min(maxLength, _bytes.Length - index));
     }
 
-    /// <summary>Copies bytes out of the ring. Only one thread does.</summary>
+    /// <summary>Copies bytes out of the ring. Only one thread may call this.</summary>
     public void CopyTo(long offset, Span<byte> destination)
     {
         var first = GetSpan(offset, destination.Length);
@@ -42,7 +44,7 @@ internal sealed class StreamRingBuffer(int size)
         Volatile.Write(ref _highestReadOffset, Math.Max(_highestReadOffset, offset + destination.Length));
     }
 
-    /// <summary>Copies bytes into the ring; there must be room.</summary>
+    /// <summary>Copies bytes into the ring. The caller must ensure that they fit.</summary>
     public void CopyFrom(long offset, ReadOnlySpan<byte> source)
     {
         var first = GetSpan(offset, source.Length);
@@ -50,18 +52,16 @@ internal sealed class StreamRingBuffer(int size)
         source[first.Length..].CopyTo(GetSpan(offset + first.Length, source.Length - first.Length));
     }
 
-    /// <summary>Everything up to here is there.</summary>
+    /// <summary>Makes the bytes before an offset available to the consumer.</summary>
     public void AdvanceEnd(long end) => SetOffsetAndNotify(ref _endOffset, end);
 
-    /// <summary>Everything up to here is done with.</summary>
+    /// <summary>Releases the space before an offset to the producer.</summary>
     public void AdvanceStart(long start) => SetOffsetAndNotify(ref _startOffset, start);
 
-    /// <summary>Waits until the stream is there up to a place.</summary>
-    /// <returns>False when it never will be.</returns>
+    /// <summary>Waits for data up to an offset. Returns false if the buffer is closed.</summary>
     public bool WaitForData(long end) => WaitUntil(() => _endOffset >= end);
 
-    /// <summary>Waits until there is room up to a place.</summary>
-    /// <returns>False when there never will be.</returns>
+    /// <summary>Waits for free space up to an offset. Returns false if the buffer is closed.</summary>
     public bool WaitForSpace(long end) => WaitUntil(() => _startOffset + _bytes.Length >= end);
 
     public void Close()
@@ -82,7 +82,7 @@ internal sealed class StreamRingBuffer(int size)
         }
     }
 
-    /// <summary>Waits on the thread that owns the files; the loop never does.</summary>
+    /// <summary>Blocks the file worker until a condition holds. The event loop must never call this.</summary>
     private bool WaitUntil(Func<bool> condition)
     {
         lock (_lock)

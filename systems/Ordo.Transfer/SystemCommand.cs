@@ -3,15 +3,13 @@ using Ordo.Transfer.Commands;
 
 namespace Ordo.Transfer;
 
-/// <summary>
-/// What this system adds to the executable <c>ordo</c>, which finds it by its name and calls it when the verb is typed.
-/// </summary>
+/// <summary>The entry point of <c>ordo transfer</c>. The CLI loads this class by name.</summary>
 public static class SystemCommand
 {
-    /// <summary>The word on the command line.</summary>
+    /// <summary>The name of the command.</summary>
     public const string Name = "transfer";
 
-    /// <summary>Builds the verb with one line for each of its own verbs.</summary>
+    /// <summary>Creates the command and its subcommands.</summary>
     public static CliCommand Create() =>
         new(
             Name,

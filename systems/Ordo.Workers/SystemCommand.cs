@@ -3,17 +3,15 @@ using Ordo.Workers.Commands;
 
 namespace Ordo.Workers;
 
-/// <summary>
-/// What this system adds to the executable <c>ordo</c>, which finds it by its name and calls it when the verb is typed.
-/// </summary>
+/// <summary>The entry point of <c>ordo work</c>. The <c>ordo</c> executable finds this class by name.</summary>
 public static class SystemCommand
 {
-    /// <summary>The word on the command line.</summary>
+    /// <summary>The name of the command.</summary>
     public const string Name = "work";
 
-    /// <summary>Builds the verb with one line for each of its own verbs.</summary>
+    /// <summary>Creates the command and its subcommands.</summary>
     public static CliCommand Create() =>
-        new(Name, "Workers that answer over TCP, ZeroMQ and gRPC.", $"ordo {Name} tcp 7700")
+        new(Name, "Run prime and text services over TCP, ZeroMQ and gRPC.", $"ordo {Name} tcp 7700")
         {
             TcpPrimeServerCommand.Create(),
             TcpPrimeClientCommand.Create(),

@@ -1,6 +1,6 @@
 namespace Ordo.Classics.Tests;
 
-/// <summary>The verb of the system.</summary>
+/// <summary>Tests the command <c>ordo classic</c>.</summary>
 public sealed class SystemCommandTests
 {
     [Fact]

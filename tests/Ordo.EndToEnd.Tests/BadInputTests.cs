@@ -395,7 +395,7 @@ public sealed class BadInputTests
 
         var process = cluster.StartMember(3);
         Assert.Equal(1, await process.WaitForExitAsync());
-        Assert.Contains("start a newer ordo", process.ErrorLines[^1], StringComparison.Ordinal);
+        Assert.Contains("Run a newer version of Ordo", process.ErrorLines[^1], StringComparison.Ordinal);
         Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
         (
             await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, "serve", "--member", "4")

@@ -394,7 +394,7 @@ public sealed class EtcdBackendTests
                 "--set",
                 $"etcd:prefix={prefix}"
             );
-            result.AssertFailedWithOneErrorLine(2, "a text that ends with /");
+            result.AssertFailedWithOneErrorLine(2, "a string that ends with /");
         }
     }
 

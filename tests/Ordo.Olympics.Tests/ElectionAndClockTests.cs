@@ -5,9 +5,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Olympics.Tests;
 
-/// <summary>
-/// Who leads, and what time it is then: in worlds where any server dies at any message, and some clocks lie.
-/// </summary>
+/// <summary>Tests leader election and clock synchronization, including simulated crashes and faulty clocks.</summary>
 public sealed class ElectionAndClockTests
 {
     private static readonly double MaxClockSpreadSeconds = new ElectionAndClockSettings().MaxClockSpreadSeconds;
@@ -49,11 +47,13 @@ public sealed class ElectionAndClockTests
         }
     }
 
-    /// <summary>What all servers know is a list of changes, of which each has applied some beginning.</summary>
+    /// <summary>Models the registry as a shared log of changes, of which each server has applied a prefix.</summary>
     private sealed class ElectionAndClockSimulation
     {
         private const int DurationSeconds = 60;
-        private const int FaultsEndAtSecond = 30; // Nobody dies or starts any more: an election that was stopped ends within ten seconds, and the next one within six.
+
+        // Leaves time to recover. A stalled election times out in ten seconds, and the next one starts within six.
+        private const int FaultsEndAtSecond = 30;
 
         private readonly ulong _seed;
         private readonly SeededRandom _random;
@@ -101,7 +101,7 @@ public sealed class ElectionAndClockTests
             AssertInvariants();
         }
 
-        /// <summary>A server's second: it says that it is there, and knows then all that was before.</summary>
+        /// <summary>Simulates one second of a server. Its heartbeat also brings its registry up to date.</summary>
         private void TickServer(SimulatedServer server, int second)
         {
             AppendAndApplyRegistryChange(
@@ -136,7 +136,8 @@ public sealed class ElectionAndClockTests
                 var server = _servers.Single(server => server.Address == to);
                 if (!server.IsAlive || (second < FaultsEndAtSecond && _random.NextBool(0.1)))
                 {
-                    server.IsAlive &= _servers.Count(other => other.IsAlive) == 1; // It has taken the message, and dies with it.
+                    // The server crashes and loses the message. The last live server only loses the message.
+                    server.IsAlive &= _servers.Count(other => other.IsAlive) == 1;
                     continue;
                 }
 
@@ -212,7 +213,7 @@ public sealed class ElectionAndClockTests
                 .First();
             Assert.True(
                 leaders is [var onlyLeader] && onlyLeader == leastLoaded.Address,
-                $"seed {_seed}: {string.Join(',', leaders)} lead, and not {leastLoaded.Address}"
+                $"seed {_seed}: expected leader {leastLoaded.Address}, but found {string.Join(',', leaders)}"
             );
             Assert.True(
                 liveServers.Max(server => server.Clock.OffsetSeconds)
@@ -224,7 +225,7 @@ public sealed class ElectionAndClockTests
                 liveServers.All(server =>
                     server.Clock.OffsetSeconds is >= 0 and < ElectionAndClockSettings.MaxFrontEndClockOffsetSeconds
                 ),
-                $"seed {_seed}: a liar has moved the clocks"
+                $"seed {_seed}: the faulty clock affected the average"
             );
         }
 

@@ -4,9 +4,7 @@ using Ordo.Systems.Core;
 
 namespace Ordo.Olympics.Tests;
 
-/// <summary>
-/// Front-ends that take requests over channels of any speed, and hear late of each other's coming and going.
-/// </summary>
+/// <summary>Simulates front ends with arbitrary message delays and late notice of membership changes.</summary>
 public sealed class GroupMulticastTests
 {
     [Fact]
@@ -18,7 +16,7 @@ public sealed class GroupMulticastTests
         }
     }
 
-    /// <summary>A run of a front-end, with its own copy of the group.</summary>
+    /// <summary>One incarnation of a front end, with its own replica of the group.</summary>
     private sealed class SimulatedFrontEnd(int pid, long incarnation)
     {
         public int FrontEndId => pid;
@@ -31,10 +29,9 @@ public sealed class GroupMulticastTests
 
         public int AppliedGroupChangeCount { get; set; }
 
-        /// <summary>What it delivered, by its place in the whole order.</summary>
         public Dictionary<long, LamportTimestamp> DeliveredTimestampsByPosition { get; } = [];
 
-        /// <summary>What it took once it was in the group.</summary>
+        /// <summary>The requests that this front end multicast after it joined the group.</summary>
         public List<LamportTimestamp> SubmittedRequestTimestamps { get; } = [];
     }
 
@@ -87,7 +84,7 @@ public sealed class GroupMulticastTests
                 case < 8:
                     KillFrontEnd(target);
                     break;
-                case < 10: // Somebody takes a living one for dead.
+                case < 10: // A live front end is wrongly reported as failed.
                     _groupChangeLog.Add(new GroupChange.RemoveMember(target.IncarnationNumber));
                     break;
                 case < 60 when _unreportedCrashedIncarnations.Count > 0:
@@ -125,7 +122,7 @@ public sealed class GroupMulticastTests
             }
         }
 
-        /// <summary>A front-end starts; if one with its number lives, it ends as its process does.</summary>
+        /// <summary>Starts a front end, and kills any running one with the same number.</summary>
         private void StartFrontEnd(int pid)
         {
             if (_liveFrontEnds.Find(frontEnd => frontEnd.FrontEndId == pid) is { } earlier)
@@ -138,7 +135,7 @@ public sealed class GroupMulticastTests
             _groupChangeLog.Add(new GroupChange.Join(pid, _lastIncarnationNumber, ""));
         }
 
-        /// <summary>Of what it has sent each other one gets some beginning.</summary>
+        /// <summary>Crashes a front end. Each peer receives a random prefix of the messages in flight.</summary>
         private void KillFrontEnd(SimulatedFrontEnd frontEnd)
         {
             _liveFrontEnds.Remove(frontEnd);
@@ -184,7 +181,7 @@ public sealed class GroupMulticastTests
                 )
             )
             {
-                KillFrontEnd(frontEnd); // It is out, and comes again as another run.
+                KillFrontEnd(frontEnd); // It was removed, and can rejoin only as a new incarnation.
                 return;
             }
 
@@ -245,7 +242,7 @@ public sealed class GroupMulticastTests
             {
                 Assert.True(
                     frontEnd.MulticastStateMachine.Raffle is not null,
-                    $"seed {seed}: run {frontEnd.IncarnationNumber} never learnt what was before it"
+                    $"seed {seed}: incarnation {frontEnd.IncarnationNumber} never received the raffle state"
                 );
                 Assert.True(
                     frontEnd.MulticastStateMachine.Raffle.RequestCount
@@ -256,25 +253,25 @@ public sealed class GroupMulticastTests
                     frontEnd.MulticastStateMachine.Raffle.Entries.SequenceEqual(
                         _liveFrontEnds[0].MulticastStateMachine.Raffle!.Entries
                     ),
-                    $"seed {seed}: other entries"
+                    $"seed {seed}: the raffle entries differ"
                 );
                 Assert.True(
                     frontEnd.DeliveredTimestampsByPosition.All(entry =>
                         !_liveFrontEnds[0].DeliveredTimestampsByPosition.TryGetValue(entry.Key, out var timestamp)
                         || timestamp == entry.Value
                     ),
-                    $"seed {seed}: another order"
+                    $"seed {seed}: the delivery orders differ"
                 );
                 Assert.True(
                     frontEnd
                         .DeliveredTimestampsByPosition.OrderBy(entry => entry.Key)
                         .Select(entry => entry.Value)
                         .SequenceEqual(frontEnd.DeliveredTimestampsByPosition.Values.Order()),
-                    $"seed {seed}: not in the order of the stamps"
+                    $"seed {seed}: delivery is not in timestamp order"
                 );
                 Assert.True(
                     frontEnd.SubmittedRequestTimestamps.All(delivered.Contains),
-                    $"seed {seed}: a request of run {frontEnd.IncarnationNumber} is lost"
+                    $"seed {seed}: a request of incarnation {frontEnd.IncarnationNumber} was lost"
                 );
             }
         }

@@ -1,6 +1,6 @@
 namespace Ordo.Olympics.Tests;
 
-/// <summary>What the guide tells a reader to type works, typed in a shell in the order of the page.</summary>
+/// <summary>Runs the commands of the guide in a shell, in order.</summary>
 [Tier(TestTier.Integration)]
 public sealed class GuideTests(OlympicsUpCommandFixture olympics) : IClassFixture<OlympicsUpCommandFixture>
 {
@@ -14,9 +14,9 @@ public sealed class GuideTests(OlympicsUpCommandFixture olympics) : IClassFixtur
         Assert.Equal("./ordo olympics up", lines[0]);
         foreach (var line in lines.Skip(1))
         {
-            // The dispatcher gives each front-end 0.3 s to respond, which a new process on a busy machine can miss.
+            // The dispatcher gives each front end 0.3 s to respond, which a new process on a busy machine can miss.
             ProcessResult result = null!;
-            await Eventually.TrueAsync("the dispatcher finds a front-end", async () =>
+            await Eventually.TrueAsync("the dispatcher finds a front end", async () =>
             {
                 await using var shell = TestChildProcess.StartShellCommand(
                     olympics.WorkingFolderPath,

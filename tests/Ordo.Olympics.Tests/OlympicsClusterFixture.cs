@@ -3,12 +3,13 @@ using Ordo.Olympics.Api;
 
 namespace Ordo.Olympics.Tests;
 
-/// <summary>All servers of the games, each a process that can be killed; one set for all tests of a class.</summary>
+/// <summary>Runs each Olympics server in a separate process that a test can kill.</summary>
 public class OlympicsClusterFixture : IAsyncLifetime
 {
     public const string ScoreUpdateSecret = "3f7ec58a7fb3617730d1d458de624044";
 
-    public const int ReservedPortCount = 240; // For each server one, one 100 above for its member's peers, and one 200 above for clients of that.
+    // Covers each server's HTTP port, and the ports of its cluster member at offsets 100 and 200.
+    public const int ReservedPortCount = 240;
 
     /// <summary>As with the default ports, the database has the highest address and so loses a tied election.</summary>
     private const int DatabasePortOffset = 30;

@@ -3,7 +3,7 @@ using Ordo.Olympics.Api;
 
 namespace Ordo.Olympics.Tests;
 
-/// <summary><c>ordo olympics up</c>, one for all tests of a class.</summary>
+/// <summary>Runs <c>ordo olympics up</c> once for all tests of a class.</summary>
 public sealed class OlympicsUpCommandFixture : IAsyncLifetime
 {
     private readonly TemporaryFolder _tempFolder = new();
@@ -39,7 +39,7 @@ public sealed class OlympicsUpCommandFixture : IAsyncLifetime
 
     public string GetFrontEndAddress(int number) => $"127.0.0.1:{_basePort + 2 + number}";
 
-    /// <summary>A line that is meant for the standard ports.</summary>
+    /// <summary>Replaces the default ports in a command with the ports of this fixture.</summary>
     public string ReplaceDefaultPorts(string line) =>
         line.Replace(":9000", $":{_basePort}", StringComparison.Ordinal)
             .Replace(":10000", $":{_basePort + 2}", StringComparison.Ordinal)

@@ -2,7 +2,7 @@ using Ordo.Olympics.Core;
 
 namespace Ordo.Olympics.Tests;
 
-/// <summary>The list of all servers: who gets a client, who may begin an election, and who is silent.</summary>
+/// <summary>Tests client assignment, the election lock and failure detection.</summary>
 public sealed class RegistryStateTests
 {
     private readonly RegistryState _registry = new();
@@ -104,7 +104,7 @@ public sealed class RegistryStateTests
 
         Assert.Equal(1, TickDetectorAndApplyChanges(detector));
         Assert.NotNull(_registry.Apply(new RegistryChange.AcquireElectionLock()));
-        _registry.Apply(new RegistryChange.ReleaseElectionLock(Election: 1)); // The late word of the first one.
+        _registry.Apply(new RegistryChange.ReleaseElectionLock(Election: 1)); // This release is stale.
         Assert.Null(_registry.Apply(new RegistryChange.AcquireElectionLock()));
     }
 

@@ -6,7 +6,7 @@ using Ordo.Testing;
 
 namespace Ordo.Olympics.Tests;
 
-/// <summary>What a server does with its copy of the scores besides showing it at once.</summary>
+/// <summary>Tests the score cache, and the raffle that uses the cluster's log.</summary>
 public sealed class ReplicatedScoresTests : IAsyncLifetime
 {
     private OrdoTestMember _ordoTestMember = null!;
@@ -49,7 +49,7 @@ public sealed class ReplicatedScoresTests : IAsyncLifetime
         using var stop = new CancellationTokenSource();
         var reportLoop = multicast.ReportRequestCountsToClusterAsync(stop.Token);
         Enumerable.Range(0, 250).ToList().ForEach(_ => multicast.CountClientRequestForOrdering());
-        await Eventually.TrueAsync("two requests may win", () =>
+        await Eventually.TrueAsync("the raffle has two entries", () =>
             multicast.ClusterLogRaffleAndWinners.Raffle.Entries.Count == 2
         );
         Assert.Equal(("(100, 3)", "(200, 3)"), (multicast.ChooseRaffleWinner(0), multicast.ChooseRaffleWinner(0.5)));

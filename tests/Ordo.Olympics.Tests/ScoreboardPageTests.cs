@@ -4,7 +4,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Ordo.Olympics.Tests;
 
-/// <summary>The pages as Chromium shows them, of servers that one command has started.</summary>
+/// <summary>Tests the web pages of <c>ordo olympics up</c> in Chromium.</summary>
 [Tier(TestTier.Integration)]
 public sealed class ScoreboardPageTests(ChromiumFixture chromium, OlympicsUpCommandFixture olympics)
     : IClassFixture<ChromiumFixture>,
@@ -16,15 +16,15 @@ public sealed class ScoreboardPageTests(ChromiumFixture chromium, OlympicsUpComm
         var (page, browserErrors) = await OpenPageAsync("");
         browserErrors.IgnoreNetworkErrors = true;
         await Expect(page.Locator("#state")).ToHaveTextAsync($"live from {olympics.GetFrontEndAddress(0)}");
-        await page.GetByRole(AriaRole.Button, new() { Name = "Kill Front-end 0" }).ClickAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Kill Front end 0" }).ClickAsync();
         await Expect(page.Locator("#state")).ToHaveTextAsync($"live from {olympics.GetFrontEndAddress(1)}");
         await Eventually.TrueAsync("a score is set", async () =>
             $"{(await olympics.CallFrontEndAsync(1, $"setScore/Luge/3/4711/{OlympicsClusterFixture.ScoreUpdateSecret}"))?["response"]}"
             == "success"
         );
         await Expect(page.Locator("#scores")).ToContainTextAsync("4711");
-        await page.GetByRole(AriaRole.Button, new() { Name = "Start Front-end 0" }).ClickAsync();
-        await Expect(page.GetByRole(AriaRole.Button, new() { Name = "Kill Front-end 0" })).ToBeVisibleAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Start Front end 0" }).ClickAsync();
+        await Expect(page.GetByRole(AriaRole.Button, new() { Name = "Kill Front end 0" })).ToBeVisibleAsync();
         browserErrors.AssertNoErrors();
     }
 
@@ -35,7 +35,7 @@ public sealed class ScoreboardPageTests(ChromiumFixture chromium, OlympicsUpComm
         var (page, browserErrors) = await OpenPageAsync("cacofonix");
         await page.GetByLabel("Your secret").FillAsync("guess");
         await page.Keyboard.PressAsync("Enter");
-        await Expect(page.Locator("#result")).ToHaveTextAsync("That is not the secret.");
+        await Expect(page.Locator("#result")).ToHaveTextAsync("Incorrect secret.");
         await page.GetByLabel("Your secret").FillAsync(OlympicsClusterFixture.ScoreUpdateSecret);
         await page.Keyboard.PressAsync("Enter");
         await page.GetByRole(AriaRole.Button, new() { Name = "Silver for Rome" }).ClickAsync();
@@ -59,7 +59,7 @@ public sealed class ScoreboardPageTests(ChromiumFixture chromium, OlympicsUpComm
         await page.GetByRole(AriaRole.Button, new() { Name = "Send requests" }).ClickAsync();
         await Eventually.TrueAsync("both orders have all requests", async () =>
             await page.Locator("#order-0 .count").InnerTextAsync()
-            == $"{await page.Locator("#order-1 .count").InnerTextAsync()}, by which the raffle goes"
+            == $"{await page.Locator("#order-1 .count").InnerTextAsync()}, used for the raffle"
         );
         browserErrors.AssertNoErrors();
     }

@@ -5,7 +5,7 @@ using Ordo.Systems.Hosting;
 
 namespace Ordo.Olympics.Tests;
 
-/// <summary>Any server may die under load, and come back: nobody loses a medal that was acknowledged.</summary>
+/// <summary>Tests that the system recovers from server failures without losing acknowledged updates.</summary>
 [Tier(TestTier.Integration)]
 public sealed class ServerFailureTests(OlympicsClusterFixture olympics) : IClassFixture<OlympicsClusterFixture>
 {
@@ -34,10 +34,10 @@ public sealed class ServerFailureTests(OlympicsClusterFixture olympics) : IClass
     public async Task A_paused_front_end_rejoins_the_multicast()
     {
         UnixProcess.Suspend(olympics.GetServerProcessId("frontend 0"));
-        await Eventually.TrueAsync("the order goes on without it", async () =>
+        await Eventually.TrueAsync("the multicast continues without front end 0", async () =>
             await SendRequestAndCheckDeliveryAsync(1)
         );
-        await Eventually.TrueAsync("its silence is noticed", async () =>
+        await Eventually.TrueAsync("front end 0 is marked unresponsive", async () =>
             (await olympics.CallServerAsync(olympics.DispatcherAddress, "getAllFrontEndServers"))
                 ?["servers"]?.AsArray()
                 .Count == 1
@@ -72,12 +72,12 @@ public sealed class ServerFailureTests(OlympicsClusterFixture olympics) : IClass
             $"{(await olympics.CallServerAsync(olympics.FrontEndAddresses[1], $"setScore/Luge/4/5/{OlympicsClusterFixture.ScoreUpdateSecret}"))?["response"]}"
             == "success"
         );
-        await Eventually.TrueAsync("it is told", () => received.Contains("pushUpdate/Luge/4/5"));
+        await Eventually.TrueAsync("the client receives the update", () => received.Contains("pushUpdate/Luge/4/5"));
         await olympics.RestartServerAsync("frontend 0");
         await olympics.WaitUntilAllServersRegisteredAsync();
     }
 
-    /// <summary>Whether a request to a front-end comes into the order of all of them.</summary>
+    /// <summary>Sends a request, and returns whether the front end's count of delivered requests increases.</summary>
     private async Task<bool> SendRequestAndCheckDeliveryAsync(int frontEnd)
     {
         var before = await GetDeliveredCountAsync();

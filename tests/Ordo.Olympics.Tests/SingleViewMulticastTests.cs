@@ -4,7 +4,7 @@ using Ordo.Systems.Core;
 
 namespace Ordo.Olympics.Tests;
 
-/// <summary>Front-ends that take requests, over channels of any speed, while some of them die.</summary>
+/// <summary>Simulates the multicast within one view, with arbitrary message delays and crashes.</summary>
 public sealed class SingleViewMulticastTests
 {
     [Fact]
@@ -85,7 +85,7 @@ public sealed class SingleViewMulticastTests
         }
 
         /// <summary>
-        /// A front-end ends: of what it has sent each other one gets some beginning, and then sees the channel end.
+        /// Crashes a member. Each peer receives a random prefix of its messages, and then detects the failure.
         /// </summary>
         private void KillMember(int pid)
         {
@@ -139,18 +139,18 @@ public sealed class SingleViewMulticastTests
         private void AssertInvariants()
         {
             var longest = _deliveredTimestampsByMember[LiveMemberIds.First()];
-            Assert.True(longest.SequenceEqual(longest.Order()), $"seed {_seed}: not in the order of the stamps");
+            Assert.True(longest.SequenceEqual(longest.Order()), $"seed {_seed}: delivery is not in timestamp order");
             foreach (var pid in Enumerable.Range(0, _memberCount))
             {
                 Assert.True(
                     longest
                         .Take(_deliveredTimestampsByMember[pid].Count)
                         .SequenceEqual(_deliveredTimestampsByMember[pid]),
-                    $"seed {_seed}: {pid} has another order"
+                    $"seed {_seed}: member {pid} delivered in a different order"
                 );
                 Assert.True(
                     _crashedMemberIds.Contains(pid) || _deliveredTimestampsByMember[pid].Count == longest.Count,
-                    $"seed {_seed}: {pid} lacks some"
+                    $"seed {_seed}: member {pid} missed requests"
                 );
             }
 
@@ -158,7 +158,7 @@ public sealed class SingleViewMulticastTests
                 _submittedRequestTimestamps
                     .Where(timestamp => !_crashedMemberIds.Contains(timestamp.Sender))
                     .All(longest.Contains),
-                $"seed {_seed}: a request of the living is lost"
+                $"seed {_seed}: a request of a live member was lost"
             );
         }
 

@@ -11,9 +11,7 @@ using Ordo.Testing;
 
 namespace Ordo.Olympics.Tests;
 
-/// <summary>
-/// Two front-ends, the database and the dispatcher as their clients see them, over HTTP.
-/// </summary>
+/// <summary>Tests the HTTP endpoints of two front ends, the database and the dispatcher.</summary>
 public sealed class TierEndpointsTests : IAsyncLifetime
 {
     private const string ScoreUpdateSecret = "3f7ec58a7fb3617730d1d458de624044";
@@ -139,7 +137,7 @@ public sealed class TierEndpointsTests : IAsyncLifetime
         var pendingResponse = CallServerAsync(_frontEndAddresses[0], request);
         await Eventually.TrueAsync("it is answered", () =>
         {
-            _timeProvider.Advance(TimeSpan.FromSeconds(1)); // A wrong secret has to wait.
+            _timeProvider.Advance(TimeSpan.FromSeconds(1)); // The response to a wrong secret is delayed.
             return pendingResponse.IsCompleted;
         });
         var response = await pendingResponse;

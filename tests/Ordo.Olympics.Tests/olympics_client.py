@@ -57,7 +57,7 @@ def each_request_is_counted_once_for_the_raffle():
 def increments_are_exact():
     run_concurrently(1000, lambda number: expect_success(call(front_ends[number % len(front_ends)], "incrementMedalTally", "Gaul", "gold", secret)))
     tally = lambda: call(database, "query_medal_tally_by_team", "Gaul")["medals"]
-    wait_until(lambda: tally()["Gold"] >= 1000)  # The database's replica can lag behind the front-ends.
+    wait_until(lambda: tally()["Gold"] >= 1000)  # The database's replica can lag behind the front ends.
     assert tally() == {"Bronze": 0, "Silver": 0, "Gold": 1000}
 
 
@@ -69,7 +69,7 @@ def scores_can_be_set_and_read():
 
 
 def clients_are_balanced():
-    # The dispatcher skips a front-end that misses its short ping, so a round on a busy machine can be uneven.
+    # The dispatcher skips a front end that misses its short ping, so a round on a busy machine can be uneven.
     def round_is_even():
         responses = [call(dispatcher, "getServer") for _ in range(20)]
         assigned = [response["server"] for response in responses if response["response"] == "success"]

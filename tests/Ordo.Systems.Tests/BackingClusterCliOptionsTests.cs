@@ -4,7 +4,6 @@ using Ordo.CommandLine;
 
 namespace Ordo.Systems.Tests;
 
-/// <summary>What a system stands on, as its user says it.</summary>
 public sealed class BackingClusterCliOptionsTests : IDisposable
 {
     private readonly TemporaryFolder _temporaryDataFolder = new();
@@ -40,7 +39,7 @@ public sealed class BackingClusterCliOptionsTests : IDisposable
             _options.ConnectOrStartEmbeddedAsync(Parse("--server", server), TestContext.Current.CancellationToken)
         );
         Assert.Equal(
-            $"no member of a cluster answers at {server}: 'ordo up' shows the address of each (api).",
+            $"No cluster member responded at {server}. Check the address, or start a cluster with 'ordo up'.",
             failure.Message
         );
     }

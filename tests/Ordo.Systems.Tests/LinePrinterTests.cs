@@ -2,7 +2,6 @@ using System.Globalization;
 
 namespace Ordo.Systems.Tests;
 
-/// <summary>Lines for a reader that is slow.</summary>
 public sealed class LinePrinterTests
 {
     private const int QueueCapacity = 10;
@@ -55,7 +54,9 @@ public sealed class LinePrinterTests
 
     private static string FormatLine(int number) => number.ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>Prints lines of which the reader takes the first, and the others once all are printed.</summary>
+    /// <summary>
+    /// Blocks the writer on the first line, queues the other lines, and returns what is finally written.
+    /// </summary>
     private static async Task<string[]> PrintToBlockedWriterAsync(LinePrinterOptions options, int count)
     {
         using var writer = new BlockingWriter();
@@ -74,7 +75,7 @@ public sealed class LinePrinterTests
         return writer.ToString().Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries);
     }
 
-    /// <summary>Takes no line before it is released.</summary>
+    /// <summary>Blocks every write until the test calls <see cref="Unblock"/>.</summary>
     private sealed class BlockingWriter : StringWriter
     {
         private readonly TaskCompletionSource _firstWriteStartedSignal = new(
@@ -89,7 +90,7 @@ public sealed class LinePrinterTests
         public override void WriteLine(string? value)
         {
             _firstWriteStartedSignal.TrySetResult();
-            _unblockSignal.Task.GetAwaiter().GetResult(); // A writer has no other way to be slow.
+            _unblockSignal.Task.GetAwaiter().GetResult(); // WriteLine is synchronous, so it must block.
             base.WriteLine(value);
         }
     }

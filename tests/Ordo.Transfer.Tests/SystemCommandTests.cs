@@ -1,6 +1,5 @@
 namespace Ordo.Transfer.Tests;
 
-/// <summary>The verb of the system.</summary>
 public sealed class SystemCommandTests
 {
     [Fact]

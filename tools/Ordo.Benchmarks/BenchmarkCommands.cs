@@ -349,7 +349,8 @@ internal static class BenchmarkCommands
                     stop
                 );
                 Console.Out.WriteLine(
-                    $"{ids} distinct IDs, {perSecond:F0} per second. Servers were skipped {sequencer.SkippedServerCount} times."
+                    $"{ids} distinct IDs, {perSecond:F0} per second. "
+                        + $"Servers were skipped {sequencer.SkippedServerCount} times."
                 );
                 return 0;
             }

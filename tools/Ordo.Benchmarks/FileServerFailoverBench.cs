@@ -36,7 +36,8 @@ internal sealed class FileServerFailoverBench(int firstPort)
         var rounds = CliOptions.IntegerOption("--rounds", "How often the leader is killed. Default 10.", 1, 1000);
         var command = new CliCommand(
             "files-failover",
-            "Kills the leader of three file servers with SIGKILL, and measures the time until the next command succeeds.",
+            "Kills the leader of three file servers with SIGKILL, and measures the time until the next "
+                + "command succeeds.",
             "dotnet run -c Release --project tools/Ordo.Benchmarks -- files-failover --rounds 20"
         )
         {
@@ -53,7 +54,8 @@ internal sealed class FileServerFailoverBench(int firstPort)
                 var times = await bench.MeasureFailoverTimesAsync((int)(parsed.GetValue(rounds) ?? 10), stop);
                 times.Sort();
                 Console.Out.WriteLine(
-                    $"{times.Count} failovers: median {times[times.Count / 2]:F0} ms, maximum {times[^1]:F0} ms. No change was lost or duplicated."
+                    $"{times.Count} failovers: median {times[times.Count / 2]:F0} ms, maximum {times[^1]:F0} ms. "
+                        + "No change was lost or duplicated."
                 );
             })
         );

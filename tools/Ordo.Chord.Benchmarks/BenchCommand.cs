@@ -5,26 +5,22 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Benchmarks;
 
-/// <summary>
-/// <c>dotnet run -c Release --project tools/Ordo.Chord.Benchmarks -- bench</c>: how many keys one client finds over one
-/// connection, and how fast a ring heals.
-/// </summary>
+/// <summary>Measures a ring's throughput over one client connection, and its recovery time after a crash.</summary>
 internal static class BenchCommand
 {
-    /// <summary>Builds the verb.</summary>
     public static CliCommand Create()
     {
-        var nodes = CliOptions.IntegerOption("--nodes", "How many processes. Default 6.", 1, 32);
+        var nodes = CliOptions.IntegerOption("--nodes", "Number of node processes. Default 6.", 1, 32);
         var callers = new Option<string>("--callers")
         {
-            Description = "How many call at once over the one connection, one run for each number.",
+            Description = "Numbers of concurrent callers on the connection. Each number is a separate run.",
             HelpName = "N,…",
             DefaultValueFactory = _ => "1,64",
         };
-        var seconds = CliOptions.SecondsOption("--seconds", "How long each run takes. Default 4.", 0.1, 600);
-        var warmUp = CliOptions.SecondsOption("--warm-up", "How long each is warmed up before. Default 2.", 0, 600);
-        var keys = CliOptions.IntegerOption("--keys", "How many keys are saved and found. Default 1000.", 1, 1_000_000);
-        var kills = CliOptions.IntegerOption("--kills", "How many nodes are killed at the end. Default 2.", 0, 16);
+        var seconds = CliOptions.SecondsOption("--seconds", "Duration of each run. Default 4.", 0.1, 600);
+        var warmUp = CliOptions.SecondsOption("--warm-up", "Warm-up time before each run. Default 2.", 0, 600);
+        var keys = CliOptions.IntegerOption("--keys", "Number of keys to look up. Default 1000.", 1, 1_000_000);
+        var kills = CliOptions.IntegerOption("--kills", "Number of nodes to kill at the end. Default 2.", 0, 16);
         var basePort = CliOptions.IntegerOption(
             "--base-port",
             "Node i listens on base + 10·i. Default 7600.",
@@ -34,9 +30,10 @@ internal static class BenchCommand
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "bench",
-            "Starts a ring of processes and measures it: finds and saves of one client over one connection, and how long keys are out of reach after a node is killed.",
+            "Start a ring, and measure find and save throughput and the recovery time after a node is killed.",
             "dotnet run -c Release --project tools/Ordo.Chord.Benchmarks -- bench",
-            "dotnet run -c Release --project tools/Ordo.Chord.Benchmarks -- bench --nodes 3 --callers 1,16,256 --seconds 10 --json"
+            "dotnet run -c Release --project tools/Ordo.Chord.Benchmarks -- bench --nodes 3 --callers 1,16,256 "
+                + "--seconds 10 --json"
         )
         {
             nodes,
@@ -93,7 +90,7 @@ internal static class BenchCommand
             }
             catch (RpcException failure)
             {
-                throw new CommandException($"the ring of the bench answers no more: {failure.Status.Detail}.");
+                throw new CommandException($"a request to the benchmark ring failed: {failure.Status.Detail}.");
             }
         }
 
@@ -133,7 +130,7 @@ internal static class BenchCommand
         foreach (var kill in result.KeyRecoveryTimesAfterKill)
         {
             Console.Out.WriteLine(
-                $"A node was killed: after {kill.TotalSeconds:F2} s all {options.KeyCount} keys had been found again."
+                $"All {options.KeyCount} keys were found again {kill.TotalSeconds:F2} s after a node was killed."
             );
         }
 
@@ -159,7 +156,7 @@ internal static class BenchCommand
                 && number is >= 1 and <= 4096
                     ? number
                     : throw new CommandException(
-                        $"--callers must be numbers from 1 to 4096 with commas between, not '{text}'.",
+                        $"--callers must be comma-separated numbers from 1 to 4096, not '{text}'.",
                         CommandException.UsageExitCode
                     )
             );

@@ -2,27 +2,26 @@ using System.Diagnostics;
 
 namespace Ordo.Chord.Benchmarks;
 
-/// <summary>What a load was answered.</summary>
-/// <param name="CallCount">How many calls ended well.</param>
-/// <param name="DurationSeconds">How long it took.</param>
-/// <param name="P50Ms">Half of the calls took no longer.</param>
-/// <param name="P99Ms">99 of 100 took no longer.</param>
+/// <summary>The throughput and latency of one run.</summary>
+/// <param name="CallCount">The number of completed calls.</param>
+/// <param name="DurationSeconds">The duration of the run.</param>
+/// <param name="P50Ms">The median latency.</param>
+/// <param name="P99Ms">The 99th percentile latency.</param>
 internal sealed record CallStatistics(long CallCount, double DurationSeconds, double P50Ms, double P99Ms)
 {
-    /// <summary>Calls in a second.</summary>
     public double CallsPerSecond => CallCount / DurationSeconds;
 }
 
-/// <summary>Callers that call one after the other, each with the next number, for a time.</summary>
+/// <summary>Runs concurrent callers, each of which starts a call as soon as its previous call completes.</summary>
 internal static class LoadGenerator
 {
-    /// <summary>How many times are kept for the percentiles; a run that makes more keeps the first ones.</summary>
+    /// <summary>The sample limit. Later calls do not contribute to the percentiles.</summary>
     private const int MaxLatencySamples = 4_000_000;
 
     /// <summary>Runs the load.</summary>
-    /// <param name="callers">How many call at once.</param>
-    /// <param name="duration">For how long.</param>
-    /// <param name="call">One call; gets its number.</param>
+    /// <param name="callers">The number of concurrent callers.</param>
+    /// <param name="duration">The duration of the run.</param>
+    /// <param name="call">Makes one call, given a unique call number.</param>
     public static async Task<CallStatistics> RunAsync(int callers, TimeSpan duration, Func<long, Task> call)
     {
         var latenciesMs = new float[MaxLatencySamples];

@@ -2,7 +2,7 @@ using System.CommandLine;
 using Ordo.Chord;
 using Ordo.Chord.Benchmarks;
 
-// The nodes of the ring are this program again.
+// The benchmark starts each node by running this executable, so it must include the chord command.
 return new RootCommand("Measures a ring.") { BenchCommand.Create(), SystemCommand.Create() }
     .Parse(args)
     .Invoke();

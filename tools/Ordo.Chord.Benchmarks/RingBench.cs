@@ -7,12 +7,10 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Benchmarks;
 
-/// <summary>What was measured on a ring of processes.</summary>
-/// <param name="FindStatistics">For each number of callers over one connection, the rates of <c>find</c>.</param>
-/// <param name="PutStatistics">The same of saving new keys, acknowledged by all holders.</param>
-/// <param name="KeyRecoveryTimesAfterKill">
-/// For each node that was killed: how long until every key of the bench was found again through the asked node.
-/// </param>
+/// <summary>The results of the ring benchmark.</summary>
+/// <param name="FindStatistics">The statistics of <c>find</c> for each caller count.</param>
+/// <param name="PutStatistics">The statistics of saving new keys to all replicas, for each caller count.</param>
+/// <param name="KeyRecoveryTimesAfterKill">The time after each kill until every key was found again.</param>
 internal sealed record RingBenchResult(
     IReadOnlyList<(int Callers, CallStatistics Rates)> FindStatistics,
     IReadOnlyList<(int Callers, CallStatistics Rates)> PutStatistics,
@@ -29,7 +27,7 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
 
     private readonly List<ChildProcess> _nodeProcesses = [];
 
-    /// <summary>Starts the ring, measures, and ends it.</summary>
+    /// <summary>Starts the ring and runs all measurements. The ring runs until this object is disposed.</summary>
     public async Task<RingBenchResult> StartRingAndMeasureAsync(Action<string> progress, CancellationToken stop)
     {
         for (var i = 1; i <= options.NodeCount; i++)
@@ -93,12 +91,13 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
             var key = GetKeyName((int)(number % options.KeyCount));
             if (!(await client.FindAsync(key, stop)).State)
             {
-                throw new CommandException($"the key '{key}' was saved and is not found: the ring lost it.");
+                throw new CommandException($"the key '{key}' was saved, but the ring cannot find it.");
             }
         });
 
     /// <summary>
-    /// Kills nodes one after the other, the asked one never, and waits each time until every key is found.
+    /// Kills nodes one at a time, and measures the time until every key is found again. The node that the client is
+    /// connected to is never killed.
     /// </summary>
     private async Task<IReadOnlyList<TimeSpan>> KillNodesAndMeasureRecoveryAsync(
         LegacyProtocolClient client,
@@ -121,7 +120,8 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
                 if (stopwatch.Elapsed > RecoveryTimeout)
                 {
                     throw new CommandException(
-                        $"{missing.Count} keys are not found {RecoveryTimeout.TotalSeconds} s after a node was killed."
+                        $"{missing.Count} keys were not found within {RecoveryTimeout.TotalSeconds} s after a "
+                            + "node was killed."
                     );
                 }
 
@@ -138,9 +138,7 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
         return recoveryTimes;
     }
 
-    /// <summary>
-    /// Waits until the copies stand on as many nodes as they should: until then a further kill is one too many.
-    /// </summary>
+    /// <summary>Waits until every key is fully replicated. Killing another node earlier could lose keys.</summary>
     private async Task WaitUntilFullyReplicatedAsync(CancellationToken stop)
     {
         _ = HostAndPort.TryParse(GetNodeAddress(1), out var first);
@@ -163,7 +161,7 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
         }
 
         throw new CommandException(
-            $"the keys are not on {copies} nodes each {RecoveryTimeout.TotalSeconds} s after a node was killed."
+            $"keys did not have {copies} replicas within {RecoveryTimeout.TotalSeconds} s after a node was killed."
         );
     }
 
@@ -175,7 +173,7 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
         }
         catch (RpcException)
         {
-            // The ring is being mended: that time is what is measured.
+            // Requests can fail while the ring recovers. This counts toward the recovery time.
             return false;
         }
     }

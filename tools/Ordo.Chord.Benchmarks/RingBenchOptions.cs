@@ -1,11 +1,11 @@
 namespace Ordo.Chord.Benchmarks;
 
-/// <summary>What is measured.</summary>
-/// <param name="NodeCount">How many processes.</param>
+/// <summary>The settings of the ring benchmark.</summary>
+/// <param name="NodeCount">The number of node processes.</param>
 /// <param name="BasePort">Node i listens on base + 10·i.</param>
 /// <param name="CallerCounts">Numbers of callers, one run for each.</param>
 /// <param name="MeasurementDuration">How long each run takes.</param>
-/// <param name="WarmUpDuration">How long it is warmed up before.</param>
+/// <param name="WarmUpDuration">The warm-up time before each run.</param>
 /// <param name="KeyCount">How many keys are saved and found.</param>
 /// <param name="NodeKillCount">How many nodes are killed at the end, one after the other.</param>
 internal sealed record RingBenchOptions(
@@ -18,6 +18,6 @@ internal sealed record RingBenchOptions(
     int NodeKillCount
 )
 {
-    /// <summary>On how many nodes each key is: the default of a node.</summary>
+    /// <summary>The number of nodes that store each key. It must match the nodes' default.</summary>
     public int ReplicationFactor { get; } = 3;
 }

@@ -9,6 +9,6 @@ return args switch
 
 static int PrintUsage()
 {
-    Console.Error.WriteLine("Ordo.Chord.Simulator: expected `simulate`; README.md says more.");
+    Console.Error.WriteLine("Ordo.Chord.Simulator: expected `simulate`. See README.md for usage.");
     return 2;
 }

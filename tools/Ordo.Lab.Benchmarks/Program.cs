@@ -2,8 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Microsoft.Playwright;
 
-// What a visitor of the lab waits for, in the distribution's Chromium: `dotnet run -c Release --project
-// tools/Ordo.Lab.Benchmarks`, beside an `ordo lab`.
+// Measures the lab's response times in the system's Chromium. Start `ordo lab` before running this program.
 const int Rounds = 5;
 var address = args.Length > 0 ? args[0] : "http://localhost:7480/";
 
@@ -12,9 +11,9 @@ await using var browser = await playwright.Chromium.LaunchAsync(
     new() { ExecutablePath = "/usr/bin/chromium", Args = ["--no-sandbox"] }
 );
 
-await MeasureAndPrintAsync("from the address to a leader on the page", async () =>
+await MeasureAndPrintAsync("page load until a leader is shown", async () =>
 {
-    await using var context = await browser.NewContextAsync(); // With nothing in its cache.
+    await using var context = await browser.NewContextAsync(); // A new context has an empty cache.
     var page = await context.NewPageAsync();
     return await TimeAsync(async () =>
     {
@@ -27,37 +26,36 @@ var labPage = await browser.NewPageAsync();
 await labPage.GotoAsync($"{address}#seed=7&members=5&at=130");
 await labPage.WaitForSelectorAsync("#diagram:not([hidden])", new() { Timeout = 120_000 });
 
-await MeasureAndPrintAsync(
-    "longest time between two pictures in 10 s of real time, 5 members, 50 requests/s",
-    async () =>
-    {
-        await labPage.SelectOptionAsync("#speed", "1");
-        await labPage.ClickAsync("#play");
-        var longestFrameGapMs = await labPage.EvaluateAsync<double>(
-            """
-            () => new Promise(done => {
-              const clock = document.getElementById('now');
-              let [first, before, longest, text] = [performance.now(), performance.now(), 0, ''];
-              const look = now => {
-                if (clock.textContent !== text) {
-                  longest = Math.max(longest, now - before);
-                  before = now;
-                  text = clock.textContent;
-                }
-                now - first < 10000 ? requestAnimationFrame(look) : done(longest);
-              };
-              requestAnimationFrame(look);
-            })
-            """
-        );
-        await labPage.ClickAsync("#play");
-        return longestFrameGapMs;
-    }
+await MeasureAndPrintAsync("longest time between frames in 10 s of real time, 5 members, 50 requests/s", async () =>
+{
+    await labPage.SelectOptionAsync("#speed", "1");
+    await labPage.ClickAsync("#play");
+    var longestFrameGapMs = await labPage.EvaluateAsync<double>(
+        """
+        () => new Promise(done => {
+          const clock = document.getElementById('now');
+          let [first, before, longest, text] = [performance.now(), performance.now(), 0, ''];
+          const look = now => {
+            if (clock.textContent !== text) {
+              longest = Math.max(longest, now - before);
+              before = now;
+              text = clock.textContent;
+            }
+            now - first < 10000 ? requestAnimationFrame(look) : done(longest);
+          };
+          requestAnimationFrame(look);
+        })
+        """
+    );
+    await labPage.ClickAsync("#play");
+    return longestFrameGapMs;
+});
+
+await MeasureAndPrintAsync("seeking backward", async () =>
+    await TimeAsync(() => SeekAsync(Random.Shared.Next(1, 120)))
 );
 
-await MeasureAndPrintAsync("looking back", async () => await TimeAsync(() => SeekAsync(Random.Shared.Next(1, 120))));
-
-await MeasureAndPrintAsync("going on from a minute back", async () =>
+await MeasureAndPrintAsync("resuming from one minute earlier", async () =>
 {
     var end = await labPage.EvaluateAsync<double>("() => document.querySelector('#timeline').max / 1000");
     await SeekAsync((int)end - 60);

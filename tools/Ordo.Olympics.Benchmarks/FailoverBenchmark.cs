@@ -5,8 +5,7 @@ using System.Text.Json.Nodes;
 namespace Ordo.Olympics.Benchmarks;
 
 /// <summary>
-/// Kills each server of a running <c>ordo olympics up</c> by the button of its scoreboard, and measures how long
-/// callers wait.
+/// Kills each server of a running <c>ordo olympics up</c> through the scoreboard's API, and measures the downtime.
 /// </summary>
 internal sealed class FailoverBenchmark(string dispatcher, string secret) : IDisposable
 {
@@ -18,7 +17,9 @@ internal sealed class FailoverBenchmark(string dispatcher, string secret) : IDis
         Timeout = TimeSpan.FromSeconds(1),
     };
 
-    /// <summary>Gives for each server the longest time in which a caller got no medal counted.</summary>
+    /// <summary>
+    /// Returns, for each killed server, the longest time that any client went without a successful update.
+    /// </summary>
     public async IAsyncEnumerable<(string Server, TimeSpan Downtime)> RunAsync(
         [EnumeratorCancellation] CancellationToken stop
     )
@@ -81,7 +82,7 @@ internal sealed class FailoverBenchmark(string dispatcher, string secret) : IDis
 
         return Stopwatch.GetElapsedTime(lastSuccessAt) is var sinceLastSuccess && sinceLastSuccess > longest
             ? sinceLastSuccess
-            : longest; // It may never have gone on.
+            : longest; // The final interval counts too, because the service may not have recovered.
     }
 
     private async Task<JsonNode?> GetJsonOrNullAsync(string server, string request, CancellationToken stop)

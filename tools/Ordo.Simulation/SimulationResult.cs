@@ -38,7 +38,8 @@ internal sealed class SimulationResult
 
     /// <summary>Where and why it failed, in one line.</summary>
     public string FailureMessage =>
-        $"seed {Seed} ({ProfileSummary}) at {SimulatedTime.TotalSeconds:F6} s, event {EventCount}: {Violation!.Message}";
+        $"seed {Seed} ({ProfileSummary}) at {SimulatedTime.TotalSeconds:F6} s, event {EventCount}: "
+        + $"{Violation!.Message}";
 
     /// <summary>Runs a seed. The seed and the optional fault theme determine the whole run.</summary>
     public static SimulationResult RunSeed(ulong seed, string? theme = null, TextWriter? trace = null)

@@ -3,58 +3,52 @@ using Ordo.CommandLine;
 
 namespace Ordo.Transfer.Benchmarks;
 
-/// <summary>
-/// <c>dotnet run -c Release --project tools/Ordo.Transfer.Benchmarks --</c>: the rate over the loopback, and over
-/// networks that lose and delay.
-/// </summary>
+/// <summary>Measures file transfer throughput over loopback and over simulated networks with loss and delay.</summary>
 internal static class BenchCommand
 {
     private const double Million = 1e6;
 
-    /// <summary>Builds the verb.</summary>
     public static CliCommand Create()
     {
         var size = CliOptions.IntegerOption(
             "--size",
-            "The file of the loopback, in million bytes. Default 1000.",
+            "File size for the loopback benchmark, in MB. Default 1000.",
             1,
             100_000
         );
         var networkFileSize = CliOptions.IntegerOption(
             "--network-file-size",
-            "The file of the networks, in million bytes. Default 20.",
+            "File size for the simulated networks, in MB. Default 20.",
             1,
             10_000
         );
         var timeLimit = CliOptions.SecondsOption(
             "--time-limit",
-            "How long one transfer by the slow protocols may take; what has arrived by then tells their rate. Default 20.",
+            "Time limit for a stop-and-wait or TFTP transfer. Partial transfers still yield a rate. Default 20.",
             1,
             3_600
         );
-        var peer = new Option<bool>("--tftp")
-        {
-            Description = "Measure the TFTP of the distribution beside it, through the same networks.",
-        };
+        var peer = new Option<bool>("--tftp") { Description = "Also measure tftp-hpa on the simulated networks." };
         var directory = new Option<string?>("--dir")
         {
-            Description = "Where its files go, in a folder that is removed. Default: the directory of temporary files.",
+            Description = "Parent directory for temporary files. Default: the system's temporary directory.",
             HelpName = "DIR",
         };
         var chart = new Option<string?>("--chart")
         {
-            Description = "Draw the networks into this file, as SVG.",
+            Description = "Write an SVG chart of the simulated network results to this file.",
             HelpName = "FILE",
         };
         var only = new Option<string?>("--only")
         {
-            Description = "Only the part of that name: loopback, networks or fairness.",
+            Description = "Run only one benchmark: loopback, networks or fairness.",
             HelpName = "PART",
         };
         only.AcceptOnlyFromAmong("loopback", "networks", "fairness");
         var command = new CliCommand(
             "bench",
-            "Measures transfers: over the loopback beside what UDP alone carries, through a relay that loses 0, 1, 5 and 20 % at round trips of 0, 20 and 100 ms, and two at once through a narrow one.",
+            "Measure transfer throughput over loopback and over networks with up to 20% loss and 100 ms round trips. "
+                + "Also measure how fairly two transfers share a bottleneck.",
             "dotnet run -c Release --project tools/Ordo.Transfer.Benchmarks --",
             "dotnet run -c Release --project tools/Ordo.Transfer.Benchmarks -- --tftp --only networks"
         )
@@ -96,7 +90,7 @@ internal static class BenchCommand
         return command;
     }
 
-    /// <summary>Measures in a folder that is removed, also when somebody stops it.</summary>
+    /// <summary>Runs a benchmark in a temporary folder, which is deleted even if the run is canceled.</summary>
     private static int RunInTempFolder(string? directory, Action<TransferBenchmark> measure)
     {
         using var stop = new ShutdownSignals();
@@ -109,7 +103,7 @@ internal static class BenchCommand
         }
         catch (OperationCanceledException)
         {
-            throw new CommandException("stopped.");
+            throw new CommandException("the benchmark was canceled.");
         }
         finally
         {

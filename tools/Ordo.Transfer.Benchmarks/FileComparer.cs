@@ -2,10 +2,9 @@ using System.Security.Cryptography;
 
 namespace Ordo.Transfer.Benchmarks;
 
-/// <summary>Whether two files have the same content.</summary>
 internal static class FileComparer
 {
-    /// <summary>Compares them by their SHA-256.</summary>
+    /// <summary>Compares two files by their SHA-256 hashes.</summary>
     public static bool HaveSameContent(string firstPath, string secondPath) =>
         File.Exists(secondPath) && ComputeDigest(firstPath).AsSpan().SequenceEqual(ComputeDigest(secondPath));
 

@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Ordo.Transfer.Benchmarks;
 
-/// <summary>A server and its client, whoever wrote them.</summary>
+/// <summary>The server and client of a file transfer implementation to measure.</summary>
 internal interface ITransferUnderTest : IDisposable
 {
     /// <summary>Where the server listens.</summary>
@@ -10,8 +10,8 @@ internal interface ITransferUnderTest : IDisposable
 
     /// <summary>Sends a file.</summary>
     /// <param name="file">The file.</param>
-    /// <param name="to">The server, or a relay before it.</param>
-    /// <param name="timeLimit">How long it may take.</param>
-    /// <param name="stop">Ends it before; what it returns then means nothing.</param>
+    /// <param name="to">The address of the server, or of a relay in front of it.</param>
+    /// <param name="timeLimit">The maximum duration of the transfer.</param>
+    /// <param name="stop">Cancels the transfer, which makes the result invalid.</param>
     TransferMeasurement MeasureFileTransfer(string file, IPEndPoint to, TimeSpan timeLimit, CancellationToken stop);
 }

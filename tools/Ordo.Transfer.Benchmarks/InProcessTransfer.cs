@@ -10,7 +10,7 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Benchmarks;
 
-/// <summary>A receiver and a sender of ours in this process, each with its threads, over the loopback.</summary>
+/// <summary>Runs Ordo's sender and receiver in this process, connected over loopback.</summary>
 internal sealed class InProcessTransfer : ITransferUnderTest
 {
     private readonly string _receiveDirectory;
@@ -22,10 +22,10 @@ internal sealed class InProcessTransfer : ITransferUnderTest
     private readonly Thread _receiverThread;
 
     /// <summary>Starts the receiver.</summary>
-    /// <param name="directory">Where files go.</param>
+    /// <param name="directory">The directory for received files.</param>
     /// <param name="isStopAndWait">Whether the classic protocol is measured.</param>
-    /// <param name="key">The key of the fast mode.</param>
-    /// <param name="datagramSize">The size of datagrams, where it is not to be found.</param>
+    /// <param name="key">The encryption key for fast mode, if any.</param>
+    /// <param name="datagramSize">A fixed datagram size, or null to discover the size.</param>
     public InProcessTransfer(
         string directory,
         bool isStopAndWait = false,

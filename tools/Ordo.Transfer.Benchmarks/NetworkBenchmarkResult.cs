@@ -1,11 +1,11 @@
 namespace Ordo.Transfer.Benchmarks;
 
-/// <summary>What was measured through one network.</summary>
-/// <param name="LossPercent">How many of 100 datagrams it loses.</param>
-/// <param name="RoundTripMs">Its round trip, in milliseconds.</param>
+/// <summary>The results for one simulated network.</summary>
+/// <param name="LossPercent">The percentage of datagrams lost.</param>
+/// <param name="RoundTripMs">The round-trip time in milliseconds.</param>
 /// <param name="FastModeMeasurement">The fast mode.</param>
 /// <param name="StopAndWaitMeasurement">The classic protocol.</param>
-/// <param name="TftpMeasurement">The TFTP of the distribution; null when it did not run.</param>
+/// <param name="TftpMeasurement">The result of tftp-hpa, or null if it did not run.</param>
 internal sealed record NetworkBenchmarkResult(
     int LossPercent,
     int RoundTripMs,

@@ -3,17 +3,15 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Benchmarks;
 
-/// <summary>
-/// How fast UDP alone is over the loopback, as the measure for transfers: one thread sends, another receives.
-/// </summary>
+/// <summary>Measures raw UDP over loopback as a baseline, with one sending and one receiving thread.</summary>
 internal static class RawUdpBaseline
 {
     private static readonly TimeSpan MeasurementDuration = TimeSpan.FromSeconds(1);
 
-    /// <summary>Measures.</summary>
-    /// <param name="size">The bytes of a datagram.</param>
-    /// <param name="isBatched">Whether the system takes and gives many at once; otherwise each is a call.</param>
-    /// <returns>Bytes a second that arrived.</returns>
+    /// <summary>Sends datagrams for one second, and measures the throughput.</summary>
+    /// <param name="size">The datagram size in bytes.</param>
+    /// <param name="isBatched">Whether each system call handles multiple datagrams.</param>
+    /// <returns>The bytes received per second.</returns>
     public static double MeasureThroughput(int size, bool isBatched)
     {
         using var sender = OpenPort(isBatched);

@@ -5,7 +5,7 @@ using Ordo.Transfer.Sending;
 
 namespace Ordo.Transfer.Benchmarks;
 
-/// <summary>For a measurement, which has its own lines.</summary>
+/// <summary>Records progress without printing, to keep the benchmark's output clean.</summary>
 internal sealed class SilentReporter : ISenderReporter, IReceiverReporter
 {
     /// <summary>How much of the file is acknowledged.</summary>

@@ -6,22 +6,20 @@ using Ordo.CommandLine;
 
 namespace Ordo.Transfer.Benchmarks;
 
-/// <summary>
-/// The TFTP of the distribution (packages tftp-hpa and tftpd-hpa, RFC 1350): the usual way to send a file over UDP.
-/// </summary>
+/// <summary>Runs TFTP (RFC 1350) for comparison, using the tftp-hpa and tftpd-hpa packages.</summary>
 internal sealed class TftpTransfer : ITransferUnderTest
 {
     private readonly string _receiveDirectory;
     private readonly Process _serverProcess;
 
-    /// <summary>Starts its server.</summary>
-    /// <exception cref="CommandException">It is not installed.</exception>
+    /// <summary>Starts the TFTP server.</summary>
+    /// <exception cref="CommandException">The server is not installed.</exception>
     public TftpTransfer(string directory)
     {
         _receiveDirectory = directory;
         ServerEndPoint = FindFreeEndPoint();
 
-        // Its server drops its rights, and has to write all the same.
+        // The server drops its privileges, but still needs write access to the directory.
         if (!OperatingSystem.IsWindows())
         {
             File.SetUnixFileMode(directory, (UnixFileMode)0x1FF);
@@ -116,6 +114,6 @@ internal sealed class TftpTransfer : ITransferUnderTest
             RedirectStandardInput = true,
             UseShellExecute = false,
         };
-        return Process.Start(startInfo) ?? throw new UnreachableException("A new process was asked for.");
+        return Process.Start(startInfo) ?? throw new UnreachableException("Process.Start returned no process.");
     }
 }

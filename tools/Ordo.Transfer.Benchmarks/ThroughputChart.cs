@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Ordo.Transfer.Benchmarks;
 
-/// <summary>The rates through the networks as bars in a picture (SVG), on a logarithmic scale.</summary>
+/// <summary>Draws the throughput on each simulated network as an SVG bar chart with a logarithmic scale.</summary>
 internal static class ThroughputChart
 {
     private const int LeftMargin = 78;
@@ -21,7 +21,6 @@ internal static class ThroughputChart
         ("tftp-hpa", "#7b7f86"),
     ];
 
-    /// <summary>Draws it.</summary>
     public static string RenderSvg(IReadOnlyList<NetworkBenchmarkResult> results)
     {
         var width = LeftMargin + (results.Count * BarGroupWidth) + 20;

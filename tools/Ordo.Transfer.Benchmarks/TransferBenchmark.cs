@@ -6,38 +6,33 @@ using Ordo.Transfer.Relay;
 
 namespace Ordo.Transfer.Benchmarks;
 
-/// <summary>
-/// The measurements of <c>dotnet run -c Release --project tools/Ordo.Transfer.Benchmarks --</c>; each prints a table of
-/// Markdown.
-/// </summary>
-/// <param name="folder">Where files go.</param>
-/// <param name="output">Where tables go.</param>
-/// <param name="stop">
-/// Ends them by an <see cref="OperationCanceledException"/>, with everything they have started.
-/// </param>
+/// <summary>Runs the file transfer benchmarks, and prints the results as Markdown.</summary>
+/// <param name="folder">The directory for temporary files.</param>
+/// <param name="output">Receives the results.</param>
+/// <param name="stop">Stops all transfers and causes an <see cref="OperationCanceledException"/>.</param>
 internal sealed class TransferBenchmark(string folder, TextWriter output, CancellationToken stop)
 {
     private const double Million = 1e6;
 
-    /// <summary>What fits in a packet of Ethernet, beside the headers of IPv4 and UDP.</summary>
+    /// <summary>The Ethernet MTU minus the IPv4 and UDP headers.</summary>
     private const int EthernetDatagramSize = 1_472;
 
-    /// <summary>The classic protocol needs a round trip for each KB: this much of it tells its rate.</summary>
+    /// <summary>Stop-and-wait needs one round trip per kilobyte, so it is measured with a smaller file.</summary>
     private const int StopAndWaitFileSize = 20_000_000;
 
     /// <summary>
-    /// The best of these counts: what else the machine does slows one down, and nothing makes one faster than it is.
+    /// The number of rounds. The best is reported, because background load can only slow a round down.
     /// </summary>
     private const int RoundCount = 3;
 
-    /// <summary>The fast mode is to bring the whole file through every network.</summary>
+    /// <summary>A limit long enough for fast mode to transfer the whole file on every network.</summary>
     private static readonly TimeSpan FastModeTimeLimit = TimeSpan.FromMinutes(2);
 
     private static readonly double[] LossRates = [0, 0.01, 0.05, 0.2];
     private static readonly int[] RoundTripTimesMs = [0, 20, 100];
 
-    /// <summary>Over the loopback, beside what UDP alone carries there in the same datagrams.</summary>
-    /// <param name="size">The bytes of the file.</param>
+    /// <summary>Compares loopback throughput with raw UDP at the same datagram sizes.</summary>
+    /// <param name="size">The file size in bytes.</param>
     public void MeasureLoopback(long size)
     {
         var file = CreateRandomFile("loopback", size);
@@ -84,12 +79,12 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
         );
     }
 
-    /// <summary>Through networks that lose, delay and reorder.</summary>
-    /// <param name="size">The bytes of the file.</param>
+    /// <summary>Measures throughput on networks that drop, delay and reorder datagrams.</summary>
+    /// <param name="size">The file size in bytes.</param>
     /// <param name="timeLimit">
-    /// How long one transfer by the others may take; what has arrived by then tells their rate.
+    /// The time limit for stop-and-wait and TFTP. Their rate is computed from the bytes transferred by then.
     /// </param>
-    /// <param name="includeTftp">Whether the TFTP of the distribution runs, too.</param>
+    /// <param name="includeTftp">Whether to measure tftp-hpa as well.</param>
     public IReadOnlyList<NetworkBenchmarkResult> MeasureSimulatedNetworks(
         long size,
         TimeSpan timeLimit,
@@ -125,7 +120,7 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
         return results;
     }
 
-    /// <summary>Two transfers at once through a link that is too narrow for them.</summary>
+    /// <summary>Measures how fairly two concurrent transfers share a bottleneck link.</summary>
     public void MeasureFairness()
     {
         const long Rate = 20_000_000;
@@ -162,7 +157,7 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
         output.WriteLine(
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"two at once through {Rate / Million:0} MB/s, round trip 20 ms, 20 s: {rates[0] / Million:0.0} and {rates[1] / Million:0.0} MB/s, Jain's index {fairnessIndex:0.000}"
+                $"two transfers sharing {Rate / Million:0} MB/s, round trip 20 ms, 20 s: {rates[0] / Million:0.0} and {rates[1] / Million:0.0} MB/s, Jain's index {fairnessIndex:0.000}"
             )
         );
     }
@@ -212,7 +207,7 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
             OneWayDelay = TimeSpan.FromMilliseconds(roundTripMs / 2.0),
         };
 
-    /// <summary>The best rate; whole only when each of them was.</summary>
+    /// <summary>Returns the fastest round. The result is marked as intact only if every round was intact.</summary>
     private TransferMeasurement MeasureBestFastModeTransfer(
         string file,
         Func<IPEndPoint, RelayOptions> createRelayOptions
@@ -265,7 +260,7 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
             stop.ThrowIfCancellationRequested();
             if (!measurement.IsFileCompleteAndIntact)
             {
-                throw new InvalidDataException("A file arrived otherwise than it was sent.");
+                throw new InvalidDataException("The received file is incomplete or differs from the original.");
             }
 
             best = Math.Max(best, measurement.BytesPerSecond);

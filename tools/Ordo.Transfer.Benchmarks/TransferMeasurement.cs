@@ -1,15 +1,14 @@
 namespace Ordo.Transfer.Benchmarks;
 
-/// <summary>How a transfer went.</summary>
-/// <param name="TransferredBytes">How much arrived.</param>
-/// <param name="ElapsedSeconds">How long it took.</param>
-/// <param name="IsFileCompleteAndIntact">Whether all of the file arrived, as it is.</param>
+/// <summary>The result of one transfer.</summary>
+/// <param name="TransferredBytes">The number of bytes that arrived.</param>
+/// <param name="ElapsedSeconds">The duration of the transfer.</param>
+/// <param name="IsFileCompleteAndIntact">Whether the received file matches the original.</param>
 internal readonly record struct TransferMeasurement(
     long TransferredBytes,
     double ElapsedSeconds,
     bool IsFileCompleteAndIntact
 )
 {
-    /// <summary>Bytes a second.</summary>
     public double BytesPerSecond => TransferredBytes / ElapsedSeconds;
 }

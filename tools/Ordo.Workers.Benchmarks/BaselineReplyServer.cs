@@ -3,9 +3,7 @@ using Ordo.Workers.ZeroMq;
 
 namespace Ordo.Workers.Benchmarks;
 
-/// <summary>
-/// The least that can answer a line, a REP socket and a thread: the measure of what libzmq itself can do.
-/// </summary>
+/// <summary>A minimal server with one REP socket and one thread, used to measure libzmq alone.</summary>
 internal sealed class BaselineReplyServer : IDisposable
 {
     private static readonly byte[] AcknowledgmentBytes = MessageText.Encode(MessageText.Acknowledgment);
@@ -13,7 +11,7 @@ internal sealed class BaselineReplyServer : IDisposable
     private readonly ZmqContext _context = new();
     private readonly Thread _replyLoopThread;
 
-    /// <summary>Starts it on a free port of this machine.</summary>
+    /// <summary>Starts the server on a free loopback port.</summary>
     public BaselineReplyServer()
     {
         var socket = new ZmqSocket(_context, ZmqSocketType.Reply);
@@ -27,7 +25,6 @@ internal sealed class BaselineReplyServer : IDisposable
         _replyLoopThread.Start();
     }
 
-    /// <summary>Where it listens.</summary>
     public string Endpoint { get; }
 
     /// <inheritdoc/>
@@ -44,7 +41,7 @@ internal sealed class BaselineReplyServer : IDisposable
         _context.Dispose();
     }
 
-    /// <summary>Answers until an empty message comes.</summary>
+    /// <summary>Acknowledges messages until it receives an empty one.</summary>
     private static void RunReplyLoop(ZmqSocket socket)
     {
         using (socket)
@@ -56,7 +53,8 @@ internal sealed class BaselineReplyServer : IDisposable
                 socket.Send(AcknowledgmentBytes);
             } while (!isLast);
 
-            socket.SetOption(ZmqSocketOption.Linger, ZmqLimits.LingerMs); // The last acknowledgement is still on its way.
+            // The last acknowledgment may still be queued when the socket closes.
+            socket.SetOption(ZmqSocketOption.Linger, ZmqLimits.LingerMs);
         }
     }
 }

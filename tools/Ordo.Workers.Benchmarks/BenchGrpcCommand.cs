@@ -7,33 +7,30 @@ using Ordo.Workers.Grpc;
 
 namespace Ordo.Workers.Benchmarks;
 
-/// <summary>
-/// <c>dotnet run -c Release --project tools/Ordo.Workers.Benchmarks -- grpc</c>: how many answers one stream of isprime
-/// gives.
-/// </summary>
+/// <summary>Measures the throughput of one <c>isprime</c> gRPC stream.</summary>
 internal static class BenchGrpcCommand
 {
     private static readonly TimeSpan DefaultDuration = TimeSpan.FromSeconds(3);
 
-    /// <summary>Long enough for the compiler to have seen what is hot; a short measurement has a short one.</summary>
+    /// <summary>Enough time for the JIT compiler to optimize hot code. Shorter runs use a shorter warm-up.</summary>
     private static readonly TimeSpan MaxWarmUpDuration = TimeSpan.FromSeconds(2);
 
-    /// <summary>Builds the verb.</summary>
     public static CliCommand Create()
     {
         var seconds = CliOptions.SecondsOption(
             "--seconds",
-            "How long it is measured, behind as long a time that is not counted, two seconds at most. Default 3.",
+            "Duration of the measurement, after a warm-up of up to two seconds. Default 3.",
             0.1,
             600
         );
-        var server = CliOptions.AddressOption("--server", "The server that is asked. Without it, one in this process.");
+        var server = CliOptions.AddressOption("--server", "The server to measure. Default: an in-process server.");
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "grpc",
-            "Measures how many answers one stream of isprime gives over gRPC.",
+            "Measure the responses per second on one isprime gRPC stream.",
             "dotnet run -c Release --project tools/Ordo.Workers.Benchmarks -- grpc",
-            "dotnet run -c Release --project tools/Ordo.Workers.Benchmarks -- grpc --server 127.0.0.1:7720 --seconds 10 --json"
+            "dotnet run -c Release --project tools/Ordo.Workers.Benchmarks -- grpc --server 127.0.0.1:7720 "
+                + "--seconds 10 --json"
         )
         {
             seconds,
@@ -79,7 +76,7 @@ internal static class BenchGrpcCommand
             output.WriteLine(
                 json
                     ? JsonSerializer.Serialize(new { responsesPerSecond = Math.Round(perSecond) })
-                    : string.Create(CultureInfo.InvariantCulture, $"{perSecond:F0} answers/s over one stream")
+                    : string.Create(CultureInfo.InvariantCulture, $"{perSecond:F0} responses/s over one stream")
             );
             return 0;
         }

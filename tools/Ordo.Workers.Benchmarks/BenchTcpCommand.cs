@@ -4,21 +4,17 @@ using Ordo.CommandLine;
 
 namespace Ordo.Workers.Benchmarks;
 
-/// <summary>
-/// <c>dotnet run -c Release --project tools/Ordo.Workers.Benchmarks -- tcp</c>: answers a second of a prime server over
-/// TCP.
-/// </summary>
+/// <summary>Measures the throughput of the TCP prime server.</summary>
 internal static class BenchTcpCommand
 {
     private const int DefaultConnectionCount = 64;
     private const int DefaultPipelineDepth = 64;
 
-    /// <summary>Builds the verb.</summary>
     public static CliCommand Create()
     {
         var connections = CliOptions.IntegerOption(
             "--connections",
-            $"How many clients ask at once. Default {DefaultConnectionCount}.",
+            $"Number of concurrent clients. Default {DefaultConnectionCount}.",
             1,
             TcpLoadGenerator.MaxConnections
         );
@@ -28,18 +24,19 @@ internal static class BenchTcpCommand
             1,
             TcpLoadGenerator.MaxPipelineDepth
         );
-        var seconds = CliOptions.SecondsOption("--seconds", "How long it is measured. Default 3.", 0.1, 600);
+        var seconds = CliOptions.SecondsOption("--seconds", "Duration of the measurement. Default 3.", 0.1, 600);
         var server = CliOptions.AddressOption(
             "--server",
-            "Measure this server, which needs as many workers as there are connections, instead of one in this process."
+            "The server to measure, which needs one worker per connection. Default: an in-process server."
         );
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "tcp",
-            "Measures answers a second over TCP: each client sends numbers with a new line behind each, and checks every answer.",
+            "Measure responses per second over TCP. Each client sends one number per line and checks every response.",
             "dotnet run -c Release --project tools/Ordo.Workers.Benchmarks -- tcp",
             "dotnet run -c Release --project tools/Ordo.Workers.Benchmarks -- tcp --connections 64 --seconds 10 --json",
-            "dotnet run -c Release --project tools/Ordo.Workers.Benchmarks -- tcp --connections 3 --server 127.0.0.1:7700"
+            "dotnet run -c Release --project tools/Ordo.Workers.Benchmarks -- tcp --connections 3 --server "
+                + "127.0.0.1:7700"
         )
         {
             connections,
@@ -77,7 +74,8 @@ internal static class BenchTcpCommand
         catch (SocketException failure) when (failure.SocketErrorCode == SocketError.ConnectionRefused)
         {
             throw new CommandException(
-                $"no server answers at {server}: start one with 'ordo work tcp {server?.Port} --workers {load.ConnectionCount}'."
+                $"cannot connect to {server}. "
+                    + $"Start a server with 'ordo work tcp {server?.Port} --workers {load.ConnectionCount}'."
             );
         }
         catch (Exception failure) when (failure is SocketException or IOException)
@@ -99,7 +97,8 @@ internal static class BenchTcpCommand
                         responsesPerSecond = Math.Round(perSecond),
                     }
                 )
-                : $"tcp: {perSecond:F0} answers/s over {load.ConnectionCount} connections, {load.PipelineDepth} numbers at a time"
+                : $"tcp: {perSecond:F0} responses/s over {load.ConnectionCount} connections, {load.PipelineDepth} "
+                    + "numbers at a time"
         );
         return 0;
     }

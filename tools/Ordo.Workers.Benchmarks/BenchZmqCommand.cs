@@ -4,30 +4,26 @@ using Ordo.Workers.ZeroMq;
 
 namespace Ordo.Workers.Benchmarks;
 
-/// <summary>
-/// <c>dotnet run -c Release --project tools/Ordo.Workers.Benchmarks -- zmq</c>: how many lines the broker acknowledges,
-/// beside what libzmq's REQ and REP do bare.
-/// </summary>
+/// <summary>Compares the broker's throughput with that of plain libzmq REQ and REP sockets.</summary>
 internal static class BenchZmqCommand
 {
     /// <summary>
-    /// How often both are measured, in turns: the best of each counts, as the machine does other things, too.
+    /// The number of alternating rounds. The best is reported to limit the effect of background load.
     /// </summary>
     private const int RoundCount = 15;
 
-    /// <summary>Builds the verb.</summary>
     public static CliCommand Create()
     {
         var seconds = CliOptions.SecondsOption(
             "--seconds",
-            "How long each of the two is measured, in fifteen rounds. Default 3.",
+            "Measurement time for each server, divided into 15 rounds. Default 3.",
             0.1,
             600
         );
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "zmq",
-            "Measures how many lines a second the broker acknowledges to one client over TCP, and beside it what a bare REP socket of libzmq does.",
+            "Compare the broker's round trips per second with a plain libzmq REP socket, using one TCP client.",
             "dotnet run -c Release --project tools/Ordo.Workers.Benchmarks -- zmq",
             "dotnet run -c Release --project tools/Ordo.Workers.Benchmarks -- zmq --seconds 10 --json"
         )
@@ -54,13 +50,13 @@ internal static class BenchZmqCommand
             return 0;
         }
 
-        Console.Out.WriteLine($"libzmq's REQ and REP, bare:  {baseline:F0} round trips/s");
-        Console.Out.WriteLine($"a line and the broker's ack: {broker:F0} round trips/s");
+        Console.Out.WriteLine($"plain libzmq REQ/REP: {baseline:F0} round trips/s");
+        Console.Out.WriteLine($"broker: {broker:F0} round trips/s");
         Console.Out.WriteLine($"ratio: {broker / baseline:F2}");
         return 0;
     }
 
-    /// <summary>The best of all rounds, for each.</summary>
+    /// <summary>Returns the best rate of each server over all rounds.</summary>
     private static async Task<(double BaselineRate, double BrokerRate)> MeasureBaselineAndBrokerRatesAsync(
         TimeSpan roundDuration
     )

@@ -6,24 +6,23 @@ using Ordo.Workers.Grpc.Legacy;
 
 namespace Ordo.Workers.Benchmarks;
 
-/// <summary>One stream of isprime, as full as the server takes it.</summary>
+/// <summary>Sends requests on one <c>isprime</c> stream as fast as the server accepts them.</summary>
 internal static class GrpcLoadGenerator
 {
     /// <summary>
-    /// A step through the numbers that leads to all of them, in no order: 2^32 divided by the golden ratio, odd.
+    /// 2^32 divided by the golden ratio. The stride is odd, so it visits every 32-bit value in scattered order.
     /// </summary>
     private const uint RequestNumberStride = 2654435769;
 
-    /// <summary>Of so many answers one is compared with its number.</summary>
     private const int VerifyEveryNthResponse = 1024;
 
-    /// <summary>Asks for a time.</summary>
-    /// <param name="server">Who is asked.</param>
-    /// <param name="warmUp">How long nothing is counted before.</param>
-    /// <param name="duration">How long it is counted.</param>
-    /// <param name="stop">Gives up.</param>
-    /// <returns>Answers in a second.</returns>
-    /// <exception cref="RpcException">The server is not there, or leaves.</exception>
+    /// <summary>Runs the load and measures the throughput.</summary>
+    /// <param name="server">The server's address.</param>
+    /// <param name="warmUp">The time before the measurement starts.</param>
+    /// <param name="duration">The duration of the measurement.</param>
+    /// <param name="stop">Cancels the run.</param>
+    /// <returns>The responses per second.</returns>
+    /// <exception cref="RpcException">The call failed, or a response did not match its request.</exception>
     public static async Task<double> RunAsync(Uri server, TimeSpan warmUp, TimeSpan duration, CancellationToken stop)
     {
         using var channel = GrpcChannelFactory.Create(server);
@@ -52,7 +51,7 @@ internal static class GrpcLoadGenerator
         CancellationToken stopSending
     )
     {
-        // A message is written before the next one is made, so that one object is enough.
+        // Each write completes before the next starts, so the request object can be reused.
         var request = new isprime_input();
         try
         {
@@ -64,7 +63,7 @@ internal static class GrpcLoadGenerator
         }
         catch (Exception failure) when (failure is RpcException or InvalidOperationException)
         {
-            // The call has ended; whoever counts the answers is told how.
+            // The call has ended. The response reader reports the cause.
         }
     }
 
@@ -101,7 +100,7 @@ internal static class GrpcLoadGenerator
             throw new RpcException(
                 new Status(
                     StatusCode.DataLoss,
-                    $"number {index} was {GetNumberForRequestIndex(index)}, and the answer is '{response}'"
+                    $"request {index} was for {GetNumberForRequestIndex(index)}, but the response was '{response}'"
                 )
             );
         }

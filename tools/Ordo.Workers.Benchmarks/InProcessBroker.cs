@@ -2,16 +2,14 @@ using Ordo.Workers.ZeroMq;
 
 namespace Ordo.Workers.Benchmarks;
 
-/// <summary>
-/// The broker as the verb runs it, on free ports of this machine and with a console that nobody reads.
-/// </summary>
+/// <summary>Runs the production broker in this process on free loopback ports.</summary>
 internal sealed class InProcessBroker : IDisposable
 {
     private readonly BrokerHost _broker;
     private readonly Thread _brokerThread;
 
-    /// <summary>Starts it.</summary>
-    /// <param name="print">Takes the lines of its console.</param>
+    /// <summary>Starts the broker.</summary>
+    /// <param name="print">Receives the broker's console output.</param>
     public InProcessBroker(Action<string> print)
     {
         _broker = new BrokerHost(
@@ -24,7 +22,7 @@ internal sealed class InProcessBroker : IDisposable
         _brokerThread.Start();
     }
 
-    /// <summary>Where it takes lines.</summary>
+    /// <summary>The endpoint that accepts client requests.</summary>
     public string ClientInputEndpoint => _broker.ClientRequestEndpoint;
 
     /// <inheritdoc/>

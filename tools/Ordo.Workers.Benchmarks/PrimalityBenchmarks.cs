@@ -6,8 +6,8 @@ using Ordo.Workers.Core.Arithmetic;
 namespace Ordo.Workers.Benchmarks;
 
 /// <summary>
-/// Tests for primality on one core; the time is that of one number. The bars: a million of 32 bit a second, 150 000
-/// primes of 64 bit.
+/// Measures the time per primality test on one core. The targets are 1,000,000 32-bit numbers or 150,000 64-bit primes
+/// per second.
 /// </summary>
 public class PrimalityBenchmarks
 {
@@ -20,7 +20,7 @@ public class PrimalityBenchmarks
     private ulong[] _primes64Bit = [];
     private BigInteger[] _primes128Bit = [];
 
-    /// <summary>Draws the numbers; the same ones in each run.</summary>
+    /// <summary>Generates the inputs from a fixed seed.</summary>
     [GlobalSetup]
     public void GenerateInputs()
     {
@@ -37,19 +37,19 @@ public class PrimalityBenchmarks
         ];
     }
 
-    [Benchmark(Description = "any number of 32 bit", OperationsPerInvoke = SampleCount)]
+    [Benchmark(Description = "random 32-bit numbers", OperationsPerInvoke = SampleCount)]
     public int Random32Bit() => CountPrimes(_random32BitNumbers);
 
-    [Benchmark(Description = "primes of 32 bit", OperationsPerInvoke = SampleCount)]
+    [Benchmark(Description = "32-bit primes", OperationsPerInvoke = SampleCount)]
     public int Primes32Bit() => CountPrimes(_primes32Bit);
 
-    [Benchmark(Description = "any number of 64 bit", OperationsPerInvoke = SampleCount)]
+    [Benchmark(Description = "random 64-bit numbers", OperationsPerInvoke = SampleCount)]
     public int Random64Bit() => CountPrimes(_random64BitNumbers);
 
-    [Benchmark(Description = "primes of 64 bit", OperationsPerInvoke = SampleCount)]
+    [Benchmark(Description = "64-bit primes", OperationsPerInvoke = SampleCount)]
     public int Primes64Bit() => CountPrimes(_primes64Bit);
 
-    [Benchmark(Description = "primes of 128 bit (Baillie-PSW)", OperationsPerInvoke = SampleCount128Bit)]
+    [Benchmark(Description = "128-bit primes (Baillie-PSW)", OperationsPerInvoke = SampleCount128Bit)]
     public int Primes128Bit()
     {
         var primes = 0;

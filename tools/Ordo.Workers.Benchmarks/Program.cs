@@ -6,7 +6,7 @@ using BenchmarkDotNet.Running;
 using BenchmarkDotNet.Toolchains.InProcess.Emit;
 using Ordo.Workers.Benchmarks;
 
-// What a transport carries: tcp, grpc or zmq. Everything else is about the arithmetic.
+// The commands tcp, grpc and zmq measure a transport. Any other arguments go to the arithmetic benchmarks.
 var transports = new RootCommand("Measures the transports of the workers.")
 {
     BenchTcpCommand.Create(),
@@ -18,7 +18,7 @@ if (args.Length > 0 && transports.Subcommands.Any(transport => transport.Name ==
     return transports.Parse(args).Invoke();
 }
 
-// In this process: the generated projects of the default toolchain do not know where this repository builds to.
+// Run in process, because the default toolchain does not support this repository's build output path.
 BenchmarkSwitcher
     .FromAssembly(typeof(Program).Assembly)
     .Run(

@@ -4,17 +4,15 @@ using Ordo.Workers.Core.Arithmetic;
 
 namespace Ordo.Workers.Benchmarks;
 
-/// <summary>
-/// What the clients of a measurement ask and are to hear, made beforehand so that only the server is measured.
-/// </summary>
+/// <summary>Requests and their expected responses, precomputed so that only the server is measured.</summary>
 internal sealed class TcpLoadBatches
 {
-    /// <summary>Enough that no two neighbours are alike.</summary>
+    /// <summary>Enough batches that consecutive rounds send different numbers.</summary>
     private const int BatchCount = 64;
 
     private readonly List<(byte[] RequestBytes, byte[] ExpectedResponseBytes)> _batches;
 
-    /// <summary>Draws the numbers of 31 bit; the same ones in each run.</summary>
+    /// <summary>Generates 31-bit numbers from a fixed seed.</summary>
     /// <param name="batchSize">How many numbers a batch has.</param>
     public TcpLoadBatches(int batchSize)
     {
@@ -31,10 +29,10 @@ internal sealed class TcpLoadBatches
     /// <summary>How many numbers a batch has.</summary>
     public int BatchSize { get; }
 
-    /// <summary>The most bytes that answer a batch.</summary>
+    /// <summary>The length in bytes of the longest response to a batch.</summary>
     public int MaxBatchResponseLength => _batches.Max(batch => batch.ExpectedResponseBytes.Length);
 
-    /// <summary>The batch of a round; they come again and again.</summary>
+    /// <summary>Gets the batch for a round, cycling through all batches.</summary>
     public (byte[] RequestBytes, byte[] ExpectedResponseBytes) this[int round] => _batches[round % BatchCount];
 
     private static (byte[] RequestBytes, byte[] ExpectedResponseBytes) CreateBatch(IReadOnlyList<int> numbers) =>

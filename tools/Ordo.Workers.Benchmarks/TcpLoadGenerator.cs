@@ -6,25 +6,25 @@ using Ordo.Workers.Tcp;
 
 namespace Ordo.Workers.Benchmarks;
 
-/// <summary>Clients that ask as fast as they are answered.</summary>
-/// <param name="ConnectionCount">How many clients; 1 to <see cref="MaxConnections"/>.</param>
-/// <param name="PipelineDepth">How many numbers each sends before it waits; 1 to <see cref="MaxPipelineDepth"/>.</param>
-/// <param name="Duration">How long it is measured.</param>
+/// <summary>Runs TCP clients that each send a new batch as soon as the previous batch is answered.</summary>
+/// <param name="ConnectionCount">The number of clients, from 1 to <see cref="MaxConnections"/>.</param>
+/// <param name="PipelineDepth">The requests per batch, from 1 to <see cref="MaxPipelineDepth"/>.</param>
+/// <param name="Duration">The duration of the measurement.</param>
 internal sealed record TcpLoadGenerator(int ConnectionCount, int PipelineDepth, TimeSpan Duration)
 {
-    /// <summary>Each is a thread here, and one in the server.</summary>
+    /// <summary>The connection limit. Each connection uses one client thread and one server thread.</summary>
     public const int MaxConnections = PrimeServerOptions.MaxWorkers;
 
     /// <summary>
-    /// So many numbers and answers fit in the kernel's buffers of a socket: the two sides never wait for each other.
+    /// A batch of this size fits in the socket buffers, so the client and server cannot deadlock while sending.
     /// </summary>
     public const int MaxPipelineDepth = 2048;
 
-    /// <summary>Each answer takes microseconds; a client that waits so long is not served at all.</summary>
+    /// <summary>A response takes microseconds, so this timeout means that no worker is serving the client.</summary>
     private const int ReceiveTimeoutMs = 5000;
 
     /// <summary>Measures a server in this process that has a worker for each client.</summary>
-    /// <returns>Answers a second.</returns>
+    /// <returns>The responses per second.</returns>
     public async Task<double> RunAgainstInProcessServerAsync(CancellationToken stop)
     {
         var options = new PrimeServerOptions(new IPEndPoint(IPAddress.Loopback, 0))
@@ -46,9 +46,9 @@ internal sealed record TcpLoadGenerator(int ConnectionCount, int PipelineDepth, 
     }
 
     /// <summary>Measures a server that has a worker for each client.</summary>
-    /// <returns>Answers a second.</returns>
-    /// <exception cref="SocketException">It is not there.</exception>
-    /// <exception cref="IOException">It left, or gave a wrong answer.</exception>
+    /// <returns>The responses per second.</returns>
+    /// <exception cref="SocketException">The server is unreachable.</exception>
+    /// <exception cref="IOException">The server disconnected, timed out or responded incorrectly.</exception>
     public async Task<double> RunAsync(HostAndPort server, CancellationToken stop)
     {
         var batches = new TcpLoadBatches(PipelineDepth);
@@ -90,8 +90,8 @@ internal sealed record TcpLoadGenerator(int ConnectionCount, int PipelineDepth, 
         }
     }
 
-    /// <summary>Asks for one batch at least, and for further ones until it is stopped.</summary>
-    /// <returns>How many answers it had.</returns>
+    /// <summary>Sends at least one batch, and continues until canceled.</summary>
+    /// <returns>The number of responses received.</returns>
     private static long RunClient(Socket client, TcpLoadBatches batches, CancellationToken stop)
     {
         var received = new byte[batches.MaxBatchResponseLength];
@@ -109,7 +109,7 @@ internal sealed record TcpLoadGenerator(int ConnectionCount, int PipelineDepth, 
 
             responseCount += received.AsSpan().StartsWith(expected)
                 ? batches.BatchSize
-                : throw new IOException("an answer is wrong.");
+                : throw new IOException("the server sent an incorrect response.");
         } while (!stop.IsCancellationRequested);
 
         return responseCount;
@@ -124,7 +124,7 @@ internal sealed record TcpLoadGenerator(int ConnectionCount, int PipelineDepth, 
         catch (SocketException failure) when (failure.SocketErrorCode is SocketError.TimedOut or SocketError.WouldBlock)
         {
             throw new IOException(
-                "a client waits for its turn: the server needs as many --workers as there are --connections.",
+                "a client timed out. Start the server with at least as many --workers as there are --connections.",
                 failure
             );
         }

@@ -3,14 +3,12 @@ using Ordo.Workers.ZeroMq;
 
 namespace Ordo.Workers.Benchmarks;
 
-/// <summary>
-/// Sends a line and waits for its acknowledgement, again and again, as a client of the classic mode does.
-/// </summary>
+/// <summary>Repeatedly sends a line and waits for its acknowledgment, like a client in classic mode.</summary>
 internal static class ZmqRoundTripBenchmark
 {
-    /// <summary>How many there are in a second.</summary>
-    /// <param name="endpoint">Where the lines are acknowledged.</param>
-    /// <param name="duration">How long it is done; a tenth more comes before, uncounted.</param>
+    /// <summary>Returns the round trips per second.</summary>
+    /// <param name="endpoint">The server's endpoint.</param>
+    /// <param name="duration">The duration of the measurement. The warm-up takes an additional 10%.</param>
     public static double MeasureThroughput(string endpoint, TimeSpan duration)
     {
         using var context = new ZmqContext();

@@ -30,8 +30,7 @@ internal static partial class NumberRegisterCommands
         var archive = new Option<string>("--archive")
         {
             CustomParser = CreateNonEmptyParser("--archive"),
-            Description =
-                "Write the numbers to a new CSV file, and then remove them from the register, which holds a million.",
+            Description = "Move the numbers from the register to a new CSV file. The register holds a million numbers.",
             HelpName = "FILE",
         };
         var servers = new ServerOption();
@@ -287,7 +286,7 @@ internal static partial class NumberRegisterCommands
         if (isEmpty)
         {
             StandardError.WriteLine(
-                $"there are no such numbers in the register; 'ordo seq show {name}' says which are archived"
+                $"the register has no matching numbers; 'ordo seq show {name}' shows which are archived"
             );
         }
     }

@@ -14,7 +14,8 @@ internal static class RestoreFenceReleaseError
             { Status: CommandStatus.LastNumberRequired } =>
                 $"'{release.SequenceName}' was already fenced in the backup, so it may have issued numbers "
                     + "that the backup does not know. "
-                    + $"State its last number with --above {release.SequenceName}=NUMBER, or use --never-used {release.SequenceName} if it never issued any.",
+                    + $"State its last number with --above {release.SequenceName}=NUMBER, or use --never-used "
+                    + $"{release.SequenceName} if it never issued any.",
             { Status: CommandStatus.SequenceAlreadyUsed } =>
                 $"The backup shows that '{release.SequenceName}' has issued numbers. State the last one with "
                     + $"--above {release.SequenceName}=NUMBER.",
@@ -23,7 +24,8 @@ internal static class RestoreFenceReleaseError
             { Status: CommandStatus.FormattedNumberRequired } =>
                 $"A number does not match the format that '{release.SequenceName}' has in the backup. State "
                     + "the last number as it is printed. "
-                    + "If the format changed after the backup, restore without this number, set the format again, and then run 'ordo seq release'.",
+                    + "If the format changed after the backup, restore without this number, set the format again, "
+                    + "and then run 'ordo seq release'.",
             { Payload: ExceededQuota { Resource: QuotaResource.Registers } } =>
                 $"The register of '{release.SequenceName}' has no capacity for the missing numbers. Check the "
                     + "number. If it is correct, restore without it, archive the register, and then run 'ordo seq "

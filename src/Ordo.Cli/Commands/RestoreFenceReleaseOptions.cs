@@ -121,7 +121,8 @@ internal sealed class RestoreFenceReleaseOptions
             { LastUsedId: > 0 } when !existed =>
                 $"{release.SequenceName} did not exist and was created with start 1, step 1 and no format; "
                     + "its next ID is "
-                    + $"{release.LastUsedId + 1}. For other settings, run 'ordo seq rm {release.SequenceName}', create it with "
+                    + $"{release.LastUsedId + 1}. "
+                    + $"For other settings, run 'ordo seq rm {release.SequenceName}', create it with "
                     + "'ordo seq create', and then release it again.",
             { AllowNewNamesOrPeriods: true, SequenceName: "" } => "new sequence names are allowed",
             { AllowNewNamesOrPeriods: true } => $"new periods of {release.SequenceName} are allowed",

@@ -19,8 +19,10 @@ internal sealed class TextWalPrinter(TextWriter output) : WalPrinter
     {
         var entries = content.PersistBatch.Entries.Length == 1 ? "entry" : "entries";
         output.WriteLine(
-            $"  record {record.RecordNumber} at {record.Offset}: term {content.PersistBatch.Term}, vote {FormatMemberId(content.PersistBatch.VotedFor)}, incarnation {content.Incarnation}, "
-                + $"{content.PersistBatch.Entries.Length} {entries} after {content.PersistBatch.PrevLogIndex} (term {content.PersistBatch.PrevLogTerm}), "
+            $"  record {record.RecordNumber} at {record.Offset}: term {content.PersistBatch.Term}, vote "
+                + $"{FormatMemberId(content.PersistBatch.VotedFor)}, incarnation {content.Incarnation}, "
+                + $"{content.PersistBatch.Entries.Length} {entries} after {content.PersistBatch.PrevLogIndex} (term "
+                + $"{content.PersistBatch.PrevLogTerm}), "
                 + $"flushed before: record {record.LastFlushedRecordNumber}"
         );
         foreach (var entry in content.PersistBatch.Entries.Span)
@@ -31,12 +33,14 @@ internal sealed class TextWalPrinter(TextWriter output) : WalPrinter
 
     protected override void WriteTailMarker(ScannedRecord record) =>
         output.WriteLine(
-            $"  record {record.RecordNumber} at {record.Offset}: tail marker after record {record.LastFlushedRecordNumber}"
+            $"  record {record.RecordNumber} at {record.Offset}: tail marker after record "
+                + $"{record.LastFlushedRecordNumber}"
         );
 
     protected override void WriteUnknownRecord(ScannedRecord record) =>
         output.WriteLine(
-            $"  record {record.RecordNumber} at {record.Offset}: {record.Payload.Length} bytes that this version cannot decode"
+            $"  record {record.RecordNumber} at {record.Offset}: {record.Payload.Length} bytes that this version "
+                + "cannot decode"
         );
 
     protected override void WriteLogEnd(LogEndItem end)

@@ -18,7 +18,7 @@ public enum OrdoErrorCode
     /// <summary>The client has no valid token or certificate, or it does not trust the member's certificate.</summary>
     Unauthenticated = 4,
 
-    /// <summary>Authentication failed, and has failed too often from the client's address.</summary>
+    /// <summary>Too many failed authentication attempts from the client's address.</summary>
     TooManyAuthenticationFailures = 5,
 
     /// <summary>The user lacks the required permission.</summary>

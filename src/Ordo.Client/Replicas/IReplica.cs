@@ -127,9 +127,6 @@ public static class ReplicaExtensions
 
     /// <summary>Applies a command in every process, and only once for each idempotency key.</summary>
     /// <param name="replica">The local replica.</param>
-    /// <param name="command">The command, which is sent as JSON.</param>
-    /// <param name="idempotencyKey">A key of 1 to 200 visible ASCII characters, or null. It is kept for 7 days.</param>
-    /// <param name="cancellationToken">Ends the wait. The command may still be applied.</param>
     /// <inheritdoc cref="IReplica{TState}.SubmitAsync"/>
     public static Task<TResult> SubmitAsync<TCommand, TResult>(
         this IReplica<IReplicatedState<TCommand, TResult>> replica,

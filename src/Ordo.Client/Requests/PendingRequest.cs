@@ -187,7 +187,7 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
         {
             // This waits for a cancellation callback that is running.
             _cancellationRegistration.Dispose();
-            Debug.Assert(_completionSource.Version == token, "A result is taken once.");
+            Debug.Assert(_completionSource.Version == token, "A result can be read only once.");
             if (_outcomeSourceAfterCancel is null)
             {
                 ReturnToPool();

@@ -1,7 +1,7 @@
 namespace Ordo.CommandLine;
 
 /// <summary>Tunes the .NET runtime of child processes that share one machine, using environment variables.</summary>
-/// <remarks>Variables that the user has set are not changed. See docs/reference/benchmarks.md for the measurements.</remarks>
+/// <remarks>Variables that the user has set are not changed.</remarks>
 public static class ChildRuntimeSettings
 {
     private const string MinThreadsVariable = "DOTNET_ThreadPool_ForceMinWorkerThreads";

@@ -53,7 +53,7 @@ public static class LocalPorts
         {
             null => null,
             { SocketErrorCode: SocketError.AddressAlreadyInUse } => new ListenException(
-                $"{displayName} is taken: stop what listens there, or choose another port."
+                $"{displayName} is taken. Stop the process using it, or choose another port."
             ),
             var bindError => new ListenException($"{displayName} cannot be listened on: {bindError.Message}."),
         };

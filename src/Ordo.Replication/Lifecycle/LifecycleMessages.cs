@@ -64,7 +64,7 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
                 LifecycleEvent.RolledBack,
                 $"{Directory} is an older copy of this member's directory. Other members remember later "
                     + "acknowledgments, so this member neither votes nor acknowledges. Put the newest directory back "
-                    + "and restart. See docs/guides/operations.md."
+                    + "and restart. See docs/guides/troubleshooting.md."
             ),
             BootstrapState.Removed => new(
                 LifecycleEvent.Removed,
@@ -95,7 +95,8 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
         new(
             LifecycleEvent.Corrupt,
             $"{Directory}: {corruption} This member waits until a quorum of the others continues without this "
-                + "directory, which has not been changed. If there is no such quorum, see docs/guides/operations.md."
+                + "directory, which has not been changed. "
+                + "If there is no such quorum, see docs/guides/troubleshooting.md."
         );
 
     public LifecycleEffect.Notify DescribeQuarantine(string folder) =>
@@ -130,5 +131,5 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
         $"Cluster {bootstrap.Identity.Configuration?.ClusterId} has stopped, because it was bootstrapped beside the "
         + $"existing cluster {bootstrap.DiscoveredClusterId}. Numbers that it issued may be duplicates. Move this "
         + $"member's data directory away, and start the member with {BootstrapSetting} off so that it can join the "
-        + "existing cluster. See 'A second cluster was bootstrapped' in docs/guides/operations.md.";
+        + "existing cluster. See 'A second cluster was bootstrapped' in docs/guides/troubleshooting.md.";
 }

@@ -40,7 +40,7 @@ public static class HandshakeCodec
         {
             return (
                 null,
-                $"The peer speaks version {version} of the peer protocol, this member version {PeerProtocolVersion}. "
+                $"The peer uses protocol version {version}, but this member uses version {PeerProtocolVersion}. "
                     + "Run the same version of Ordo on both."
             );
         }

@@ -29,7 +29,7 @@ internal sealed class AuthenticationThrottle : IDisposable
     public static OperationError TooManyFailuresError { get; } =
         new(
             OrdoErrorCode.TooManyAuthenticationFailures,
-            "Authentication failed, and has failed too often from this address. Send a valid token or certificate."
+            "Too many failed authentication attempts from this address. Send a valid token or certificate."
         );
 
     /// <summary>Counts a failure. Returns false if the address has exceeded its limit.</summary>

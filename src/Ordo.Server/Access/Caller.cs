@@ -201,7 +201,8 @@ internal sealed class Caller
         {
             Message =
                 $"The certificate is not accepted, because it was already valid when '{user.Name}' was revoked at "
-                + $"{UnixTime.ToIsoString(user.CertificatesValidAfterMs)}. Issue a certificate whose validity begins later.",
+                + $"{UnixTime.ToIsoString(user.CertificatesValidAfterMs)}. "
+                + "Issue a certificate whose validity begins later.",
         };
     }
 

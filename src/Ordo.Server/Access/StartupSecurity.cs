@@ -43,7 +43,8 @@ internal static partial class StartupSecurity
         {
             throw new ServerStartException(
                 $"{warning} Set {SettingKeys.TlsCertificate}, {SettingKeys.TlsKey}, {SettingKeys.TlsCa} and "
-                    + $"{SettingKeys.AdminToken} for a new cluster (docs/guides/security.md), or start it with --insecure."
+                    + $"{SettingKeys.AdminToken} for a new cluster (docs/guides/security.md), or start it "
+                    + "with --insecure."
             );
         }
 

@@ -160,7 +160,8 @@ internal static class CommandErrors
             CommandStatus.LastNumberRequired => new(
                 OrdoErrorCode.FencedAfterRestore,
                 $"'{name}' may have issued numbers that this release does not cover, so it stays fenced. State its "
-                    + $"last number with {FormatRelease(name)}. For a period that never issued any, state its number with "
+                    + $"last number with {FormatRelease(name)}. "
+                    + "For a period that never issued any, state its number with "
                     + $"the ID 0. If the whole sequence never issued any, use --never-used {name}."
             ),
             CommandStatus.SequenceAlreadyUsed => new(
@@ -312,7 +313,7 @@ internal static class CommandErrors
         {
             return new(
                 code,
-                "The quota for registers does not allow a line for every number up to this one. Check the number for "
+                "The quota for registers is too small to record every number up to this one. Check the number for "
                     + $"typos, or archive the register with 'ordo seq register {name} --archive FILE'.",
                 ErrorVariant.ReleasingFence
             );

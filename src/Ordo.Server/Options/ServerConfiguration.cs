@@ -63,14 +63,14 @@ internal sealed class ServerConfiguration
     public static ServerConfiguration ReadFileWithoutOverrides(string path) => Build(CreateBuilder(path), path);
 
     /// <summary>Returns the validated options of the chosen member, with absolute paths.</summary>
-    /// <exception cref="ConfigurationException">No member is chosen, or settings contradict each other.</exception>
+    /// <exception cref="ConfigurationException">No member was specified, or settings contradict each other.</exception>
     public OrdoMemberOptions ToOptions()
     {
         var options = _boundOptions;
         if (options.MemberId == 0)
         {
             var ids = string.Join(", ", ClusterFile.Members.Select(member => member.Id));
-            throw new ConfigurationException($"No member is chosen. Use --member with one of {ids}.");
+            throw new ConfigurationException($"No member was specified. Use --member with one of {ids}.");
         }
 
         _validator.ThrowIfInvalid(options);
@@ -86,7 +86,7 @@ internal sealed class ServerConfiguration
     }
 
     /// <summary>Returns every setting with its value and source, for <c>--print-config</c>.</summary>
-    /// <exception cref="ConfigurationException">No member is chosen, or settings contradict each other.</exception>
+    /// <exception cref="ConfigurationException">No member was specified, or settings contradict each other.</exception>
     public IReadOnlyList<EffectiveSetting> GetEffectiveSettings()
     {
         var options = ToOptions();
@@ -135,7 +135,8 @@ internal sealed class ServerConfiguration
         catch (Exception failure) when (failure is FileNotFoundException or DirectoryNotFoundException)
         {
             throw new ConfigurationException(
-                $"There is no file '{path}'. `ordo up` creates one, and docs/guides/operations.md describes the format."
+                $"There is no file '{path}'. "
+                    + "`ordo up` creates one, and docs/reference/configuration.md describes the format."
             );
         }
         catch (Exception failure)

@@ -62,7 +62,7 @@ internal sealed class EtcdServerListAttribute()
 /// of prefixes is harmless.
 /// </summary>
 internal sealed class EtcdKeyPrefixAttribute()
-    : TextRuleAttribute($"a text that ends with /, without {string.Join(", ", KeyRanges)}", text =>
+    : TextRuleAttribute($"a string that ends with /, without {string.Join(", ", KeyRanges)}", text =>
         text.EndsWith('/') && !KeyRanges.Any(range => text.Contains(range, StringComparison.Ordinal))
     )
 {

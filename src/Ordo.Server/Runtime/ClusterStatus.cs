@@ -120,7 +120,7 @@ internal sealed record ClusterStatus(
 /// <param name="Endpoints">
 /// The servers of an external backend. Empty if the members replicate the log themselves.
 /// </param>
-/// <param name="IsHealthy">Whether this member can have commands committed.</param>
+/// <param name="IsHealthy">Whether this member's log backend can commit commands.</param>
 /// <param name="Detail">Why the backend is not healthy, or an empty string.</param>
 internal sealed record LogBackendStatus(string Name, IReadOnlyList<string> Endpoints, bool IsHealthy, string Detail);
 

@@ -66,7 +66,7 @@ internal static class DataDirectories
         var disk = new PosixDisk(path);
         if (MemberDirectory.LoadIdentity(disk) is not { HasEverStarted: true } identity)
         {
-            throw new MemberInvariantException($"{path} is not the directory of a member that has run.");
+            throw new MemberInvariantException($"{path} is not the directory of a previously started member.");
         }
 
         using var directory = Open(disk, path, identity.Member);

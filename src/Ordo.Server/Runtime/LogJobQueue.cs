@@ -5,7 +5,7 @@ namespace Ordo.Server.Runtime;
 /// <summary>The jobs that wait for the storage thread.</summary>
 /// <remarks>
 /// The consumer blocks immediately when the queue is empty. The .NET blocking collections spin first, which takes CPU
-/// time from other members on the same machine. See docs/reference/benchmarks.md.
+/// time from other members on the same machine.
 /// </remarks>
 internal sealed class LogJobQueue
 {

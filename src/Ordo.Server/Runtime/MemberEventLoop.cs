@@ -153,7 +153,7 @@ internal sealed class MemberEventLoop(
             _waitingReads.FailAll(
                 new Failure(
                     FailureKind.Unavailable,
-                    "This member receives no new entries, because it reaches no quorum or cannot write to its disk. "
+                    "This member receives no new entries, because it cannot reach a quorum or write to its disk. "
                         + "Continue reading at another member."
                 )
             );

@@ -10,7 +10,7 @@ namespace Ordo.Server.Runtime;
 /// </summary>
 /// <remarks>
 /// Listeners can read the values on any thread, without waiting for the event loop. The names are a public contract,
-/// which docs/guides/operations.md describes. The Prometheus exporter adds the unit and type, so <c>ordo.flush</c> becomes
+/// which docs/reference/metrics.md describes. The Prometheus exporter adds the unit and type, so <c>ordo.flush</c> becomes
 /// <c>ordo_flush_seconds_total</c>.
 /// </remarks>
 internal sealed class MemberMetrics : IDisposable
@@ -230,7 +230,7 @@ internal sealed class MemberMetrics : IDisposable
                 .Select(role => CreateMeasurement(role == stats.Role ? 1 : 0, "role", ClusterStatus.FormatRole(role)))
         );
         AddGauge("ordo.leader", "The ID of the leader, or 0 if no leader is known.", stats => stats.LeaderId);
-        AddGauge("ordo.backend.healthy", "1 while this member can have commands committed.", stats =>
+        AddGauge("ordo.backend.healthy", "1 while this member's log backend can commit commands.", stats =>
             stats.IsBackendHealthy ? 1 : 0
         );
         AddCounter("ordo.leader.changes", "Leader changes that this member has seen since it started.", stats =>

@@ -4,7 +4,7 @@ using Ordo.Server.Options;
 namespace Ordo.Server.Runtime;
 
 /// <summary>The timing, storage and capacity settings of a member.</summary>
-/// <remarks>docs/guides/operations.md describes each setting in detail.</remarks>
+/// <remarks>docs/reference/configuration.md describes each setting in detail.</remarks>
 public record MemberSettings
 {
     /// <summary>The shortest time without a leader until an election (<c>election:timeoutMinMs</c>).</summary>

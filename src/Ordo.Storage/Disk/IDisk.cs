@@ -1,27 +1,29 @@
 namespace Ordo.Storage;
 
-/// <summary>The seam to the disk: the directory of one member, a flat set of named files.</summary>
+/// <summary>Abstracts a member's data directory as a flat set of named files.</summary>
 /// <remarks>
-/// <para>Every failure is an <see cref="IOException"/>. A failed write or flush is never tried again: what the disk
-/// holds is unknown.</para>
-/// <para>A crash of the machine leaves what was written before the last successful <see cref="IDiskFile.Flush"/>, and
-/// names as of the last successful <see cref="FlushDirectory"/>. Of what came later, any part may be there or not.
-/// Sectors of 512 bytes are written whole or not at all, and a rename is never half done.</para>
+/// <para>
+/// Every failure is an <see cref="IOException"/>. Never retry a failed write or flush, because the content on disk is
+/// then unknown.
+/// </para>
+/// <para>
+/// Data survives a power loss once <see cref="IDiskFile.Flush"/> has succeeded. File names survive once
+/// <see cref="FlushDirectory"/> has succeeded. Any subset of later changes may survive. Renames and writes of a
+/// 512-byte sector are atomic.
+/// </para>
 /// </remarks>
 public interface IDisk
 {
-    /// <summary>
-    /// Free space in bytes, as far as the operating system tells; another process may take it at any time.
-    /// </summary>
+    /// <summary>The free space that the operating system reports. Another process may use it at any time.</summary>
     long FreeBytes { get; }
 
-    /// <summary>The names of all files, in ordinal order.</summary>
+    /// <summary>Returns the names of all files in ordinal order.</summary>
     IReadOnlyList<string> ListFiles();
 
     /// <summary>Creates an empty file that does not exist yet and opens it for reading and writing.</summary>
     IDiskFile CreateFile(string name);
 
-    /// <summary>Opens an existing file. A missing one is a <see cref="FileNotFoundException"/>.</summary>
+    /// <summary>Opens an existing file, or throws <see cref="FileNotFoundException"/>.</summary>
     IDiskFile OpenFile(string name, FileAccess access = FileAccess.ReadWrite);
 
     /// <summary>
@@ -33,7 +35,8 @@ public interface IDisk
     void DeleteFile(string name);
 
     /// <summary>
-    /// Moves a file into a folder, made when missing, whose files nobody lists. Durable with the next flush.
+    /// Moves a file into a subdirectory, which is created if needed and which <see cref="ListFiles"/> ignores. The move
+    /// is durable after <see cref="FlushDirectory"/>.
     /// </summary>
     void QuarantineFile(string name, string folder);
 
@@ -41,12 +44,13 @@ public interface IDisk
     void FlushDirectory();
 
     /// <summary>
-    /// Locks a file, made when missing, until the returned object or the process ends. Null: somebody else has it.
+    /// Locks a file, creating it if needed, until the result is disposed or the process exits. Returns null if the file
+    /// is already locked.
     /// </summary>
     IDisposable? TryLockFile(string name);
 }
 
-/// <summary>One open file. Reads and writes name their offset, so that there is no position to share.</summary>
+/// <summary>An open file. It has no current position, so each read and write specifies an offset.</summary>
 public interface IDiskFile : IDisposable
 {
     long Length { get; }
@@ -64,15 +68,13 @@ public interface IDiskFile : IDisposable
     /// <summary>Makes everything written to this file, and its length, durable.</summary>
     void Flush();
 
-    /// <summary>Cuts the file or grows it with zeros. Durable with the next <see cref="Flush"/>.</summary>
+    /// <summary>Truncates the file or extends it with zeros. The change is durable after <see cref="Flush"/>.</summary>
     void SetLength(long length);
 
-    /// <summary>
-    /// Has the system keep a part no longer in memory, if it is flushed: it is read from the disk the next time.
-    /// </summary>
+    /// <summary>Evicts a flushed range from the page cache, so that the next read comes from the disk.</summary>
     void DropPageCache(long offset, long length);
 }
 
-/// <summary>The disk, or this user's share of it, has no room left for what was asked.</summary>
+/// <summary>The disk is full, or the user's disk quota is exhausted.</summary>
 public sealed class DiskFullException(string file, Exception? inner = null)
     : IOException($"No space left on the disk for '{file}'.", inner);

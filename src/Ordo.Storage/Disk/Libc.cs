@@ -3,9 +3,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Ordo.Storage;
 
-/// <summary>
-/// The calls of Linux that the framework does not offer: it knows neither fdatasync nor the flush of a directory.
-/// </summary>
+/// <summary>Linux system calls that .NET does not expose, such as fdatasync and fsync on a directory.</summary>
 internal static partial class Libc
 {
     public const int FlockExclusiveFlag = 2;
@@ -13,7 +11,7 @@ internal static partial class Libc
     public const int OpenReadOnlyCloseOnExecFlags = 0x80000; // Without O_DIRECTORY, whose value differs by processor.
     public const int OpenCreateFlag = 0x40;
 
-    public const int ErrnoWouldBlock = 11; // EWOULDBLOCK: somebody else holds the lock.
+    public const int ErrnoWouldBlock = 11; // EWOULDBLOCK: the lock is already held.
     public const int ErrnoNoSpace = 28; // ENOSPC
     public const int ErrnoQuotaExceeded = 122; // EDQUOT: no space left in the user's quota.
 
@@ -34,7 +32,7 @@ internal static partial class Libc
     public static partial int PosixFadvise(SafeFileHandle file, long offset, long length, int advice);
 
     /// <summary>
-    /// Opens for reading. The framework's own open refuses directories, and takes a shared lock on files.
+    /// Calls open(2) directly, because .NET cannot open directories and takes a shared lock on files.
     /// </summary>
     public static SafeFileHandle Open(string path, int flags)
     {
@@ -44,7 +42,7 @@ internal static partial class Libc
             : throw CreateExceptionFromErrno("Opening", path);
     }
 
-    /// <summary>The last error of this thread as an exception that names the file.</summary>
+    /// <summary>Creates an exception from this thread's errno.</summary>
     public static IOException CreateExceptionFromErrno(string operation, string file)
     {
         var error = Marshal.GetLastPInvokeError();

@@ -2,7 +2,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Storage;
 
-/// <content>The faults on request. A member under test cannot tell them from those of a real disk.</content>
+/// <content>Fault injection. The faults look like those of a real disk to the member under test.</content>
 public sealed partial class MemoryDisk
 {
     private long _operationsUntilTotalFailure = long.MaxValue;
@@ -11,9 +11,10 @@ public sealed partial class MemoryDisk
     private int _writesUntilFailure = -1;
     private int _partialWriteBytes;
 
-    /// <summary>The flush, of a file or of the directory, that comes after so many further ones fails once.</summary>
+    /// <summary>Fails one file or directory flush, after <paramref name="after"/> more have succeeded.</summary>
     /// <remarks>
-    /// Readers see its writes until the next <see cref="SimulatePowerLoss"/>, but they are lost; a generator lets a part survive.
+    /// The affected writes stay readable until <see cref="SimulatePowerLoss"/>, but never become durable. With
+    /// <paramref name="partialFlushRandom"/>, a random subset of them does.
     /// </remarks>
     public void InjectFlushFailure(int after = 0, SeededRandom? partialFlushRandom = null)
     {
@@ -22,9 +23,7 @@ public sealed partial class MemoryDisk
         _partialFlushRandom = partialFlushRandom;
     }
 
-    /// <summary>
-    /// The write that comes after <paramref name="after"/> further ones stops after some bytes and fails, once.
-    /// </summary>
+    /// <summary>Fails one write partway through, after <paramref name="after"/> more have succeeded.</summary>
     public void InjectWriteFailure(int after = 0, int partialBytes = 0)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(after);
@@ -33,11 +32,11 @@ public sealed partial class MemoryDisk
     }
 
     /// <summary>
-    /// After that many further operations everything fails, until <see cref="SimulateProcessKill"/> or <see cref="SimulatePowerLoss"/>.
+    /// Fails all mutating operations after the given number, until a process kill or power loss is simulated.
     /// </summary>
     public void InjectFailureUntilRestart(long afterOperations) => _operationsUntilTotalFailure = afterOperations;
 
-    /// <summary>Turns bits of one byte over, as a bad medium does.</summary>
+    /// <summary>Flips bits in one byte to simulate media corruption.</summary>
     public void FlipBits(string name, long offset, byte mask)
     {
         lock (_lock)
@@ -46,7 +45,7 @@ public sealed partial class MemoryDisk
         }
     }
 
-    /// <summary>Replaces a file durably, as somebody with an editor does.</summary>
+    /// <summary>Replaces a file durably to simulate an external edit.</summary>
     public void SetFileContent(string name, ReadOnlySpan<byte> content)
     {
         lock (_lock)
@@ -59,9 +58,7 @@ public sealed partial class MemoryDisk
         }
     }
 
-    /// <summary>
-    /// Another disk with what readers see now, as a backup or a snapshot of a virtual machine holds it.
-    /// </summary>
+    /// <summary>Copies the currently readable content to a new disk, like a file backup or a VM snapshot.</summary>
     public MemoryDisk Copy()
     {
         lock (_lock)
@@ -90,7 +87,7 @@ public sealed partial class MemoryDisk
         if (_operationsUntilTotalFailure-- <= 0)
         {
             _operationsUntilTotalFailure = 0;
-            throw new IOException("Injected: the disk does not answer any more.");
+            throw new IOException("Injected: the disk is not responding.");
         }
     }
 

@@ -2,10 +2,11 @@ using Ordo.Primitives;
 
 namespace Ordo.Storage;
 
-/// <summary>A deterministic disk in memory, with faults on request. Its calls may come from several threads.</summary>
-/// <remarks><see cref="SimulateProcessKill"/> ends the process that uses it; <see cref="SimulatePowerLoss"/> ends the machine: each unflushed
-/// write is dropped, kept, or torn into 512-byte sectors of which any may be kept, and each unflushed change of a name
-/// is kept or undone on its own.</remarks>
+/// <summary>A deterministic, thread-safe in-memory disk with fault injection.</summary>
+/// <remarks>
+/// In a simulated power loss, each unflushed write is dropped, kept or torn. A torn write keeps a random subset of its
+/// 512-byte sectors. Each unflushed directory change is kept or undone independently.
+/// </remarks>
 public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDisk
 {
     private readonly Lock _lock = new();
@@ -16,7 +17,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     private int _processIncarnationNumber;
 
     /// <summary>
-    /// The size of the disk in bytes. It may be set below what is in use: then nothing grows until enough is deleted.
+    /// The size of the disk. If it is set below the used space, no file can grow until enough data is deleted.
     /// </summary>
     public long CapacityBytes { get; set; } = capacityBytes;
 
@@ -31,7 +32,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
         }
     }
 
-    /// <summary>How many writes, flushes and changes of names were asked for. A fault is aimed by it.</summary>
+    /// <summary>The number of writes, flushes and directory changes so far. Tests use it to schedule faults.</summary>
     public long MutatingOperationCount { get; private set; }
 
     private long UsedBytes => _files.Values.Sum(file => file.VisibleContent.Length);
@@ -115,7 +116,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     }
 
     /// <summary>
-    /// Ends the process that uses the disk: locks and open files end, the operating system keeps what was written.
+    /// Releases all locks and invalidates open files. Unflushed writes remain, as they would in the page cache.
     /// </summary>
     public void SimulateProcessKill()
     {
@@ -128,7 +129,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     }
 
     /// <summary>
-    /// Ends the machine: as <see cref="SimulateProcessKill"/>, and what was not flushed survives as the generator decides.
+    /// Calls <see cref="SimulateProcessKill"/>, and discards a random subset of the unflushed changes.
     /// </summary>
     public void SimulatePowerLoss(SeededRandom random)
     {
@@ -172,10 +173,12 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
         _unflushedDirectoryChanges.Add(change);
     }
 
-    /// <summary>A file gets a name, its first or another, or loses it.</summary>
+    /// <summary>The creation, renaming or deletion of a file. The name is null for a deletion.</summary>
     private readonly record struct DirectoryEntryChange(string? NewName, MemoryFile File)
     {
-        /// <summary>A file has one name at most, also when an earlier change to it was undone by a crash.</summary>
+        /// <summary>
+        /// Applies the change. A file keeps at most one name, even if a crash undid an earlier change.
+        /// </summary>
         public void ApplyTo(SortedDictionary<string, MemoryFile> names)
         {
             var file = File;

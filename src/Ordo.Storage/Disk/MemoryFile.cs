@@ -3,16 +3,16 @@ using Ordo.Primitives;
 namespace Ordo.Storage;
 
 /// <summary>
-/// A file of a <see cref="MemoryDisk"/>: what readers see, what survives a crash for certain, and what lies between.
+/// A file of a <see cref="MemoryDisk"/>. It tracks readable content, durable content and unflushed changes.
 /// </summary>
 internal sealed class MemoryFile
 {
-    private const int SectorBytes = 512; // What a disk writes whole or not at all.
+    private const int SectorBytes = 512; // The unit that a disk writes atomically.
 
     private readonly List<PendingChange> _unflushedChanges = [];
     private SparseBuffer _durableContent = new();
 
-    /// <summary>What readers see: everything written, flushed or not.</summary>
+    /// <summary>The content that reads return, including unflushed writes.</summary>
     public SparseBuffer VisibleContent { get; private set; } = new();
 
     public void Write(long offset, ReadOnlySpan<byte> bytes)
@@ -44,7 +44,7 @@ internal sealed class MemoryFile
     }
 
     /// <summary>
-    /// A flush that fails, as on Linux: readers still see what was written, but no later flush brings it to the disk.
+    /// Simulates a failed flush on Linux. The writes stay readable, but no later flush makes them durable.
     /// </summary>
     public void SimulateFailedFlush(SeededRandom? partialFlushRandom)
     {
@@ -56,7 +56,7 @@ internal sealed class MemoryFile
         _unflushedChanges.Clear();
     }
 
-    /// <summary>Keeps, drops or tears each unflushed change, and shows readers what is left.</summary>
+    /// <summary>Keeps, drops or tears each unflushed change.</summary>
     public void SimulatePowerLoss(SeededRandom random)
     {
         PersistRandomChanges(random);
@@ -64,7 +64,7 @@ internal sealed class MemoryFile
         VisibleContent = _durableContent.Copy();
     }
 
-    /// <summary>Turns bits of one byte over, in what is seen and in what is durable.</summary>
+    /// <summary>Flips bits in one byte of both the readable and the durable content.</summary>
     public void FlipBits(long offset, byte mask)
     {
         FlipBitsIn(VisibleContent, offset, mask);
@@ -130,7 +130,7 @@ internal sealed class MemoryFile
     /// <summary>A write at an offset (its content is null when it is all zeros), or a new length.</summary>
     private readonly record struct PendingChange(long Offset, int Length, byte[]? Content)
     {
-        /// <summary>As the length of a change: the offset is the file's new length.</summary>
+        /// <summary>The length that marks a change as a resize. Its offset is then the new file length.</summary>
         public const int ResizeSentinelLength = -1;
     }
 }

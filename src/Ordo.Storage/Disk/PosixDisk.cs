@@ -2,16 +2,17 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Ordo.Storage;
 
-/// <summary>A directory of the real file system. Its calls may come from several threads.</summary>
+/// <summary>A directory in the real file system. This class is thread-safe.</summary>
 /// <remarks>
-/// On Linux it flushes by fdatasync, and directories by fsync; elsewhere names are left to the file system's journal.
+/// On Linux, files are flushed with fdatasync and directories with fsync. On other platforms, directories are not
+/// flushed, so their durability depends on the file system's journal.
 /// </remarks>
 public sealed class PosixDisk : IDisk
 {
     private const FileShare ShareAll = FileShare.ReadWrite | FileShare.Delete;
     private readonly string _directoryPath;
 
-    /// <summary>Names a directory, which must exist once the disk is used.</summary>
+    /// <summary>Wraps a directory, which must exist before the first operation.</summary>
     public PosixDisk(string directory)
     {
         ArgumentException.ThrowIfNullOrEmpty(directory);
@@ -20,7 +21,7 @@ public sealed class PosixDisk : IDisk
 
     public long FreeBytes => new DriveInfo(_directoryPath).AvailableFreeSpace;
 
-    /// <summary>Names a directory and, when it is missing, creates it durably with the directories above it.</summary>
+    /// <summary>Opens a directory, and durably creates it and its parents if they are missing.</summary>
     /// <param name="directory">The path of the directory.</param>
     /// <param name="ownerOnly">Whether a new directory gets mode 700. Its parents always get the default mode.</param>
     public static PosixDisk CreateDirectory(string directory, bool ownerOnly = true)

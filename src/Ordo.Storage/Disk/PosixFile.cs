@@ -66,7 +66,8 @@ internal sealed class PosixFile(SafeFileHandle handle, string name) : IDiskFile
     {
         if (OperatingSystem.IsLinux())
         {
-            _ = Libc.PosixFadvise(handle, offset, length, Libc.FadviseDontNeed); // Only advice: where it is not taken, nothing is wrong.
+            // The call is only a hint, so a failure is harmless.
+            _ = Libc.PosixFadvise(handle, offset, length, Libc.FadviseDontNeed);
         }
     }
 

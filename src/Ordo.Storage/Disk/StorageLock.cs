@@ -1,9 +1,10 @@
 namespace Ordo.Storage;
 
 /// <summary>
-/// The right to write in a member's directory: an operating-system lock, so that a leftover file blocks nothing.
+/// An exclusive lock on a data directory. The operating system releases it when the process exits, so a leftover lock
+/// file is harmless.
 /// </summary>
-/// <remarks>It is taken before log, snapshots and identity are opened, and disposed after them.</remarks>
+/// <remarks>Acquire it before opening any other file in the directory, and dispose it after closing them.</remarks>
 public sealed class StorageLock : IDisposable
 {
     public const string FileName = "lock";
@@ -12,7 +13,7 @@ public sealed class StorageLock : IDisposable
 
     private StorageLock(IDisposable handle) => _handle = handle;
 
-    /// <summary>Takes the lock, or throws when another member or process works in this directory.</summary>
+    /// <summary>Acquires the lock, or throws if another member or process holds it.</summary>
     public static StorageLock Acquire(IDisk disk)
     {
         ArgumentNullException.ThrowIfNull(disk);

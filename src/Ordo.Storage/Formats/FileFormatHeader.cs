@@ -4,7 +4,8 @@ using Ordo.Primitives;
 namespace Ordo.Storage;
 
 /// <summary>
-/// The first 16 bytes of every file, in every version to come: an older program tells a newer file from a damaged one.
+/// The first 16 bytes of every data file. This layout must never change, so that an older version can distinguish a
+/// newer file from a damaged one.
 /// </summary>
 internal sealed record FileFormatHeader(ulong Magic, uint Version)
 {
@@ -30,8 +31,8 @@ internal sealed record FileFormatHeader(ulong Magic, uint Version)
         BinaryPrimitives.WriteUInt32LittleEndian(header[12..], Crc32C.Compute(header[..12]));
     }
 
-    /// <summary>Whether a header starts as it should; false means damage.</summary>
-    /// <exception cref="FormatTooNewException">It starts as one of a later version.</exception>
+    /// <summary>Validates the header, and returns false if it is damaged.</summary>
+    /// <exception cref="FormatTooNewException">The file has a later version.</exception>
     /// <exception cref="FormatTooOldException">The file has an earlier version.</exception>
     public bool MatchesMagicAndVersion(ReadOnlySpan<byte> header, string file)
     {

@@ -1,7 +1,7 @@
 namespace Ordo.Storage;
 
 /// <summary>
-/// What was found in a member's directory keeps it from starting. The message is one line and says what to do.
+/// A problem in the data directory prevents the member from starting. The one-line message includes the remedy.
 /// </summary>
 public abstract class StorageException : Exception
 {
@@ -11,11 +11,12 @@ public abstract class StorageException : Exception
     public string FileName { get; }
 }
 
-/// <summary>A file holds something else than what was once written and flushed.</summary>
+/// <summary>A file's content differs from what was written and flushed.</summary>
 public abstract class CorruptFileException : StorageException
 {
     private const string RecoveryAdvice =
-        "Set the directory aside: if the others go on, 'ordo cluster replace' brings this member back, and if not, see docs/guides/operations.md.";
+        "Quarantine the data directory. If the other members have a quorum, run 'ordo cluster replace' to replace "
+        + "this member. Otherwise, see docs/guides/troubleshooting.md.";
 
     private protected CorruptFileException(string file, long offset, string reason)
         : base(file, $"'{file}' is damaged at offset {offset}: {reason}. {RecoveryAdvice}")
@@ -24,14 +25,16 @@ public abstract class CorruptFileException : StorageException
         MessageWithoutAdvice = $"'{file}' is damaged at offset {offset}: {reason}.";
     }
 
-    /// <summary>The first sentence of the message: what is damaged, without what to do.</summary>
+    /// <summary>The description of the damage, without the recovery advice.</summary>
     public string MessageWithoutAdvice { get; }
 
     /// <summary>Where in the file the damage starts, in bytes.</summary>
     public long Offset { get; }
 }
 
-/// <summary>The log is damaged before its end. A torn tail is none: that is cut in silence.</summary>
+/// <summary>
+/// A flushed part of the log is damaged. An incomplete last write (a torn tail) is discarded without an error.
+/// </summary>
 public sealed class CorruptLogException(string file, long offset, string reason)
     : CorruptFileException(file, offset, reason);
 
@@ -47,7 +50,8 @@ public sealed class CorruptAtomicFileException(string file, long offset, string 
 public sealed class FormatTooNewException(string file, uint foundVersion, uint maxSupportedVersion)
     : StorageException(
         file,
-        $"'{file}' has format {foundVersion}, this program knows up to {maxSupportedVersion}: start a newer ordo on this directory."
+        $"'{file}' has format {foundVersion}, but this version supports formats only up to {maxSupportedVersion}. "
+            + "Run a newer version of Ordo on this directory."
     )
 {
     public uint FoundVersion { get; } = foundVersion;
@@ -59,7 +63,7 @@ public sealed class FormatTooNewException(string file, uint foundVersion, uint m
 public sealed class IdentityMismatchException(string file, StorageIdentity actual, StorageIdentity expected)
     : StorageException(
         file,
-        $"'{file}' belongs to {actual}, not to {expected}: start with the directory of this member."
+        $"'{file}' belongs to {actual}, not to {expected}. Start this member with its own data directory."
     )
 {
     public StorageIdentity ActualIdentity { get; } = actual;
@@ -67,11 +71,11 @@ public sealed class IdentityMismatchException(string file, StorageIdentity actua
     public StorageIdentity ExpectedIdentity { get; } = expected;
 }
 
-/// <summary>Somebody else works in the directory.</summary>
+/// <summary>Another member or process has locked the data directory.</summary>
 public sealed class DirectoryLockedException(string directory)
     : StorageException(
         directory,
-        $"'{directory}' is in use by another member or process: stop that one first, or choose another directory."
+        $"'{directory}' is in use by another member or process. Stop it first, or choose another directory."
     );
 
 /// <summary>A file was written by an earlier version, whose format this program does not read.</summary>
@@ -79,6 +83,7 @@ public sealed class FormatTooOldException(string file, uint foundVersion, uint s
     : StorageException(
         file,
         $"'{file}' has format {foundVersion}, which an earlier version of Ordo wrote. This version reads only format "
-            + $"{supportedVersion} and has changed nothing. Run the earlier version on this directory, or use an empty one "
+            + $"{supportedVersion} and has changed nothing. "
+            + "Run the earlier version on this directory, or use an empty one "
             + "and create each sequence with a start above its last number."
     );

@@ -4,16 +4,16 @@ using Ordo.Primitives;
 namespace Ordo.Storage;
 
 /// <summary>
-/// A little file that is replaced as a whole: a crash leaves the old content or the new one, never a mixture.
+/// A small file that is replaced atomically. A crash leaves either the old content or the new content.
 /// </summary>
 public static class AtomicFile
 {
-    /// <summary>The most that such a file may hold: a few pages, read into memory without a thought.</summary>
+    /// <summary>The maximum content size. It is small because the whole file is read into memory.</summary>
     public const int MaxBytes = 64 * 1024;
 
     private const int HeaderSize = FileFormatHeader.Size + 8;
 
-    /// <summary>Replaces the content durably. When there is no room, the old content is untouched.</summary>
+    /// <summary>Replaces the content durably. If the disk is full, the old content remains.</summary>
     public static void Save(IDisk disk, string name, ReadOnlySpan<byte> content)
     {
         ArgumentNullException.ThrowIfNull(disk);
@@ -36,7 +36,7 @@ public static class AtomicFile
         disk.FlushDirectory();
     }
 
-    /// <summary>Reads the content; null when there is no such file.</summary>
+    /// <summary>Returns the content, or null if the file does not exist.</summary>
     public static byte[]? TryLoad(IDisk disk, string name)
     {
         ArgumentNullException.ThrowIfNull(disk);
@@ -50,7 +50,7 @@ public static class AtomicFile
         var read = file.Read(0, bytes);
         if (!FileFormatHeader.AtomicFileFormat.MatchesMagicAndVersion(bytes.AsSpan(0, read), name))
         {
-            throw new CorruptAtomicFileException(name, 0, "it does not start as such a file does");
+            throw new CorruptAtomicFileException(name, 0, "the file header is invalid");
         }
 
         if (
@@ -64,7 +64,7 @@ public static class AtomicFile
             throw new CorruptAtomicFileException(
                 name,
                 FileFormatHeader.Size,
-                "length or checksum do not fit the content"
+                "the length or checksum does not match the content"
             );
         }
 

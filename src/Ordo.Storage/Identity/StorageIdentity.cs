@@ -3,13 +3,11 @@ using Ordo.Primitives;
 
 namespace Ordo.Storage;
 
-/// <summary>
-/// To whom a file belongs: one member of one cluster. It stands in every log segment and every snapshot.
-/// </summary>
+/// <summary>The cluster and member that own a file. Every log segment and snapshot stores this identity.</summary>
 public readonly record struct StorageIdentity(Guid ClusterId, MemberId Member)
 {
     /// <summary>
-    /// The encoded length: 16 bytes of cluster id as its text shows them, 4 bytes of member number, little-endian.
+    /// The encoded size of the cluster ID (16 bytes, big-endian) and the member number (4 bytes, little-endian).
     /// </summary>
     internal const int Size = 20;
 

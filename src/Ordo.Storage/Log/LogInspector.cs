@@ -1,14 +1,15 @@
 namespace Ordo.Storage;
 
-/// <summary>Reads a log without touching it: no lock, no cut.</summary>
+/// <summary>Reads a log without locking or modifying it.</summary>
 /// <remarks>
-/// Of a running member it may see the newest record half written, or miss a segment that is released meanwhile.
+/// If the member is running, the last record may appear incomplete, and segments may disappear during the scan.
 /// </remarks>
 public static class LogInspector
 {
-    /// <summary>All segments and records from the oldest on; nothing at all for a directory without a log.</summary>
-    /// <remarks>The last is a <see cref="LogEndItem"/>, or a <see cref="LogErrorItem"/> where the log cannot be
-    /// trusted further.</remarks>
+    /// <summary>Enumerates all segments and records, oldest first. The result is empty if there is no log.</summary>
+    /// <remarks>
+    /// The last item is a <see cref="LogEndItem"/>, or a <see cref="LogErrorItem"/> if the scan failed.
+    /// </remarks>
     public static IEnumerable<LogScanItem> Read(IDisk disk)
     {
         ArgumentNullException.ThrowIfNull(disk);

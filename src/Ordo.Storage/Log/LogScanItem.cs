@@ -1,9 +1,9 @@
 namespace Ordo.Storage;
 
-/// <summary>One thing found on a walk through a log, in the order of the walk.</summary>
+/// <summary>An item found while scanning a log.</summary>
 public abstract record LogScanItem(string FileName, long Offset);
 
-/// <summary>A segment starts.</summary>
+/// <summary>The start of a segment.</summary>
 public sealed record ScannedSegment(
     string FileName,
     StorageIdentity Identity,
@@ -12,7 +12,7 @@ public sealed record ScannedSegment(
     long SegmentSizeBytes
 ) : LogScanItem(FileName, 0);
 
-/// <summary>A whole record.</summary>
+/// <summary>A complete, valid record.</summary>
 public sealed record ScannedRecord(
     string FileName,
     long Offset,
@@ -24,10 +24,10 @@ public sealed record ScannedRecord(
 
 /// <summary>The log ends here, and the next record will be written here.</summary>
 /// <param name="TornTailBytes">
-/// How many bytes from here on are not what an unused rest holds. Opening the log zeros them.
+/// The number of bytes from here through the segment's last nonzero byte. Opening the log zeros them.
 /// </param>
 /// <param name="HasPartialRecord">
-/// Whether a record of this number was begun here and is not whole: a torn tail for certain.
+/// Whether the next record has a valid header but an invalid payload, which indicates an interrupted write.
 /// </param>
 public sealed record LogEndItem(
     string FileName,
@@ -37,5 +37,5 @@ public sealed record LogEndItem(
     bool HasPartialRecord
 ) : LogScanItem(FileName, Offset);
 
-/// <summary>The walk ends here because it cannot be trusted further.</summary>
+/// <summary>An error that ended the scan.</summary>
 public sealed record LogErrorItem(string FileName, long Offset, StorageException Error) : LogScanItem(FileName, Offset);

@@ -1,10 +1,12 @@
 namespace Ordo.Storage;
 
 /// <summary>
-/// Reads a log from its oldest segment to its end, and decides what is a torn tail and what is damage.
+/// Reads a log from start to end, and distinguishes an interrupted last write (a torn tail) from corruption.
 /// </summary>
-/// <remarks>At most one record is unflushed at any time, so whatever is not whole and has something valid behind it, or
-/// lies below the first record of a later segment, was flushed once and is damaged.</remarks>
+/// <remarks>
+/// At most one record is unflushed at any time. If a valid record or a later segment follows an invalid record, the
+/// invalid record must have been flushed, so it is corrupt.
+/// </remarks>
 internal sealed class LogScanner
 {
     private readonly IDisk _disk;
@@ -12,7 +14,7 @@ internal sealed class LogScanner
     private byte[] _segmentBuffer = [];
 
     /// <summary>Reads and checks the headers of all segments.</summary>
-    /// <param name="expected">To whom the log must belong; null for whoever owns the first segment.</param>
+    /// <param name="expected">The required owner of the log, or null to use that of the first segment.</param>
     public LogScanner(IDisk disk, StorageIdentity? expected)
     {
         _disk = disk;
@@ -22,14 +24,16 @@ internal sealed class LogScanner
     /// <summary>Why the segments after <see cref="Segments"/> cannot be read; null when all can.</summary>
     public StorageException? SegmentHeaderError { get; }
 
-    /// <summary>The segments with sound headers, oldest first, without a gap.</summary>
+    /// <summary>The consecutive segments with valid headers, oldest first.</summary>
     public IReadOnlyList<SegmentInfo> Segments => _segments;
 
     /// <summary>The bytes of the segment that was read last.</summary>
     public ReadOnlySpan<byte> LastSegmentContent =>
         _segmentBuffer.AsSpan(0, (int)_segments[^1].Header.SegmentSizeBytes);
 
-    /// <summary>Walks through all segments with sound headers, up to a <see cref="CorruptLogException"/>.</summary>
+    /// <summary>
+    /// Scans all segments with valid headers. Throws <see cref="CorruptLogException"/> at the first damage.
+    /// </summary>
     public IEnumerable<LogScanItem> Scan()
     {
         var number = _segments.Count > 0 ? _segments[0].Header.FirstRecordNumber : 1;
@@ -78,7 +82,7 @@ internal sealed class LogScanner
             throw new CorruptLogException(
                 segment.FileName,
                 offset,
-                $"record {number} is missing, and '{next.FileName}' goes on with record {next.Header.FirstRecordNumber}"
+                $"record {number} is missing, and '{next.FileName}' starts with record {next.Header.FirstRecordNumber}"
             );
         }
 
@@ -87,7 +91,7 @@ internal sealed class LogScanner
             throw new CorruptLogException(
                 next.FileName,
                 SegmentHeader.FirstRecordNumberOffset,
-                $"it starts with record {next.Header.FirstRecordNumber}, record {number} should come next"
+                $"it starts with record {next.Header.FirstRecordNumber} instead of record {number}"
             );
         }
     }
@@ -109,7 +113,7 @@ internal sealed class LogScanner
                 throw new CorruptLogException(
                     segment.FileName,
                     offset,
-                    $"record {number} is not whole, yet record {laterRecord.RecordNumber} follows at offset {probeOffset}"
+                    $"record {number} is invalid, but record {laterRecord.RecordNumber} follows at offset {probeOffset}"
                 );
             }
         }
@@ -174,7 +178,7 @@ internal sealed class LogScanner
         {
             if (!SegmentHeader.TryRead(bytes, file, out header) || header.Generation != generation)
             {
-                return new CorruptLogException(file, 0, "its header is not that of this segment");
+                return new CorruptLogException(file, 0, "the segment header is invalid");
             }
         }
         catch (StorageException exception) when (exception is FormatTooNewException or FormatTooOldException)

@@ -3,11 +3,14 @@ using Ordo.Primitives;
 
 namespace Ordo.Storage;
 
-/// <summary>The head of a record, valid at one place of one use of one segment only.</summary>
-/// <remarks>Its checksum starts from cluster, member and generation and covers the offset: neither what an earlier use
-/// left nor bytes of a payload can pass for it. So a valid later header shows that everything before it was flushed
-/// once.</remarks>
-/// <param name="RecordNumber">The number of the record, one more than that of the record before, from 1.</param>
+/// <summary>
+/// The header of a log record. It is valid only at the offset and in the segment where it was written.
+/// </summary>
+/// <remarks>
+/// The checksum covers the cluster, member, segment generation and offset. Stale records in a recycled file and payload
+/// bytes therefore cannot be mistaken for a header. A valid header proves that all earlier records were flushed.
+/// </remarks>
+/// <param name="RecordNumber">The consecutive record number, starting at 1.</param>
 /// <param name="LastFlushedRecordNumber">The number of the newest record that was flushed before this one was written.</param>
 internal readonly record struct RecordHeader(
     int PayloadLength,
@@ -22,7 +25,7 @@ internal readonly record struct RecordHeader(
 
     public int TotalRecordLength => GetTotalRecordLength(PayloadLength);
 
-    /// <summary>The whole length of a record with such a payload: header, payload, padding.</summary>
+    /// <summary>Returns the size of a record, including its header and padding.</summary>
     public static int GetTotalRecordLength(int payloadBytes) => Size + AlignUp(payloadBytes);
 
     public void Write(Span<byte> bytes, uint segmentSeed, int offset)
@@ -35,11 +38,14 @@ internal readonly record struct RecordHeader(
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[4..], ComputeChecksum(bytes, segmentSeed, offset));
     }
 
-    /// <summary>Reads the header of a record at an offset of a segment, whose payload may still be torn.</summary>
+    /// <summary>Reads and validates the header at an offset in a segment. The payload is not checked.</summary>
     public static bool TryRead(ReadOnlySpan<byte> segment, int offset, uint segmentSeed, out RecordHeader header) =>
         TryRead(segment[Math.Min(offset, segment.Length)..], offset, segment.Length - offset, segmentSeed, out header);
 
-    /// <summary>The same from bytes that begin with the header, where so many are left of the segment.</summary>
+    /// <summary>
+    /// Reads and validates the header at the start of a buffer. <paramref name="remainingBytes"/> is the distance from
+    /// the header to the end of the segment.
+    /// </summary>
     public static bool TryRead(
         ReadOnlySpan<byte> bytes,
         int offset,
@@ -74,7 +80,7 @@ internal readonly record struct RecordHeader(
             && header.TotalRecordLength <= remainingBytes;
     }
 
-    /// <summary>Whether payload and padding of a record at an offset are what the header says.</summary>
+    /// <summary>Returns whether the payload and padding match the checksum in the header.</summary>
     public bool IsPayloadValid(ReadOnlySpan<byte> segment, int offset) =>
         Crc32C.Compute(segment.Slice(offset + Size, TotalRecordLength - Size)) == PayloadChecksum;
 

@@ -2,31 +2,32 @@ using Ordo.Primitives;
 
 namespace Ordo.Storage;
 
-/// <summary>Checks the records of a segment while its bytes pass by, in pieces of any size.</summary>
+/// <summary>Verifies the records of a segment incrementally, one chunk at a time.</summary>
 internal sealed class RecordVerifier(string file, SegmentHeader segment)
 {
     private readonly uint _checksumSeed = segment.RecordChecksumSeed;
     private RecordHeader _recordHeader;
-    private int _recordOffset; // Of the record that is being read;
-    private int _remainingRecordBytes = -1; // so much of it is still to come. Less than 0: none is begun.
+    private int _recordOffset; // The start of the current record.
+    private int _remainingRecordBytes = -1; // Negative between records.
     private uint _runningChecksum;
 
-    /// <summary>The next record that is to begin.</summary>
+    /// <summary>The number of the first record that is not fully verified.</summary>
     public ulong NextRecordNumber { get; private set; } = segment.FirstRecordNumber;
 
-    /// <summary>Where the next piece is to begin.</summary>
+    /// <summary>The file offset at which the next chunk must start.</summary>
     public int NextReadOffset { get; private set; } = SegmentHeader.Size;
 
     public bool IsInsideRecord => _remainingRecordBytes >= 0;
 
     /// <summary>
-    /// Takes the bytes from <see cref="NextReadOffset"/> on, as far as they belong to records before <paramref name="endRecordNumber"/>.
+    /// Verifies a chunk read at <see cref="NextReadOffset"/>, stopping before record
+    /// <paramref name="endRecordNumber"/>.
     /// </summary>
     public void Verify(ReadOnlySpan<byte> bytes, ulong endRecordNumber)
     {
         if (bytes.Length < (IsInsideRecord ? 1 : RecordHeader.Size))
         {
-            throw new CorruptLogException(file, NextReadOffset, "the file ends there");
+            throw new CorruptLogException(file, NextReadOffset, "the file is truncated");
         }
 
         while (IsInsideRecord || (NextRecordNumber < endRecordNumber && bytes.Length >= RecordHeader.Size))
@@ -85,5 +86,5 @@ internal sealed class RecordVerifier(string file, SegmentHeader segment)
     }
 
     private CorruptLogException CreateCorruptRecordException() =>
-        new(file, _recordOffset, $"record {NextRecordNumber} is not what was written");
+        new(file, _recordOffset, $"record {NextRecordNumber} failed verification");
 }

@@ -3,7 +3,8 @@ using System.Globalization;
 namespace Ordo.Storage;
 
 /// <summary>
-/// Log files: <c>wal-GENERATION.log</c> in use, <c>spare-NUMBER.log</c> kept for later; 16 hexadecimal digits each.
+/// Formats and parses the names of segments (<c>wal-GENERATION.log</c>) and spare files (<c>spare-NUMBER.log</c>). Each
+/// number has 16 hexadecimal digits.
 /// </summary>
 internal static class SegmentFileName
 {

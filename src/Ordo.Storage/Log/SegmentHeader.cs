@@ -4,15 +4,13 @@ using Ordo.Primitives;
 namespace Ordo.Storage;
 
 /// <summary>
-/// The head of a segment file. It is durable before the file gets its name, so that a file of that name always has one.
+/// The header of a segment file. It is flushed before the file is renamed, so every segment has a complete header.
 /// </summary>
 /// <remarks>
-/// Every record before <paramref name="FirstRecordNumber"/> was flushed before this was written: none of those may be
-/// missing.
+/// All records before <paramref name="FirstRecordNumber"/> were flushed before this header was written. If the previous
+/// segment ends earlier, it is corrupt.
 /// </remarks>
-/// <param name="Generation">
-/// The number of this use of a segment file: one more than that of the segment before, never used twice.
-/// </param>
+/// <param name="Generation">The consecutive segment number. A recycled file gets a new one.</param>
 internal readonly record struct SegmentHeader(
     StorageIdentity Identity,
     ulong Generation,
@@ -29,7 +27,7 @@ internal readonly record struct SegmentHeader(
     private const int ChecksumOffset = IdentityOffset + StorageIdentity.Size;
     private const int GenerationOffset = ChecksumOffset + 4;
 
-    /// <summary>What the checksum of each record of this segment starts from: cluster, member and generation.</summary>
+    /// <summary>The seed for record header checksums, derived from the cluster, member and generation.</summary>
     public uint RecordChecksumSeed
     {
         get
@@ -50,7 +48,7 @@ internal readonly record struct SegmentHeader(
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[ChecksumOffset..], ComputeChecksum(bytes));
     }
 
-    /// <summary>Reads a header; false means damage.</summary>
+    /// <summary>Reads a header, and returns false if it is damaged.</summary>
     public static bool TryRead(ReadOnlySpan<byte> bytes, string file, out SegmentHeader header)
     {
         header = default;

@@ -1,12 +1,14 @@
 namespace Ordo.Storage;
 
-/// <summary>The segment files that wait for use.</summary>
-/// <remarks>A new one is filled with zeros, as a flush into written space is the fast one; a released one is taken as
-/// it is, since its old records cannot read as valid in another generation.</remarks>
+/// <summary>A pool of preallocated files for future log segments.</summary>
+/// <remarks>
+/// New files are filled with zeros, because flushes are faster in space that was already written. Released segments are
+/// reused without erasing, because their old records fail the checksum in a new generation.
+/// </remarks>
 internal sealed class SpareSegmentPool : IDisposable
 {
     /// <summary>
-    /// What one step writes and flushes: about a millisecond, so that a record that arrives meanwhile hardly waits.
+    /// The bytes to write and flush in one step. This delays a new record by only about a millisecond.
     /// </summary>
     private const int PreallocationChunkBytes = 1024 * 1024;
 
@@ -20,7 +22,7 @@ internal sealed class SpareSegmentPool : IDisposable
     private IDiskFile? _preallocatingFile;
     private int _preallocatedBytes;
 
-    /// <summary>Takes over the spares that an earlier process left, and removes what is of no use.</summary>
+    /// <summary>Adopts existing spare files, and deletes those that are surplus or have the wrong size.</summary>
     public SpareSegmentPool(IDisk disk, int segmentBytes)
     {
         _disk = disk;
@@ -39,7 +41,6 @@ internal sealed class SpareSegmentPool : IDisposable
 
     public long DiskUsageBytes => ((long)_readyFileNames.Count * _segmentSizeBytes) + _preallocatedBytes;
 
-    /// <summary>Does one step of what is left to do.</summary>
     public SpareSegmentState PreallocateNextChunkIfNeeded()
     {
         if (HasSpare)
@@ -65,7 +66,8 @@ internal sealed class SpareSegmentPool : IDisposable
     }
 
     /// <summary>
-    /// Takes a spare into use: its header is durable before it has its name, and the name before the first record.
+    /// Converts a spare file into a segment. The header must be durable before the rename, and the rename must be
+    /// durable before the first record is written.
     /// </summary>
     public IDiskFile ActivateSpare(SegmentHeader header)
     {
@@ -81,7 +83,8 @@ internal sealed class SpareSegmentPool : IDisposable
     }
 
     /// <summary>
-    /// Takes back a released segment, or deletes it when it is of no use or enough wait already. Durable on return.
+    /// Adds a released segment to the pool, or deletes it if it is unusable or the pool is full. The change is durable
+    /// on return.
     /// </summary>
     public void RecycleOrDeleteSegment(string segment, long segmentBytes, bool isIntact)
     {
@@ -118,8 +121,9 @@ internal sealed class SpareSegmentPool : IDisposable
 
     private void MakeLengthDurable(IDiskFile file)
     {
-        // The process before may have died of a failed flush of this very file. Then the system shows its length and
-        // may never write it: only a new write at its end, of the byte that is there, makes the flush mean something.
+        // The previous process may have stopped because a flush of this file failed. The kernel then reports the full
+        // length but may never persist it. Rewriting the last byte marks the page dirty, so that this flush takes
+        // effect.
         Span<byte> last = stackalloc byte[1];
         file.Read(_segmentSizeBytes - 1, last);
         file.Write(_segmentSizeBytes - 1, last);
@@ -163,15 +167,15 @@ internal sealed class SpareSegmentPool : IDisposable
     }
 }
 
-/// <summary>Whether the log can turn to a new segment without waiting.</summary>
+/// <summary>Whether the log can switch to a new segment without waiting.</summary>
 public enum SpareSegmentState
 {
-    /// <summary>A spare segment waits. Nothing is left to prepare.</summary>
+    /// <summary>A spare segment is available.</summary>
     Ready,
 
-    /// <summary>A spare segment is being filled: call again when there is time.</summary>
+    /// <summary>A spare segment is partly written. The caller should continue when it is idle.</summary>
     Preallocating,
 
-    /// <summary>There is no room on the disk for a spare segment now.</summary>
+    /// <summary>The disk has too little free space for a spare segment.</summary>
     DiskFull,
 }

@@ -6,33 +6,30 @@ namespace Ordo.Storage;
 public sealed record WalOptions
 {
     /// <summary>
-    /// The largest payload by default: room for several of the largest commands (1 MiB), and at least one in a segment.
+    /// The default payload limit. It holds several commands of the maximum size (1 MiB) and fits in one segment.
     /// </summary>
     public const int DefaultMaxPayloadBytes = 8 * 1024 * 1024;
 
     /// <summary>
-    /// The largest segment that is written or read: offsets stay far within an int, and a segment is read as a whole.
+    /// The maximum segment size. Offsets are 32-bit integers, and recovery reads a whole segment into memory.
     /// </summary>
     public const int MaxSegmentBytes = 1024 * 1024 * 1024;
 
     /// <summary>
-    /// How many released segments are kept for the next use: what a log with large topics has between two snapshots.
+    /// The maximum number of released segments kept for reuse. It covers the log growth between two snapshots when
+    /// topics are large.
     /// </summary>
-    /// <remarks>
-    /// A log that was never that long keeps no more than it used; a new segment costs a write of its whole size.
-    /// </remarks>
+    /// <remarks>Reuse avoids filling a new file with zeros. The pool grows this large only if the log did.</remarks>
     public const int MaxSpareSegments = 32;
 
-    /// <summary>
-    /// The size of a segment file in bytes, a multiple of 8; default 16 MiB, sane from 1 MiB to 256 MiB.
-    /// </summary>
+    /// <summary>The size of a segment file. It must be a multiple of 8, and should be from 1 MiB to 256 MiB.</summary>
     public int SegmentBytes { get; init; } = 16 * 1024 * 1024;
 
     /// <summary>The largest payload of one record in bytes; a record of that size must fit into a segment.</summary>
     public int MaxPayloadBytes { get; init; } = DefaultMaxPayloadBytes;
 
     /// <summary>
-    /// What <see cref="WriteAheadLog.HasCapacityFor"/> keeps back on a full disk: several hundred records of term and vote.
+    /// The space reserved for elections when the disk is full. The default holds several hundred term and vote records.
     /// </summary>
     public int DiskFullReserveBytes { get; init; } = 64 * 1024;
 
@@ -41,21 +38,22 @@ public sealed record WalOptions
         if (SegmentBytes is < 512 or > MaxSegmentBytes || SegmentBytes % 8 != 0)
         {
             throw new ArgumentException(
-                $"{nameof(SegmentBytes)} is {SegmentBytes}: 512 to {MaxSegmentBytes}, a multiple of 8."
+                $"{nameof(SegmentBytes)} is {SegmentBytes}. Use a multiple of 8 from 512 to {MaxSegmentBytes}."
             );
         }
 
         if (MaxPayloadBytes < 1 || MaxPayloadBytes > SegmentBytes - SegmentHeader.Size - RecordHeader.Size)
         {
             throw new ArgumentException(
-                $"{nameof(MaxPayloadBytes)} is {MaxPayloadBytes}: a record must fit into {SegmentBytes} bytes."
+                $"{nameof(MaxPayloadBytes)} is {MaxPayloadBytes}. Use a positive size that fits in a segment of "
+                    + $"{SegmentBytes} bytes, including headers."
             );
         }
 
         if (DiskFullReserveBytes < 0 || DiskFullReserveBytes > SegmentBytes / 2)
         {
             throw new ArgumentException(
-                $"{nameof(DiskFullReserveBytes)} is {DiskFullReserveBytes}: at most half of {nameof(SegmentBytes)}."
+                $"{nameof(DiskFullReserveBytes)} is {DiskFullReserveBytes}. Use 0 to half of {nameof(SegmentBytes)}."
             );
         }
     }

@@ -1,6 +1,6 @@
 namespace Ordo.Storage;
 
-/// <content>Opening: read all, cut the torn tail, make sure that what was read is durable.</content>
+/// <content>Recovery reads all records, erases an incomplete last write, and makes the result durable.</content>
 public sealed partial class WriteAheadLog
 {
     private WriteAheadLog(IDisk disk, StorageIdentity identity, WalOptions options, SpareSegmentPool spares)
@@ -12,12 +12,15 @@ public sealed partial class WriteAheadLog
     }
 
     /// <summary>
-    /// Opens the log of a directory, or makes one, and hands over number, generation and payload of each record.
+    /// Opens or creates the log, and calls <paramref name="onRecord"/> with the number, segment generation and payload
+    /// of each nonempty record.
     /// </summary>
-    /// <remarks>A payload is valid during the call only; empty records are left out. What is handed over is durable
-    /// when this returns. Records that were released shortly before a crash may be among them.</remarks>
+    /// <remarks>
+    /// A payload is valid only during the callback. All reported records are durable when this method returns. They may
+    /// include records that were released shortly before a crash.
+    /// </remarks>
     /// <exception cref="CorruptLogException">
-    /// A flushed record is not there any more. What was handed over is to be forgotten.
+    /// A flushed record is missing or damaged. The caller must discard the records that it has received.
     /// </exception>
     public static WriteAheadLog Open(
         IDisk disk,
@@ -89,9 +92,9 @@ public sealed partial class WriteAheadLog
         var file = _disk.OpenFile(end.FileName);
         if (lastRecord?.FileName == end.FileName)
         {
-            // The process before may have died of a failed flush of this record. Then the system still shows it and
-            // will never write it: only a new write makes the flush below mean something. The bytes are the same, so a
-            // crash meanwhile does no harm.
+            // The previous process may have stopped because the flush of this record failed. The record is then
+            // readable from the page cache, but the kernel will never persist it. Rewriting it makes the flush below
+            // take effect. The bytes are identical, so a crash during the write is harmless.
             file.Write(lastRecord.Offset, scanner.LastSegmentContent[(int)lastRecord.Offset..(int)end.Offset]);
         }
 
@@ -104,7 +107,7 @@ public sealed partial class WriteAheadLog
     }
 
     /// <summary>
-    /// Zeros what is not zero behind the last whole record, so that nothing stale is there when the next one is torn.
+    /// Zeros everything after the last complete record, so that a later torn write cannot combine with stale bytes.
     /// </summary>
     private static void ZeroTornTail(IDiskFile file, ReadOnlySpan<byte> segment, LogEndItem end)
     {

@@ -1,21 +1,22 @@
 namespace Ordo.Storage;
 
-/// <content>Reading again what was written, so that damage is found while the memory of the member still makes up for
-/// it.</content>
+/// <content>Scrubbing finds damage while the member can still repair it from its in-memory state.</content>
 public sealed partial class WriteAheadLog
 {
-    private ulong _corruptSegmentGeneration; // The generation of the segment that was found so last.
+    private ulong _corruptSegmentGeneration; // The segment that was most recently marked as corrupt.
 
     /// <summary>
-    /// Whether the segment that is written to is damaged. The next record begins another one, if one is ready.
+    /// Whether the active segment is damaged. If so, the next record starts a new segment when a spare is available.
     /// </summary>
     public bool IsActiveSegmentCorrupt => Volatile.Read(ref _corruptSegmentGeneration) == ActiveSegmentGeneration;
 
     /// <summary>
-    /// Reads everything that is flushed again, a piece with each step. It may run beside the one thread that writes.
+    /// Verifies all flushed records, one chunk per iteration. It may run concurrently with the writer.
     /// </summary>
-    /// <remarks>A segment may be released and used again meanwhile: damage in a file that is gone is none.</remarks>
-    /// <exception cref="CorruptLogException">It is not as it was written, or cannot be read.</exception>
+    /// <remarks>
+    /// A segment can be recycled during the scrub, so the caller must ignore damage in a file that no longer exists.
+    /// </remarks>
+    /// <exception cref="CorruptLogException">A segment is damaged or unreadable.</exception>
     public IEnumerable<int> Scrub(byte[] buffer)
     {
         foreach (var name in _disk.ListFiles().Where(static name => SegmentFileName.TryParseSegment(name, out _)))
@@ -31,24 +32,26 @@ public sealed partial class WriteAheadLog
                 var offset = verifier.NextReadOffset;
                 var count = ReadOrThrowCorrupt(file, name, offset, buffer);
                 verifier.Verify(buffer.AsSpan(0, count), end);
-                file.DropPageCache(offset, verifier.NextReadOffset - offset); // So that the next look is at the disk, and not at the system's memory.
+                // Make the next scrub read from the disk instead of the page cache.
+                file.DropPageCache(offset, verifier.NextReadOffset - offset);
                 yield return count;
             }
         }
     }
 
-    /// <summary>Notes that a segment is damaged: it is left as soon as that can be, and never used again.</summary>
+    /// <summary>Marks a segment as damaged, so that the log stops writing to it and does not recycle it.</summary>
     public void MarkSegmentCorrupt(string file)
     {
         _ = SegmentFileName.TryParseSegment(file, out var generation);
         Volatile.Write(ref _corruptSegmentGeneration, generation);
     }
 
-    /// <summary>The first record that is not in a segment, or is not flushed yet.</summary>
+    /// <summary>Returns the number that follows the last flushed record of a segment.</summary>
     private ulong GetFlushedEndRecordNumber(in SegmentHeader segment)
     {
         var flushed = FlushedRecordNumber;
-        Interlocked.MemoryBarrier(); // What is flushed later may be in the next segment.
+        // Read the record number before the active generation. A later number could belong to the next segment.
+        Interlocked.MemoryBarrier();
         return segment.Generation == ActiveSegmentGeneration
             ? flushed + 1
             : ReadSegmentHeader(SegmentFileName.ForSegment(segment.Generation + 1)).FirstRecordNumber;
@@ -62,7 +65,7 @@ public sealed partial class WriteAheadLog
             ReadOrThrowCorrupt(file, name, 0, bytes) == bytes.Length
             && SegmentHeader.TryRead(bytes, name, out var header)
             ? header
-            : throw new CorruptLogException(name, 0, "its header is not that of this segment");
+            : throw new CorruptLogException(name, 0, "the segment header is invalid");
     }
 
     private static int ReadOrThrowCorrupt(IDiskFile file, string name, long offset, byte[] buffer)

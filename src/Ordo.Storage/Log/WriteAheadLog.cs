@@ -3,17 +3,23 @@ using Ordo.Primitives;
 namespace Ordo.Storage;
 
 /// <summary>
-/// The write-ahead log of one member: records of opaque bytes, each made durable by one flush (docs/internals/formats.md).
+/// A member's write-ahead log. Each record holds opaque bytes and is made durable by one flush. See
+/// docs/internals/formats.md for the file format.
 /// </summary>
 /// <remarks>
 /// <para>
-/// It belongs to one thread and works within its calls. Its owner holds the <see cref="StorageLock"/> of the directory.
+/// All methods are synchronous, and only one thread may write. The caller must hold the directory's
+/// <see cref="StorageLock"/>.
 /// </para>
-/// <para>At most one record is unflushed at any time. That makes the end of the log decidable: a record that is not
-/// whole is a torn tail if nothing valid follows, and damage otherwise. Only the newest record, if it goes bad after
-/// its flush, passes for a torn one.</para>
-/// <para>After the first failed write or flush every call throws <see cref="WalFailedException"/>. A full disk is found
-/// before a write and is a refusal: <see cref="HasCapacityFor"/>.</para>
+/// <para>
+/// At most one record is unflushed at any time. Recovery can therefore treat an invalid record as an interrupted write
+/// (a torn tail) if nothing valid follows, and as corruption otherwise. Only corruption of the last record can be
+/// mistaken for a torn tail.
+/// </para>
+/// <para>
+/// After a write or flush fails, all further changes throw <see cref="WalFailedException"/>. A full disk does not cause
+/// this, because it is detected before the write. See <see cref="HasCapacityFor"/>.
+/// </para>
 /// </remarks>
 public sealed partial class WriteAheadLog : IDisposable
 {
@@ -31,12 +37,12 @@ public sealed partial class WriteAheadLog : IDisposable
     /// <summary>The number of the newest record that was written, flushed or not; 0 before the first.</summary>
     public ulong LastRecordNumber { get; private set; }
 
-    /// <summary>The number of the newest record that is flushed; the one after it may be on its way.</summary>
+    /// <summary>The number of the last durable record.</summary>
     public ulong FlushedRecordNumber { get; private set; }
 
     public long FlushCount { get; private set; }
 
-    /// <summary>How many bytes of records this object has flushed, heads and padding included.</summary>
+    /// <summary>The bytes flushed since the log was opened, including headers and padding.</summary>
     public long FlushedBytes { get; private set; }
 
     /// <summary>How many segments hold records, spares not counted.</summary>
@@ -61,7 +67,7 @@ public sealed partial class WriteAheadLog : IDisposable
     }
 
     /// <summary>
-    /// Empties a writer and leaves room for the head of a record: its payload is then encoded where it is written from.
+    /// Clears a buffer and reserves space for the record header, so that the payload can be encoded without a copy.
     /// </summary>
     public static void ResetBufferAndReserveHeader(ByteWriter record)
     {
@@ -82,7 +88,7 @@ public sealed partial class WriteAheadLog : IDisposable
     /// Writes the record that was started with <see cref="ResetBufferAndReserveHeader"/>. It must be flushed before the next one.
     /// </summary>
     /// <exception cref="DiskFullException">
-    /// There is no room for a new segment. Nothing was written and the log goes on.
+    /// The disk has no space for a new segment. Nothing was written, and the log remains usable.
     /// </exception>
     public WalPosition Write(ByteWriter record)
     {
@@ -117,8 +123,7 @@ public sealed partial class WriteAheadLog : IDisposable
     }
 
     /// <summary>
-    /// Makes the record that was written last durable. If it throws, nobody knows whether the record survives a
-    /// restart.
+    /// Makes the last record durable. If the flush fails, the record may or may not survive a restart.
     /// </summary>
     public void Flush()
     {
@@ -143,10 +148,12 @@ public sealed partial class WriteAheadLog : IDisposable
     }
 
     /// <summary>
-    /// Puts an empty record behind the newest one, if that is not empty and the segment has room, and flushes it.
+    /// Appends and flushes an empty record, unless the last record is empty or a new segment would be needed.
     /// </summary>
-    /// <remarks>The loss of the newest record cannot be told from a torn tail; with another behind it, it is as safe as
-    /// the rest. To be called when the log has been idle for a while and before a graceful stop.</remarks>
+    /// <remarks>
+    /// Recovery can detect corruption of a record only if another record follows it. Call this when the log has been
+    /// idle for a while, and before a graceful shutdown.
+    /// </remarks>
     public void AppendAndFlushEmptyTailRecord()
     {
         ThrowIfFailed();
@@ -157,13 +164,13 @@ public sealed partial class WriteAheadLog : IDisposable
         }
     }
 
-    /// <summary>Whether a record with such a payload will be the first of a new segment.</summary>
+    /// <summary>Returns whether a record with this payload size would start a new segment.</summary>
     public bool NeedsNewSegment(int payloadBytes) =>
         RecordHeader.GetTotalRecordLength(payloadBytes) > ActiveSegment.RemainingBytes
         || (IsActiveSegmentCorrupt && _spareSegments.HasSpare);
 
     /// <summary>
-    /// Whether such a record fits for certain. On a full disk a reserve is left for what a member needs: term and vote.
+    /// Returns whether a record fits in preallocated space without using the reserve for term and vote records.
     /// </summary>
     public bool HasCapacityFor(int payloadBytes) =>
         _failure is null
@@ -174,7 +181,8 @@ public sealed partial class WriteAheadLog : IDisposable
         );
 
     /// <summary>
-    /// As <see cref="HasCapacityFor"/>, but prepares the next segment. A record of term or vote may take from the reserve.
+    /// Preallocates a segment if needed, and returns whether the record fits. Only term and vote records may use the
+    /// reserve.
     /// </summary>
     public bool TryEnsureCapacity(int payloadBytes, bool useReserve = false)
     {
@@ -189,11 +197,10 @@ public sealed partial class WriteAheadLog : IDisposable
         return true;
     }
 
-    /// <summary>
-    /// Does one small step, about a millisecond, of preparing the next segment, so that turning to it costs nothing.
-    /// </summary>
+    /// <summary>Preallocates part of the next segment, which takes about a millisecond.</summary>
     /// <remarks>
-    /// To be called when no record waits, until it is <see cref="SpareSegmentState.Ready"/>, and now and then on a full disk.
+    /// Call this while the log is idle until it returns <see cref="SpareSegmentState.Ready"/>, so that writes need not
+    /// wait for a new segment. On a full disk, retry periodically.
     /// </remarks>
     public SpareSegmentState PreallocateSpareSegmentChunk()
     {
@@ -209,7 +216,8 @@ public sealed partial class WriteAheadLog : IDisposable
     }
 
     /// <summary>
-    /// Frees the segments older than a generation, whose records are in a snapshot; not the one of the newest record.
+    /// Releases the segments before a generation, except the one with the last record. A durable snapshot must cover
+    /// their records.
     /// </summary>
     /// <remarks>A crash may bring back segments that were freed shortly before.</remarks>
     public void ReleaseSegmentsBefore(ulong generation)
@@ -237,7 +245,7 @@ public sealed partial class WriteAheadLog : IDisposable
         }
     }
 
-    /// <summary>Closes the files. What is not flushed is as uncertain as in a crash.</summary>
+    /// <summary>Closes the files without flushing. An unflushed record may be lost.</summary>
     public void Dispose()
     {
         _activeSegment?.File.Dispose();
@@ -245,7 +253,9 @@ public sealed partial class WriteAheadLog : IDisposable
         _spareSegments.Dispose();
     }
 
-    /// <summary>The newest record lies before the current segment as long as that one is empty.</summary>
+    /// <summary>
+    /// Returns whether a closed segment holds the last record, which happens while the active segment is empty.
+    /// </summary>
     private bool ContainsLastRecord(LogScanner.SegmentInfo segment) =>
         ActiveSegment.Header.FirstRecordNumber > LastRecordNumber
         && segment.Header.Generation + 1 == ActiveSegmentGeneration;
@@ -296,7 +306,7 @@ public sealed partial class WriteAheadLog : IDisposable
         }
     }
 
-    /// <summary>The segment that is written to.</summary>
+    /// <summary>Appends records to the active segment.</summary>
     private sealed class SegmentWriter(IDiskFile file, SegmentHeader header, int writeOffset)
     {
         private readonly uint _checksumSeed = header.RecordChecksumSeed;
@@ -309,7 +319,7 @@ public sealed partial class WriteAheadLog : IDisposable
 
         private int WriteOffset { get; set; } = writeOffset;
 
-        /// <summary>Completes header and padding of a record and writes it behind the last one.</summary>
+        /// <summary>Fills in a record's header and padding, and appends the record.</summary>
         public void Append(ByteWriter record, ulong number, ulong lastFlushedRecordNumber)
         {
             var payloadBytes = record.Length - RecordHeader.Size;
@@ -326,14 +336,12 @@ public sealed partial class WriteAheadLog : IDisposable
     }
 }
 
-/// <summary>
-/// Where a record went: its number, consecutive from 1, and the generation of its segment, by which that is released.
-/// </summary>
+/// <summary>The number of a written record and the generation of the segment that contains it.</summary>
 public readonly record struct WalPosition(ulong RecordNumber, ulong SegmentGeneration);
 
-/// <summary>A write or flush of the log failed, and nobody knows what the disk holds: the member must stop.</summary>
+/// <summary>A write or flush of the log failed. The content on disk is unknown, so the member must stop.</summary>
 public sealed class WalFailedException(IOException cause)
     : IOException(
-        $"The log is closed after a failure of the disk: {cause.Message} Restart this member once the disk is sound.",
+        $"The log is closed after a failure of the disk: {cause.Message} Repair the disk, then restart this member.",
         cause
     );

@@ -3,14 +3,17 @@ using Ordo.Primitives;
 
 namespace Ordo.Storage;
 
-/// <summary>The head of a snapshot file. Blocks of state follow, each with its checksum behind it.</summary>
+/// <summary>
+/// The header of a snapshot file. The rest of the file consists of blocks that each end with a checksum.
+/// </summary>
 internal readonly record struct SnapshotHeader(StorageIdentity Identity, SnapshotInfo Info)
 {
     /// <summary>The encoded length, and the offset of the first block.</summary>
     public const int Size = 64;
 
     /// <summary>
-    /// The state bytes in each block but the last: one read, and little to check again when a part is sent.
+    /// The payload size of every block but the last. Blocks are small because reading any part verifies the whole
+    /// block.
     /// </summary>
     public const int BlockPayloadBytes = 256 * 1024;
 
@@ -26,9 +29,7 @@ internal readonly record struct SnapshotHeader(StorageIdentity Identity, Snapsho
         + Info.StateSizeBytes
         + ((Info.StateSizeBytes + BlockPayloadBytes - 1) / BlockPayloadBytes * ChecksumBytes);
 
-    /// <summary>
-    /// What the checksum of a block starts from: to whom it belongs, which snapshot, and the number of the block.
-    /// </summary>
+    /// <summary>Computes a checksum seed that ties a block to its owner, its snapshot and its position.</summary>
     public static uint ComputeBlockChecksumSeed(StorageIdentity identity, ulong index, ulong term, long block)
     {
         Span<byte> bytes = stackalloc byte[StorageIdentity.Size];
@@ -48,7 +49,7 @@ internal readonly record struct SnapshotHeader(StorageIdentity Identity, Snapsho
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[ChecksumOffset..], ComputeChecksum(bytes));
     }
 
-    /// <summary>Reads a header; false means damage.</summary>
+    /// <summary>Reads a header, and returns false if it is damaged.</summary>
     public static bool TryRead(ReadOnlySpan<byte> bytes, string file, out SnapshotHeader header)
     {
         header = default;

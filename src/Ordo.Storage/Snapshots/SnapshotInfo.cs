@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Ordo.Storage;
 
-/// <summary>Which snapshot it is.</summary>
+/// <summary>The metadata of a snapshot.</summary>
 public sealed record SnapshotInfo(ulong LastIncludedIndex, ulong LastIncludedTerm, long StateSizeBytes)
 {
     private const string FileNamePrefix = "snapshot-";
@@ -15,7 +15,7 @@ public sealed record SnapshotInfo(ulong LastIncludedIndex, ulong LastIncludedTer
         $"{FileNamePrefix}{index:x16}-{term:x16}{FileNameSuffix}";
 
     /// <summary>
-    /// Whether a file name is that of a snapshot. Names in ordinal order are snapshots in order of index.
+    /// Returns whether a name is a snapshot file name. Ordinal sorting orders such names by log index.
     /// </summary>
     internal static bool IsSnapshotFileName(string name) =>
         name.StartsWith(FileNamePrefix, StringComparison.Ordinal)

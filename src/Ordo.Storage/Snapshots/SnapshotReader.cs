@@ -3,10 +3,8 @@ using Ordo.Primitives;
 
 namespace Ordo.Storage;
 
-/// <summary>
-/// Reads the state from any offset, and checks each block it takes from the disk. One thread uses it.
-/// </summary>
-/// <remarks>It goes on reading its own snapshot when a newer one has taken its place.</remarks>
+/// <summary>Reads a snapshot at any offset, and verifies each block. This class is not thread-safe.</summary>
+/// <remarks>The reader remains usable after a newer snapshot replaces its file.</remarks>
 public sealed class SnapshotReader : IDisposable
 {
     private readonly IDiskFile _file;
@@ -23,9 +21,7 @@ public sealed class SnapshotReader : IDisposable
 
     public SnapshotInfo Info { get; }
 
-    /// <summary>
-    /// Fills the buffer with the state from an offset on, up to its end, and returns how many bytes that were.
-    /// </summary>
+    /// <summary>Reads until the buffer is full or the snapshot ends, and returns the number of bytes read.</summary>
     public int Read(long offset, Span<byte> buffer)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(offset);
@@ -42,7 +38,7 @@ public sealed class SnapshotReader : IDisposable
         return total;
     }
 
-    /// <summary>The next look is at the disk, and not at what the system keeps of it in memory.</summary>
+    /// <summary>Evicts the file from the page cache, so that the next read comes from the disk.</summary>
     internal void DropPageCache() => _file.DropPageCache(0, _file.Length);
 
     public void Dispose() => _file.Dispose();
@@ -73,7 +69,7 @@ public sealed class SnapshotReader : IDisposable
             || BinaryPrimitives.ReadUInt32LittleEndian(stored[length..]) != Crc32C.Compute(stored[..length], seed)
         )
         {
-            throw new CorruptSnapshotException(Info.FileName, offset, $"block {block} does not fit its checksum");
+            throw new CorruptSnapshotException(Info.FileName, offset, $"block {block} does not match its checksum");
         }
 
         _loadedBlockIndex = block;

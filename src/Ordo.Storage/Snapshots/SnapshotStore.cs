@@ -1,10 +1,10 @@
 namespace Ordo.Storage;
 
-/// <summary>
-/// The snapshots of one member's state. Whoever opens them holds the <see cref="StorageLock"/> of the directory.
-/// </summary>
-/// <remarks>Each is written under a temporary name, flushed, renamed, and only then the one before it goes. One thread
-/// writes at a time, maybe several that are not finished; readers may run beside it.</remarks>
+/// <summary>Stores a member's snapshots. The caller must hold the directory's <see cref="StorageLock"/>.</summary>
+/// <remarks>
+/// A snapshot is written to a temporary file, flushed and renamed before its predecessor is deleted. Several writers
+/// may be open, but only one thread may write at a time. Readers may run concurrently.
+/// </remarks>
 public sealed class SnapshotStore
 {
     private readonly IDisk _disk;
@@ -24,10 +24,10 @@ public sealed class SnapshotStore
 
     /// <summary>Opens the snapshots of a directory and removes what an interrupted write left.</summary>
     /// <param name="retainCount">
-    /// How many stay, the newest included; 1 is enough for recovery, more only serve a look back.
+    /// The number of snapshots to keep. Recovery uses only the latest one.
     /// </param>
     /// <exception cref="CorruptSnapshotException">
-    /// The newest is damaged. An older one would not do: the log behind it is cut.
+    /// The latest snapshot is damaged. An older one cannot be used, because the log after it has been compacted.
     /// </exception>
     public static SnapshotStore Open(IDisk disk, StorageIdentity identity, int retainCount = 1)
     {
@@ -49,14 +49,14 @@ public sealed class SnapshotStore
         return store;
     }
 
-    /// <summary>Starts a snapshot; the writer takes the state piece by piece.</summary>
+    /// <summary>Starts a snapshot that the caller writes incrementally.</summary>
     public SnapshotWriter CreateWriter(ulong index, ulong term)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(index, Latest?.LastIncludedIndex ?? 0);
         return new SnapshotWriter(this, _disk, _identity, index, term);
     }
 
-    /// <summary>Writes a whole snapshot: the callback writes the state, in pieces of any size.</summary>
+    /// <summary>Creates a snapshot, calls <paramref name="writeState"/> to fill it, and commits it.</summary>
     public SnapshotInfo Save(ulong index, ulong term, Action<SnapshotWriter> writeState)
     {
         ArgumentNullException.ThrowIfNull(writeState);
@@ -76,15 +76,17 @@ public sealed class SnapshotStore
             }
             catch (FileNotFoundException) when (Latest != info)
             {
-                // A newer one took its place between the two lines: open that one.
+                // A newer snapshot replaced the file before it was opened. Retry with that snapshot.
             }
         }
 
         return null;
     }
 
-    /// <summary>Reads the newest snapshot again, a piece with each step. It may run beside everything else.</summary>
-    /// <exception cref="CorruptSnapshotException">It is not as it was written, or cannot be read.</exception>
+    /// <summary>
+    /// Verifies the latest snapshot, one chunk per iteration. It may run concurrently with other methods.
+    /// </summary>
+    /// <exception cref="CorruptSnapshotException">The snapshot is damaged or unreadable.</exception>
     public IEnumerable<int> Scrub(byte[] buffer)
     {
         using var reader = TryOpenLatest();
@@ -94,7 +96,8 @@ public sealed class SnapshotStore
         }
 
         ReadAndVerifyHeader(reader.Info.FileName);
-        for (var offset = 0L; offset < reader.Info.StateSizeBytes && Latest == reader.Info; offset += buffer.Length) // One that is replaced keeps its room while it is open.
+        // Stop if the snapshot is replaced, because a deleted file occupies disk space while it is open.
+        for (var offset = 0L; offset < reader.Info.StateSizeBytes && Latest == reader.Info; offset += buffer.Length)
         {
             yield return ReadOrThrowCorrupt(reader, offset, buffer);
         }
@@ -102,7 +105,7 @@ public sealed class SnapshotStore
         reader.DropPageCache();
     }
 
-    /// <summary>The writer's snapshot is durable under its name.</summary>
+    /// <summary>Publishes a durable snapshot as the latest one, and deletes old snapshots.</summary>
     internal void OnSnapshotCommitted(SnapshotInfo info)
     {
         _latest = info;
@@ -157,7 +160,7 @@ public sealed class SnapshotStore
         bytes = bytes[..file.Read(0, bytes)];
         if (!SnapshotHeader.TryRead(bytes, name, out var header))
         {
-            throw new CorruptSnapshotException(name, 0, "its header is not that of this snapshot");
+            throw new CorruptSnapshotException(name, 0, "the snapshot header is invalid");
         }
 
         if (header.Identity != _identity)

@@ -3,16 +3,14 @@ using Ordo.Primitives;
 
 namespace Ordo.Storage;
 
-/// <summary>
-/// A snapshot that is being written, piece by piece and by one thread: nobody sees it before <see cref="Commit"/>.
-/// </summary>
+/// <summary>Writes a snapshot, which becomes visible on <see cref="Commit"/>. This class is not thread-safe.</summary>
 /// <remarks>
-/// Disposing it earlier, or a failure, leaves the snapshot before it as it was and removes the temporary file.
+/// A failure or disposal before the commit deletes the temporary file and keeps the previous snapshot.
 /// </remarks>
 public sealed class SnapshotWriter : IDisposable
 {
     /// <summary>
-    /// Blocks between two flushes, 1 MiB: behind a larger one the log's would wait, and all callers with it.
+    /// Limits each flush to 1 MiB. Larger flushes would delay those of the log, and therefore client requests.
     /// </summary>
     private const int BlocksPerFlush = 4;
 
@@ -38,14 +36,14 @@ public sealed class SnapshotWriter : IDisposable
         _file = disk.CreateFile(_temporaryFileName);
     }
 
-    /// <summary>The index of the last log entry whose effect the state holds.</summary>
+    /// <summary>The index of the last log entry that the snapshot includes.</summary>
     public ulong LastIncludedIndex { get; }
 
     public ulong LastIncludedTerm { get; }
 
     public long Length => (_blocksWritten * SnapshotHeader.BlockPayloadBytes) + _bufferedBytes;
 
-    /// <summary>Appends a piece of state of any length. After a failure the writer is of no more use.</summary>
+    /// <summary>Appends bytes to the snapshot. A failure closes the writer.</summary>
     public void Write(ReadOnlySpan<byte> state)
     {
         ObjectDisposedException.ThrowIf(_isClosed, this);
@@ -62,13 +60,13 @@ public sealed class SnapshotWriter : IDisposable
         }
     }
 
-    /// <summary>Makes the snapshot durable under its name, and removes those that are not kept any more.</summary>
+    /// <summary>Flushes the snapshot, renames it to its final name, and deletes old snapshots.</summary>
     public SnapshotInfo Commit()
     {
         ObjectDisposedException.ThrowIf(_isClosed, this);
         if (_store.Latest?.LastIncludedIndex > LastIncludedIndex)
         {
-            throw new InvalidOperationException($"A newer snapshot than that at {LastIncludedIndex} is durable.");
+            throw new InvalidOperationException($"Cannot commit snapshot {LastIncludedIndex}. A newer one exists.");
         }
 
         var info = new SnapshotInfo(LastIncludedIndex, LastIncludedTerm, Length);
@@ -98,7 +96,7 @@ public sealed class SnapshotWriter : IDisposable
         return info;
     }
 
-    /// <summary>Gives up, unless the snapshot is committed: removes the temporary file.</summary>
+    /// <summary>Deletes the temporary file, unless the snapshot was committed.</summary>
     public void Dispose()
     {
         if (_isClosed)
@@ -114,8 +112,7 @@ public sealed class SnapshotWriter : IDisposable
         }
         catch (IOException)
         {
-            // The disk fails altogether. The next start removes the file, and what led here is reported by whoever
-            // calls.
+            // The caller reports the original failure, and the next startup deletes the file.
         }
     }
 

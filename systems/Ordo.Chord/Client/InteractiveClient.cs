@@ -5,15 +5,18 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.Client;
 
-/// <summary>The interactive client of any registry or node of the teaching protocol.</summary>
-/// <remarks>It outlives wrong lines, addresses without anybody and answers that make no sense.</remarks>
+/// <summary>An interactive client for any registry or node that uses the classic protocol.</summary>
+/// <remarks>
+/// Invalid commands, unreachable addresses and malformed responses do not end the session. Chord's docs/PROTOCOL.md
+/// lists the commands and their output.
+/// </remarks>
 internal sealed class InteractiveClient(TextReader input, TextWriter output) : IDisposable
 {
-    /// <summary>How long a peer has to report its type. It must be shorter than the answer timeout.</summary>
+    /// <summary>How long a peer has to report its type. It must be shorter than the response timeout.</summary>
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(6);
 
     /// <summary>
-    /// How long an answer may take: a node tries a lookup for five seconds, and the rest is for a busy machine.
+    /// Allows for the five seconds that a node spends on an operation, plus delays on a busy machine.
     /// </summary>
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(15);
 
@@ -21,9 +24,9 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
 
     private LegacyPeerConnection? _connection;
 
-    /// <summary>Runs until <c>quit</c>, the end of the input, or the token.</summary>
-    /// <param name="initialAddress">What to connect to before the first line; null is nobody.</param>
-    /// <param name="stop">Ends it as <c>quit</c> does.</param>
+    /// <summary>Runs commands until <c>quit</c>, the end of the input, or cancellation.</summary>
+    /// <param name="initialAddress">The address to connect to first, or null to start disconnected.</param>
+    /// <param name="stop">Ends the session in the same way as <c>quit</c>.</param>
     public async Task RunAsync(string? initialAddress, CancellationToken stop)
     {
         try
@@ -43,7 +46,7 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // It ends as it does by `quit`; the prompt stays on a line of its own.
+            // End the prompt's line before printing the shutdown message.
             output.WriteLine();
         }
 
@@ -58,7 +61,7 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
         output.Write(Prompt);
         output.Flush();
 
-        // The console's reader does not hear of tokens.
+        // The console reader does not support cancellation.
         return await Task.Run(input.ReadLine, CancellationToken.None).WaitAsync(stop);
     }
 
@@ -76,7 +79,7 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
                     ReplCommand.Save save => RunIfConnectedToNodeAsync(node => SaveAsync(node, save, stop)),
                     ReplCommand.Find find => RunIfConnectedToNodeAsync(node => FindAsync(node, find.Key, stop)),
                     ReplCommand.Remove remove => RunIfConnectedToNodeAsync(node => RemoveAsync(node, remove.Key, stop)),
-                    _ => throw new InvalidOperationException($"No answer to {command}."),
+                    _ => throw new InvalidOperationException($"Unsupported command: {command}."),
                 }
             );
         }
@@ -147,7 +150,7 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
         }
         else
         {
-            // The message is the id of the node that holds the key; anything else is another reason.
+            // For an existing key, the message is the owner's ID. Any other message describes a different failure.
             PrintLine(
                 int.TryParse(response.Message, out _)
                     ? $"False, key {save.Key} already exists"
@@ -170,7 +173,7 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
             PrintLine(
                 reason.StartsWith("False, ", StringComparison.Ordinal)
                     ? reason
-                    : $"False, {(reason.Length > 0 ? reason : $"{key} is not there")}"
+                    : $"False, {(reason.Length > 0 ? reason : $"{key} was not found")}"
             );
         }
     }
@@ -183,7 +186,7 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
         );
     }
 
-    /// <summary>An entry that is none is shown as it came.</summary>
+    /// <summary>Prints a table entry. A malformed entry is printed as it was received.</summary>
     private void PrintNodeEntry(string entry) =>
         PrintLine(LegacyNodeEntry.TryParse(entry, out var node) ? $"{node.Id}: {node.Address}" : entry);
 
@@ -193,7 +196,7 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
         return Task.CompletedTask;
     }
 
-    /// <summary>One line, whoever wrote the words in it: neither a key nor an answer moves the cursor.</summary>
+    /// <summary>Prints one line without control characters, so that a key or response cannot move the cursor.</summary>
     private void PrintLine(string line)
     {
         output.WriteLine(LineSanitizer.Sanitize(line));

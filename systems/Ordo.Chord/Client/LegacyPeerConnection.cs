@@ -5,7 +5,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Client;
 
-/// <summary>Whom the client talks to.</summary>
+/// <summary>The interactive client's connection to a registry or a node.</summary>
 internal sealed class LegacyPeerConnection : IDisposable
 {
     private LegacyPeerConnection(LegacyProtocolClient peer, bool isRegistry, int? nodeId) =>
@@ -18,11 +18,13 @@ internal sealed class LegacyPeerConnection : IDisposable
     /// <summary>Whether it is a registry; otherwise it is a node.</summary>
     public bool IsRegistry { get; }
 
-    /// <summary>The node's id; null when it does not say one.</summary>
+    /// <summary>The node's ID, or null if the peer did not report one.</summary>
     public int? NodeId { get; }
 
-    /// <summary>Asks whoever is at an address what it is.</summary>
-    /// <returns>Null when nobody is there, or somebody else; then with what was found instead, if anything.</returns>
+    /// <summary>Connects to an address and determines whether the peer is a registry or a node.</summary>
+    /// <returns>
+    /// The connection, or an error if the peer is neither. Both are null if the address is unreachable.
+    /// </returns>
     public static async Task<(LegacyPeerConnection? Connection, string? Error)> TryOpenAsync(
         HostAndPort address,
         TimeSpan connectTimeout,
@@ -50,7 +52,7 @@ internal sealed class LegacyPeerConnection : IDisposable
                 );
             }
 
-            error = $"it calls itself '{type}'";
+            error = $"the server reported the unknown type '{type}'";
         }
         catch (RpcException failure)
         {
@@ -58,7 +60,7 @@ internal sealed class LegacyPeerConnection : IDisposable
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            error = "it does not say what it is";
+            error = "the server did not report its type in time";
         }
 
         peer.Dispose();
@@ -83,7 +85,7 @@ internal sealed class LegacyPeerConnection : IDisposable
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            // It has no place yet.
+            // The node has not joined a ring yet.
             return null;
         }
     }

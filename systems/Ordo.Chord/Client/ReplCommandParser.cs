@@ -1,22 +1,21 @@
 namespace Ordo.Chord.Client;
 
-/// <summary>Reads lines of the interactive client.</summary>
+/// <summary>Parses the commands of the interactive client.</summary>
 /// <remarks>
-/// A key may be any text: all that stands behind <c>find</c> and <c>remove</c>, or for <c>save</c> what stands in the
-/// first pair of quotes, straight or typographic. The text is the rest of the line behind one blank. Both are taken to
-/// the letter.
+/// For <c>find</c> and <c>remove</c>, the key is the rest of the line. For <c>save</c>, the key is inside the first
+/// pair of straight or typographic quotes, and the value follows after one space. Keys and values are used verbatim.
 /// </remarks>
 internal static class ReplCommandParser
 {
     private const string GeneralUsageHint =
-        "There is: connect <ip>:<port>, get_info, save \"<key>\" <text>, find <key>, remove <key>, quit";
-    private const string SaveUsageHint = "The key stands in quotes: save \"<key>\" <text>";
+        "Commands: connect <ip>:<port>, get_info, save \"<key>\" <text>, find <key>, remove <key>, quit";
+    private const string SaveUsageHint = "Put the key in quotes: save \"<key>\" <text>";
     private const string ConnectUsageHint = "The address is missing: connect <ip>:<port>";
 
-    /// <summary>Marks that begin a key: straight, opening, closing and low.</summary>
+    /// <summary>The quotation marks that can start a key: straight, opening, closing and low.</summary>
     private const string OpeningQuotes = "\"\u201C\u201D\u201E";
 
-    /// <summary>Reads a line; every line means something.</summary>
+    /// <summary>Parses a line. Returns <see cref="ReplCommand.Invalid"/> for a syntax error.</summary>
     public static ReplCommand Parse(string line)
     {
         var trimmed = line.TrimStart();
@@ -56,7 +55,8 @@ internal static class ReplCommandParser
     }
 
     /// <summary>
-    /// Where the key ends: at a mark like the first, so that it may hold the other kind; else at one of that kind.
+    /// Returns the index of the closing quote, or -1. A quote of the same style as the opening one is preferred, so
+    /// that a key can contain quotes of the other style.
     /// </summary>
     private static int FindClosingQuote(string rest)
     {

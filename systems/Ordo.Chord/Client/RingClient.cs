@@ -6,14 +6,15 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Client;
 
-/// <summary>A client of <c>ordo.chord.v1.Chord</c> on one node of ours.</summary>
+/// <summary>A client for the <c>ordo.chord.v1.Chord</c> service of one Ordo node.</summary>
+/// <remarks>Every call throws <see cref="RpcException"/> if it fails.</remarks>
 internal sealed class RingClient : IDisposable
 {
     private readonly PeerChannel _channel;
     private readonly V1.Chord.ChordClient _client;
 
-    /// <summary>Prepares the way; nothing is sent before the first call.</summary>
-    /// <param name="timeout">How long each call may take, the connection included.</param>
+    /// <summary>Creates a client that connects on its first call.</summary>
+    /// <param name="timeout">The timeout of each call, including the time to connect.</param>
     public RingClient(HostAndPort address, TimeSpan timeout)
     {
         Address = address;
@@ -23,13 +24,11 @@ internal sealed class RingClient : IDisposable
 
     public HostAndPort Address { get; }
 
-    /// <summary>The text under a key.</summary>
-    /// <exception cref="RpcException">The call did not end well; NOT_FOUND when there is no text.</exception>
+    /// <summary>Returns the value of a key.</summary>
+    /// <exception cref="RpcException">The call failed. The status is NOT_FOUND if the key does not exist.</exception>
     public Task<GetReply> GetAsync(string key, CancellationToken cancellation) =>
         _client.GetAsync(new GetRequest { Key = key }, cancellationToken: cancellation).ResponseAsync;
 
-    /// <summary>Saves a text.</summary>
-    /// <exception cref="RpcException">The call did not end well; so it is with all methods here.</exception>
     public Task<PutReply> PutAsync(string key, string text, bool onlyIfAbsent, CancellationToken cancellation) =>
         _client
             .PutAsync(
@@ -49,7 +48,7 @@ internal sealed class RingClient : IDisposable
     public Task<LookupReply> LookupAsync(string key, CancellationToken cancellation) =>
         _client.LookupAsync(new LookupRequest { Key = key }, cancellationToken: cancellation).ResponseAsync;
 
-    /// <summary>A node of this address from inside; the first when no id is given.</summary>
+    /// <summary>Returns the state of a virtual node at this address, or of the first one if the ID is null.</summary>
     public Task<NodeDescription> DescribeNodeAsync(RingId? id, CancellationToken cancellation)
     {
         var request = new DescribeRequest();

@@ -9,17 +9,15 @@ using NodeRef = Ordo.Chord.Core.NodeRef;
 namespace Ordo.Chord.Client;
 
 /// <summary>
-/// The whole ring as it can be seen from one node: each node is asked who stands around it, until nobody new is named.
+/// Discovers a ring from one seed node by querying each node for its neighbors until no new node appears.
 /// </summary>
 internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposable
 {
-    /// <summary>Larger rings are shown in part, with a word about it.</summary>
+    /// <summary>The crawl stops at this many nodes and reports a warning.</summary>
     private const int MaxNodes = 4096;
 
-    /// <summary>How many nodes are asked at once.</summary>
     private const int MaxConcurrentProbes = 32;
 
-    /// <summary>How many places with two claims are named.</summary>
     private const int MaxReportedIdCollisions = 3;
 
     private const int MaxTextPreviewLength = 400;
@@ -27,10 +25,10 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(15);
 
-    /// <summary>More keys than that nobody holds in memory: whoever tells more makes it up.</summary>
+    /// <summary>A cap on the key counts that peers report. No node can hold this many keys in memory.</summary>
     private const long MaxReportedKeyCount = 1L << 40;
 
-    // Touched by one walk at a time.
+    // Guarded by _crawlLock.
     private readonly Dictionary<string, RingClient> _clients = new(StringComparer.Ordinal);
     private readonly SemaphoreSlim _crawlLock = new(1);
 
@@ -53,13 +51,13 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
                 "ring",
                 0,
                 [],
-                $"{_seedClient.Address} does not answer: {failure.Status.Detail}"
+                $"Could not query {_seedClient.Address}: {failure.Status.Detail}"
             );
         }
     }
 
-    /// <summary>Asks all nodes.</summary>
-    /// <exception cref="RpcException">The first one does not answer, or makes no sense.</exception>
+    /// <summary>Queries every node that can be discovered from the seed.</summary>
+    /// <exception cref="RpcException">The seed node is unreachable or returned an invalid description.</exception>
     public async Task<RingInfo> CrawlAsync(CancellationToken ct)
     {
         var seedDescription = await DescribeSeedAsync(ct);
@@ -167,7 +165,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
     private static IdSpace GetIdSpace(NodeDescription node) =>
         new(node.Bits, node.Hash == "sha1" ? KeyHashAlgorithm.Sha1 : KeyHashAlgorithm.Adler32);
 
-    /// <summary>Itself, its companions, and those who stand around it.</summary>
+    /// <summary>Returns a node, its neighbors, and the other virtual nodes of its host.</summary>
     private static IEnumerable<NodeRef> GetReferencedNodes(NodeDescription node) =>
         node
             .Successors.Concat(node.LocalNodes)
@@ -177,7 +175,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
             .OfType<NodeRef>();
 
     /// <summary>
-    /// Each place once: where several addresses claim one, the one that answers, and a word about it.
+    /// Lists each ID once. If several addresses claim an ID, this method prefers one that responded and adds a warning.
     /// </summary>
     private static RingInfo CreateRingInfo(
         NodeDescription seedDescription,
@@ -203,12 +201,13 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
                 .Where(claims => claims.Count > 1)
                 .Take(MaxReportedIdCollisions)
                 .Select(claims =>
-                    $"The place {space.FormatId(claims[0].Node.Id)} is claimed by {claims[0].Node.Address} and by {claims[1].Node.Address}."
+                    $"ID {space.FormatId(claims[0].Node.Id)} is claimed by {claims[0].Node.Address} and by "
+                    + $"{claims[1].Node.Address}."
                 ),
         ];
         if (!isComplete)
         {
-            warnings.Add($"The ring has more than {MaxNodes} nodes; these are the first that were found.");
+            warnings.Add($"The ring has more than {MaxNodes} nodes. Only the first {MaxNodes} found are shown.");
         }
 
         return new RingInfo(
@@ -282,18 +281,19 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
         }
         catch (RpcException)
         {
-            // Removed meanwhile, or on a node that does not hand out texts: the way is shown all the same.
+            // The key was just removed, or its owner is a classic node, which cannot return values. The lookup path is
+            // still useful.
             return null;
         }
     }
 
-    /// <summary>The node that the walk begins at, whatever it calls its address.</summary>
+    /// <summary>Describes the seed node, which may advertise an address other than the one used to reach it.</summary>
     private async Task<NodeDescription> DescribeSeedAsync(CancellationToken ct)
     {
         var description = await _seedClient.DescribeNodeAsync(null, ct);
         return IsValidDescription(description)
             ? ClampKeyCounts(description)
-            : throw new RpcException(new Status(StatusCode.Internal, "what it tells of itself makes no sense"));
+            : throw new RpcException(new Status(StatusCode.Internal, "the node returned an invalid description"));
     }
 
     private async Task<(IReadOnlyList<NodeProbeResult> Probes, bool IsComplete)> ProbeAllAsync(
@@ -342,7 +342,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
         }
         catch (RpcException failure)
         {
-            // Of another make, which lives and tells nothing; or gone.
+            // UNIMPLEMENTED comes from a live classic node. Any other status counts as no response.
             return new NodeProbeResult(node, failure.StatusCode == StatusCode.Unimplemented, Description: null);
         }
     }
@@ -370,7 +370,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
         return client;
     }
 
-    /// <summary>Ends the connections to those who are not on the ring any more.</summary>
+    /// <summary>Closes the connections to hosts that are no longer in the ring.</summary>
     private void DisposeClientsExcept(HashSet<string> addresses)
     {
         foreach (var staleAddress in _clients.Keys.Where(address => !addresses.Contains(address)).ToList())
@@ -380,8 +380,8 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
         }
     }
 
-    /// <summary>What came of asking a node.</summary>
-    /// <param name="HasResponded">Whether somebody answered who may be it.</param>
-    /// <param name="Description">What it tells of itself; null when it does not answer, or is of another make.</param>
+    /// <summary>The result of querying one node.</summary>
+    /// <param name="HasResponded">Whether the expected node, or a classic node at its address, responded.</param>
+    /// <param name="Description">The node's state, or null for an unresponsive or classic node.</param>
     private sealed record NodeProbeResult(NodeRef Node, bool HasResponded, NodeDescription? Description);
 }

@@ -4,14 +4,12 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Commands;
 
-/// <summary>
-/// Arguments that several verbs of the ring share, each with its limits in the line that refuses a wrong value.
-/// </summary>
+/// <summary>Creates the arguments that several Chord commands share.</summary>
 internal static class ChordArguments
 {
     private const string LoopbackHost = "127.0.0.1";
 
-    /// <summary>Where to listen: <c>ip:port</c>, or a port alone, which is one of this machine only.</summary>
+    /// <summary>Creates an argument for a listen address. A port without a host uses the loopback address.</summary>
     public static Argument<HostAndPort> CreateListenAddressArgument(string description) =>
         new("address")
         {
@@ -21,7 +19,7 @@ internal static class ChordArguments
                 CliOptions.ParseAddress(result, result.Tokens[0].Value, "the address", LoopbackHost),
         };
 
-    /// <summary>Somebody's address, <c>ip:port</c>; null when none is given.</summary>
+    /// <summary>Creates an argument for a peer's address. Its value is null if it is omitted.</summary>
     public static Argument<HostAndPort?> CreateOptionalAddressArgument(string description) =>
         new("address")
         {
@@ -34,7 +32,7 @@ internal static class ChordArguments
                     : CliOptions.ParseAddress(result, result.Tokens[0].Value, "the address"),
         };
 
-    /// <summary>One or two addresses, <c>ip:port</c>.</summary>
+    /// <summary>Creates an argument for an optional registry address followed by the node's address.</summary>
     public static Argument<IReadOnlyList<HostAndPort>> CreateAddressListArgument(string description) =>
         new("addresses")
         {
@@ -52,5 +50,5 @@ internal static class ChordArguments
         };
 
     public static Argument<int> CreateIdBitsArgument() =>
-        CliOptions.IntegerArgument("M", "How many bits an id has: the ring has 2^M places.", 1, IdSpace.MaxLegacyBits);
+        CliOptions.IntegerArgument("M", "The ID length in bits. The ring has 2^M IDs.", 1, IdSpace.MaxLegacyBits);
 }

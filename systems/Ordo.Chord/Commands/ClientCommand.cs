@@ -8,10 +8,12 @@ internal static class ClientCommand
 {
     public static CliCommand Create()
     {
-        var address = ChordArguments.CreateOptionalAddressArgument("What to connect to first: a registry or a node.");
+        var address = ChordArguments.CreateOptionalAddressArgument("The registry or node to connect to at startup.");
         var command = new CliCommand(
             "client",
-            "Reads lines and asks the registry or a node: connect <ip>:<port>, get_info, save \"<key>\" <text>, find <key>, remove <key>, quit. It talks to registries and nodes of other implementations too.",
+            "Runs an interactive client. Its commands are connect <ip>:<port>, get_info, save \"<key>\" "
+                + "<text>, find <key>, remove <key> and quit. It also works with other implementations of the "
+                + "classic protocol.",
             "ordo chord client",
             "ordo chord client 127.0.0.1:5001",
             "printf 'save \"Kazan\" a text\\nfind Kazan\\n' | ordo chord client 127.0.0.1:5001"

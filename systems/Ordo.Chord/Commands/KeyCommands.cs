@@ -7,7 +7,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Commands;
 
-/// <summary><c>ordo chord get|put|rm</c>: a key and its text, for scripts.</summary>
+/// <summary>The <c>ordo chord get</c>, <c>put</c> and <c>rm</c> commands.</summary>
 internal static class KeyCommands
 {
     private const string StandardInputMarker = "-";
@@ -17,7 +17,6 @@ internal static class KeyCommands
         throwOnInvalidBytes: true
     );
 
-    /// <summary><c>ordo chord get KEY</c>.</summary>
     public static CliCommand CreateGet()
     {
         var key = CreateKeyArgument();
@@ -25,7 +24,7 @@ internal static class KeyCommands
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "get",
-            "Prints the text under a key; exit code 1 when there is none.",
+            "Prints the value of a key. Exits with code 1 if the key does not exist.",
             "ordo chord get Kazan",
             "ordo chord get 'some key' --node 127.0.0.1:7520 --json"
         )
@@ -67,25 +66,25 @@ internal static class KeyCommands
         return command;
     }
 
-    /// <summary><c>ordo chord put KEY TEXT</c>.</summary>
     public static CliCommand CreatePut()
     {
         var key = CreateKeyArgument();
         var text = new Argument<string>("text")
         {
             Description =
-                $"The text, up to {ChordOptions.MaxTextBytes} bytes; '{StandardInputMarker}' reads it from the standard input.",
+                $"The value, up to {ChordOptions.MaxTextBytes} bytes. Use '{StandardInputMarker}' to read it "
+                + "from standard input.",
             HelpName = "TEXT",
         };
         var ifAbsent = new Option<bool>("--if-absent")
         {
-            Description = "Leave a key alone that has a text; exit code 1 then.",
+            Description = "If the key exists, keep its value and exit with code 1.",
         };
         var node = NodeAddressOption.Create();
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "put",
-            "Saves a text under a key, over the one that is there. It is acknowledged once every node that is to hold it has it.",
+            "Saves or replaces the value of a key. Returns after every replica has stored it.",
             "ordo chord put Kazan 'This is text for Kazan'",
             "ordo chord put notes - < notes.txt"
         )
@@ -111,7 +110,7 @@ internal static class KeyCommands
                 if (!response.Saved)
                 {
                     throw new CommandException(
-                        $"'{keyValue}' has a text already, on {response.Owner.Address}: nothing was changed."
+                        $"key '{keyValue}' already exists on {response.Owner.Address}. Omit --if-absent to replace it."
                     );
                 }
 
@@ -122,13 +121,16 @@ internal static class KeyCommands
         return command;
     }
 
-    /// <summary><c>ordo chord rm KEY</c>.</summary>
     public static CliCommand CreateRemove()
     {
         var key = CreateKeyArgument();
         var node = NodeAddressOption.Create();
         var json = CliOptions.JsonOption();
-        var command = new CliCommand("rm", "Removes a key; exit code 1 when it has no text.", "ordo chord rm Kazan")
+        var command = new CliCommand(
+            "rm",
+            "Removes a key. Exits with code 1 if the key does not exist.",
+            "ordo chord rm Kazan"
+        )
         {
             key,
             node,
@@ -145,7 +147,7 @@ internal static class KeyCommands
                 );
                 if (!response.Removed)
                 {
-                    throw new CommandException($"there is no text under '{keyValue}'.");
+                    throw new CommandException($"key not found: '{keyValue}'.");
                 }
 
                 PrintWriteResult(parseResult.GetValue(json), "removed", keyValue, response.Owner.Address);
@@ -163,13 +165,11 @@ internal static class KeyCommands
         }
         catch (RpcException failure) when (failure.StatusCode == StatusCode.NotFound)
         {
-            throw new CommandException($"there is no text under '{key}'.");
+            throw new CommandException($"key not found: '{key}'.");
         }
     }
 
-    /// <summary>
-    /// The text on the standard input, to the letter; of one that is too long no more is read than shows it.
-    /// </summary>
+    /// <summary>Reads a value verbatim from standard input. Reading stops one byte after the size limit.</summary>
     private static async Task<string> ReadStandardInputAsync(CancellationToken cancellation)
     {
         await using var input = Console.OpenStandardInput();
@@ -177,7 +177,9 @@ internal static class KeyCommands
         var read = await input.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, cancellation);
         if (read > ChordOptions.MaxTextBytes)
         {
-            throw new CommandException($"the text has {read} bytes or more, allowed are {ChordOptions.MaxTextBytes}.");
+            throw new CommandException(
+                $"the value has {read} bytes or more, but the limit is {ChordOptions.MaxTextBytes}."
+            );
         }
 
         try
@@ -186,12 +188,12 @@ internal static class KeyCommands
         }
         catch (DecoderFallbackException)
         {
-            throw new CommandException("the text on the standard input is no UTF-8.");
+            throw new CommandException("standard input is not valid UTF-8.");
         }
     }
 
     private static Argument<string> CreateKeyArgument() =>
-        new("key") { Description = "Any text, the empty one included.", HelpName = "KEY" };
+        new("key") { Description = "The key. It can be any string, including an empty one.", HelpName = "KEY" };
 
     private static void PrintWriteResult(bool json, string action, string key, string address)
     {

@@ -7,7 +7,8 @@ using Ordo.CommandLine;
 namespace Ordo.Chord.Commands;
 
 /// <summary>
-/// The node that a verb asks: <c>--node</c>, else the environment, else the first of <c>ordo chord up</c>.
+/// Selects the node that a command calls. <c>--node</c> overrides the environment variable, and the default is the
+/// first node of <c>ordo chord up</c>.
 /// </summary>
 internal static class NodeAddressOption
 {
@@ -41,7 +42,7 @@ internal static class NodeAddressOption
             );
     }
 
-    /// <summary>Asks the node something; what goes wrong becomes one line.</summary>
+    /// <summary>Calls the selected node and converts a gRPC failure to a one-line error.</summary>
     public static async Task<T> CallNodeAsync<T>(
         this ParseResult parseResult,
         Option<HostAndPort?> option,
@@ -61,15 +62,16 @@ internal static class NodeAddressOption
         }
     }
 
-    /// <summary>One line for a call that did not end well.</summary>
     public static CommandException ToCommandException(HostAndPort address, RpcException failure) =>
         failure.StatusCode switch
         {
             StatusCode.Unavailable when PeerChannel.IsConnectFailure(failure) => new CommandException(
-                $"no node answers at {address}: start one with 'ordo chord up', or name another with --node."
+                $"cannot connect to a node at {address}. Start a ring with 'ordo chord up', or select another "
+                    + "node with --node."
             ),
             StatusCode.Unimplemented => new CommandException(
-                $"{address} is no node of ours (a classic node, or a registry): 'ordo chord client {address}' speaks to those."
+                $"{address} is not an Ordo Chord node. For a classic node or a registry, use 'ordo chord "
+                    + $"client {address}'."
             ),
             _ => new CommandException($"{address}: {failure.Status.Detail}."),
         };

@@ -6,7 +6,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Commands;
 
-/// <summary><c>ordo chord node</c>: one node, in a registry's ring or in one without.</summary>
+/// <summary><c>ordo chord node</c>: runs one node, with or without a registry.</summary>
 internal static class NodeCommand
 {
     private const int MaxReplicas = 16;
@@ -15,12 +15,12 @@ internal static class NodeCommand
     public static CliCommand Create()
     {
         var addresses = ChordArguments.CreateAddressListArgument(
-            "Its own address; with a registry, the registry's address first."
+            "The node's address. To use a registry, give the registry's address first."
         );
-        var join = CliOptions.AddressOption("--join", "Join the ring of this node, without a registry.");
+        var join = CliOptions.AddressOption("--join", "Join a ring through the node at this address.");
         var bits = CliOptions.IntegerOption(
             "--bits",
-            "How many bits an id has, in a ring without a registry. All its nodes must have the same. Default 160.",
+            "The ID length in bits, for a ring without a registry. All nodes must use the same value. Default 160.",
             1,
             RingId.BitCount
         );
@@ -32,15 +32,21 @@ internal static class NodeCommand
         );
         var virtualNodes = CliOptions.IntegerOption(
             "--virtual",
-            "How many places the node has, in a ring without a registry. Default 1.",
+            "The number of virtual nodes in this process, for a ring without a registry. Default 1.",
             1,
             MaxVirtualNodes
         );
-        var web = CliOptions.IntegerOption("--web", "The port of its page, a picture of the ring.", 1, ushort.MaxValue);
+        var web = CliOptions.IntegerOption(
+            "--web",
+            "Serve a live diagram of the ring on this port.",
+            1,
+            ushort.MaxValue
+        );
         var childOption = ParentWatcher.CreateExitOnStdinCloseOption();
         var command = new CliCommand(
             "node",
-            "Runs a node. Alone it begins a ring; with a registry, or --join, it comes onto one. Ctrl-C hands its keys to the next node and ends it.",
+            "Runs a node. It creates a new ring unless you specify a registry or --join. Ctrl-C hands its "
+                + "keys to its successor and stops it.",
             "ordo chord node 127.0.0.1:5000 127.0.0.1:5001",
             "ordo chord node 127.0.0.1:7510 --web 7511",
             "ordo chord node 127.0.0.1:7520 --join 127.0.0.1:7510"
@@ -70,7 +76,7 @@ internal static class NodeCommand
                 )
                 {
                     throw new CommandException(
-                        "a registry hands out the place: --join, --bits and --virtual are for rings without one.",
+                        "--join, --bits and --virtual cannot be used with a registry, which assigns the node's ID.",
                         CommandException.UsageExitCode
                     );
                 }
@@ -142,11 +148,14 @@ internal static class NodeCommand
             failure.StatusCode switch
             {
                 StatusCode.Unavailable when PeerChannel.IsConnectFailure(failure) =>
-                    $"no registry answers at {registry} ({failure.Status.Detail}): start one with 'ordo chord registry {registry} 5'.",
+                    $"cannot connect to a registry at {registry} ({failure.Status.Detail}). Start one with "
+                        + $"'ordo chord registry {registry} 5'.",
                 StatusCode.Unimplemented =>
-                    $"{registry} is a node, not a registry: the registry's address stands first, or '--join {registry}' leads onto the ring of a node of ours.",
-                StatusCode.FailedPrecondition => $"the registry at {registry} refuses: {failure.Status.Detail}.",
-                _ => $"the registry at {registry}: {failure.Status.Detail}.",
+                    $"{registry} is a node, not a registry. Give the registry's address first, or use '--join "
+                        + $"{registry}' to join through an Ordo node.",
+                StatusCode.FailedPrecondition =>
+                    $"the registry at {registry} did not assign an ID: {failure.Status.Detail}.",
+                _ => $"could not register at {registry}: {failure.Status.Detail}.",
             }
         );
 }

@@ -13,18 +13,22 @@ internal static class RegistryCommand
 {
     public static CliCommand Create()
     {
-        var address = ChordArguments.CreateListenAddressArgument("Where to listen; a port alone is one of 127.0.0.1.");
+        var address = ChordArguments.CreateListenAddressArgument(
+            "The address to listen on. The default host is 127.0.0.1."
+        );
         var bits = ChordArguments.CreateIdBitsArgument();
         var data = new Option<string?>("--data")
         {
             Description =
-                "The directory of the table, which a restart goes on with. Without it, ./ordo-data/chord-registry-PORT, and a ring of which no node answers any more is begun anew.",
+                "The directory that stores the node table across restarts. Without this option, the registry "
+                + "uses ./ordo-data/chord-registry-PORT and starts a new ring if no stored node responds.",
             HelpName = "DIR",
         };
         var childOption = ParentWatcher.CreateExitOnStdinCloseOption();
         var command = new CliCommand(
             "registry",
-            "Hands out the places of a ring to nodes, tells them who is there, and takes out those that died. Ctrl-C ends it; the nodes go on without it.",
+            "Runs a registry, which assigns node IDs, supplies finger tables and removes failed nodes. Ctrl-C "
+                + "stops the registry, and the nodes keep running.",
             "ordo chord registry 127.0.0.1:5000 5",
             "ordo chord registry 5000 5",
             "ordo chord registry 0.0.0.0:5000 16 --data /var/lib/chord"
@@ -57,7 +61,7 @@ internal static class RegistryCommand
             ResetIfAllNodesDead = data is null,
         };
 
-    /// <summary>Runs until a signal, until the token fires, or until nobody is left who wants it.</summary>
+    /// <summary>Runs the registry until a shutdown signal, cancellation, or the exit of the parent process.</summary>
     private static async Task<int> RunAsync(
         RegistryOptions options,
         TextWriter output,
@@ -75,10 +79,12 @@ internal static class RegistryCommand
         await using var printer = new LinePrinter(output);
         await using var server = await RegistryServer.StartAsync(options, printer.EnqueueLine, StandardError.WriteLine);
         var listeningMessage =
-            $"the registry of {1L << options.IdBits} places listens on {options.Address}; its table is in '{options.DataDirectory}'.";
+            $"registry listening on {options.Address} with {1L << options.IdBits} IDs. Its table is in "
+            + $"'{options.DataDirectory}'.";
         if (exitOnStdinClose)
         {
-            printer.EnqueueLine(listeningMessage); // Whoever started it waits for that.
+            // The parent process waits for this line on standard output.
+            printer.EnqueueLine(listeningMessage);
         }
         else
         {

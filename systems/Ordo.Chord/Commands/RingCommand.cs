@@ -6,7 +6,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.Commands;
 
-/// <summary><c>ordo chord ring</c>: the ring as one node sees it.</summary>
+/// <summary><c>ordo chord ring</c>: lists the nodes that can be discovered from one node.</summary>
 internal static class RingCommand
 {
     public static CliCommand Create()
@@ -15,7 +15,7 @@ internal static class RingCommand
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "ring",
-            "Shows the ring: its nodes, their places, and how many keys each has.",
+            "Lists the nodes of the ring with their IDs and key counts.",
             "ordo chord ring",
             "ordo chord ring --node 127.0.0.1:7520 --json"
         )

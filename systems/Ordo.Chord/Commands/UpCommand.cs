@@ -7,7 +7,7 @@ using Ordo.CommandLine;
 namespace Ordo.Chord.Commands;
 
 /// <summary>
-/// <c>ordo chord up</c>: a whole ring on this machine, each node in its own process, so that one can be killed.
+/// <c>ordo chord up</c>: runs a ring on this machine. Each node is a separate process, so that it can be killed.
 /// </summary>
 internal static class UpCommand
 {
@@ -21,16 +21,22 @@ internal static class UpCommand
 
     public static CliCommand Create()
     {
-        var nodes = CliOptions.IntegerOption("--nodes", $"How many nodes. Default {DefaultNodeCount}.", 1, MaxNodes);
+        var nodes = CliOptions.IntegerOption(
+            "--nodes",
+            $"The number of nodes. Default {DefaultNodeCount}.",
+            1,
+            MaxNodes
+        );
         var basePort = CliOptions.IntegerOption(
             "--base-port",
-            $"Node i has the ports base + 10·i, and one more for its page. Default {DefaultBasePort}.",
+            "Node i listens on this port plus 10·i, and serves its web page on the next port. Default "
+                + $"{DefaultBasePort}.",
             1,
             ushort.MaxValue - (PortSpacingPerNode * (MaxNodes + 1))
         );
         var registry = CliOptions.IntegerOption(
             "--registry",
-            "Begin with a registry of a ring of 2^M places, on the base port, which hands out the places.",
+            "Also start a registry on the base port, which assigns IDs of this many bits.",
             1,
             IdSpace.MaxLegacyBits
         );
@@ -39,7 +45,8 @@ internal static class UpCommand
         var childOption = ParentWatcher.CreateExitOnStdinCloseOption();
         var command = new CliCommand(
             "up",
-            "Starts a whole ring on this machine: each node is a process of its own and has a page. Ctrl-C ends them all; what they hold is in memory and gone then.",
+            "Starts a ring on this machine. Each node is a separate process with a web page. Ctrl-C stops all "
+                + "nodes and discards their keys.",
             "ordo chord up",
             "ordo chord up --nodes 8 --registry 5 --base-port 5000"
         )
@@ -72,7 +79,8 @@ internal static class UpCommand
         if (plan.RegistryIdBits is { } bits && plan.NodeCount > 1L << bits)
         {
             throw new CommandException(
-                $"{plan.NodeCount} nodes need more than the {1L << bits} places of --registry {bits}.",
+                $"--registry {bits} provides only {1L << bits} IDs for {plan.NodeCount} nodes. Increase "
+                    + "--registry or reduce --nodes.",
                 CommandException.UsageExitCode
             );
         }
@@ -112,7 +120,7 @@ internal static class UpCommand
         }
     }
 
-    /// <summary>Starts one after the other: each finds the ring whole that it comes onto.</summary>
+    /// <summary>Starts the processes one at a time, so that each node joins after the previous one.</summary>
     private static async Task StartProcessesAsync(LaunchPlan plan, List<ChildProcess> children, CancellationToken stop)
     {
         using var progress = new ProgressLine();
@@ -138,7 +146,7 @@ internal static class UpCommand
         }
     }
 
-    /// <summary>Makes a registry's first call, which takes longer than all others: nodes have less patience.</summary>
+    /// <summary>Makes the registry's slow first call here, because the nodes use shorter timeouts.</summary>
     private static async Task WarmUpRegistryAsync(string registry, CancellationToken stop)
     {
         _ = HostAndPort.TryParse(registry, out var address);
@@ -150,7 +158,7 @@ internal static class UpCommand
         catch (RpcException failure)
         {
             throw new CommandException(
-                $"the registry at {registry} was started and does not answer: {failure.Status.Detail}."
+                $"the registry at {registry} started but is not responding: {failure.Status.Detail}."
             );
         }
     }
@@ -196,7 +204,8 @@ internal static class UpCommand
     }
 
     /// <summary>
-    /// Tells how to start a process again; a node comes onto the ring that is left, by one that lives.
+    /// Waits for a process to exit and prints the command that restarts it. Without a registry, that command joins
+    /// through a node that is still running.
     /// </summary>
     private static async Task PrintRestartHintOnExitAsync(
         LaunchPlan plan,
@@ -220,11 +229,12 @@ internal static class UpCommand
         }
 
         StandardError.WriteLine(
-            $"process {child.ProcessId} ended ({exit}); this starts it again: {ChildProcess.FormatOrdoCommandLine(arguments)}"
+            $"process {child.ProcessId} exited ({exit}). To restart it, run: "
+                + $"{ChildProcess.FormatOrdoCommandLine(arguments)}"
         );
     }
 
-    /// <summary>Which processes with which ports.</summary>
+    /// <summary>The processes to start and their ports.</summary>
     private sealed record LaunchPlan(int NodeCount, int BasePort, int? RegistryIdBits, int ReplicationFactor)
     {
         public string GetNodeAddress(int node) =>
@@ -233,7 +243,7 @@ internal static class UpCommand
         public string GetWebUrl(int node) =>
             string.Create(CultureInfo.InvariantCulture, $"http://{LoopbackHost}:{GetWebPort(node)}/");
 
-        /// <summary>What starts a node; it comes onto the ring by another one, or begins it.</summary>
+        /// <summary>Returns a node's arguments. Without a registry or a seed node, the node creates the ring.</summary>
         public IReadOnlyList<string> GetNodeCommandLineArguments(int node, int? seedNode)
         {
             string[] ringArguments =

@@ -1,13 +1,11 @@
 namespace Ordo.Chord.Core;
 
-/// <summary>
-/// The checksum of zlib (RFC 1950, §8.2), by which the teaching ring gives keys their places.
-/// </summary>
+/// <summary>The Adler-32 checksum (RFC 1950, §8.2), which maps keys to IDs in a ring with a registry.</summary>
 internal static class Adler32
 {
     private const uint Modulus = 65521;
 
-    /// <summary>The checksum, 32 bits; 1 for no bytes at all.</summary>
+    /// <summary>Computes the checksum, which is 1 for empty input.</summary>
     public static uint Compute(ReadOnlySpan<byte> bytes)
     {
         uint sum = 1;

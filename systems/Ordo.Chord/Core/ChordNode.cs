@@ -206,7 +206,7 @@ internal sealed class ChordNode
     public void DeleteEntry(StoreEntry entry) => _store.Delete(entry);
 
     /// <summary>Starts a client's operation.</summary>
-    /// <returns>The number that its outcome will have in the outbox.</returns>
+    /// <returns>The request ID that its outcome will have in the outbox.</returns>
     public ulong SubmitOperation(Instant now, OperationKind kind, string key, string? text = null)
     {
         _context.Now = now;

@@ -3,11 +3,12 @@ using System.Text;
 namespace Ordo.Chord.Core;
 
 /// <summary>
-/// How a ring is kept. All nodes of a ring share the space and the number of copies; the times may differ.
+/// The settings of a node. All nodes of a ring must use the same ID space and replication factor, but their intervals
+/// and timeouts may differ.
 /// </summary>
 internal sealed record ChordOptions(IdSpace IdSpace)
 {
-    /// <summary>The largest text under a key, in bytes of UTF-8. With its key it fits into one message.</summary>
+    /// <summary>The maximum size of a value, in UTF-8 bytes. A key and its value must fit into one message.</summary>
     public const int MaxTextBytes = 1024 * 1024;
 
     /// <summary>The longest key, in bytes of UTF-8.</summary>
@@ -16,19 +17,21 @@ internal sealed record ChordOptions(IdSpace IdSpace)
     /// <summary>How many concurrent joins a node tracks. A host has at most this many virtual nodes.</summary>
     public const int MaxConcurrentJoins = 256;
 
-    /// <summary>Whether a key or a text is longer than any node takes.</summary>
     public static bool IsKeyOrTextTooLong(string key, string? text) =>
         Encoding.UTF8.GetByteCount(key) > MaxKeyBytes
         || (text is not null && Encoding.UTF8.GetByteCount(text) > MaxTextBytes);
 
-    /// <summary>How many nodes hold each key: its owner and those that follow it. 1 or more.</summary>
+    /// <summary>How many nodes store each key, including its owner. The minimum is 1.</summary>
     public int ReplicationFactor { get; init; } = 3;
 
-    /// <summary>How many nodes behind it a node knows: more than <see cref="ReplicationFactor"/>.</summary>
-    /// <remarks>2·log₂N survives the death of half of N nodes at once (Stoica et al. 2003, theorem IV.5).</remarks>
+    /// <summary>How many successors a node tracks. This should exceed <see cref="ReplicationFactor"/>.</summary>
+    /// <remarks>
+    /// With a length of 2·log₂N, a ring of N nodes very likely survives the simultaneous failure of half of them
+    /// (Stoica et al. 2003, theorem IV.5).
+    /// </remarks>
     public int SuccessorListLength { get; init; } = 16;
 
-    /// <summary>How often a node looks whether its neighbours are still its neighbours.</summary>
+    /// <summary>How often a node verifies its successor and predecessor.</summary>
     public TimeSpan StabilizeInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 
     public TimeSpan FixFingersInterval { get; init; } = TimeSpan.FromSeconds(1);
@@ -37,42 +40,42 @@ internal sealed record ChordOptions(IdSpace IdSpace)
     public TimeSpan ReplicaSyncInterval { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// How long an answer may take before the question is sent again, and after the last time its node counts as gone.
+    /// How long a node waits for a response before it resends a request. After the last attempt, the peer is considered
+    /// failed.
     /// </summary>
     public TimeSpan ResponseTimeout { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How often a question is sent: 1 or more.</summary>
+    /// <summary>How many times a request is sent, including the first attempt.</summary>
     public int MaxRequestAttempts { get; init; } = 2;
 
-    /// <summary>How long a node may serve its keys after its successor last agreed that they are its own.</summary>
+    /// <summary>How long a node may serve its range after its successor last confirmed that range.</summary>
     public TimeSpan LeaseDuration { get; init; } = TimeSpan.FromSeconds(2);
 
     public TimeSpan OperationTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long the first try of an operation may take before the owner is looked up step by step.</summary>
+    /// <summary>How long a node waits for an outcome before it retries with an iterative lookup.</summary>
     public TimeSpan OperationRetryInterval { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>How long a leaving node tries to hand over its keys. A large store extends this time.</summary>
     public TimeSpan LeaveTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long it is remembered that a key was removed.</summary>
+    /// <summary>How long a node keeps the tombstone of a removed key.</summary>
     public TimeSpan TombstoneRetention { get; init; } = TimeSpan.FromHours(24);
 
     /// <summary>
-    /// How long what a node holds may go without a comparison before it is forgotten: some of it may have been removed.
+    /// How long a node keeps entries that it cannot synchronize. Older entries could bring back removed keys whose
+    /// tombstones have expired.
     /// </summary>
     public TimeSpan MaxStoreStaleness => TombstoneRetention / 2;
 
-    /// <summary>How much a node holds, in bytes of keys and texts; more is refused.</summary>
+    /// <summary>The capacity of a node's store in bytes. Writes that would exceed it are rejected.</summary>
     public long MaxStoreBytes { get; init; } = 1L << 30;
 
-    /// <summary>
-    /// Whether the table comes from a registry and is not found out by asking neighbours.
-    /// </summary>
+    /// <summary>Whether a registry supplies the routing table instead of the stabilization protocol.</summary>
     public bool UsesRegistry { get; init; }
 
     /// <summary>
-    /// How many nodes an operation may pass before it counts as lost: a whole ring takes at most m.
+    /// How many nodes an operation may visit before it fails. A stable ring with m-bit IDs needs at most m hops.
     /// </summary>
     public int MaxHops => (2 * IdSpace.Bits) + 32;
 }

@@ -52,8 +52,8 @@ internal sealed class ChordProtocol(
 
     /// <summary>Finds the first live node at or after an ID. That node owns the ID.</summary>
     /// <remarks>
-    /// The lookup is iterative: <see cref="IterativeLookup"/> asks one node after another for its <see cref="CreateLookupStepResponse"/>. The
-    /// first step is local and offers every known node, because most of them may have failed.
+    /// The lookup is iterative: <see cref="IterativeLookup"/> requests a <see cref="LookupStepResponse"/> from one node
+    /// after another. The first step is local and offers every known node, because most of them may have failed.
     /// </remarks>
     public void FindSuccessor(RingId id, Action<LookupResult> callback) =>
         new IterativeLookup(context, requests, id, callback).StartLocally(CreateLookupStepResponse(id, int.MaxValue));
@@ -117,11 +117,11 @@ internal sealed class ChordProtocol(
         {
             if (result.Owner is not { } successor || successor == Self)
             {
-                OnJoinFailed($"no node of a ring answers at {seed.Address}");
+                OnJoinFailed($"could not find a successor through {seed.Address}");
             }
             else if (successor.Id == Self.Id)
             {
-                OnJoinFailed($"the place {context.Options.IdSpace.FormatId(Self.Id)} is taken by {successor.Address}");
+                OnJoinFailed($"ID {context.Options.IdSpace.FormatId(Self.Id)} is taken by {successor.Address}");
             }
             else
             {

@@ -3,21 +3,20 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.Core;
 
-/// <summary>What all parts of a node share: who it is, what time it is in this call, and where effects go.</summary>
+/// <summary>The state that all components of a node share, such as its identity, the time and the outbox.</summary>
 internal sealed class NodeContext(ChordOptions options, NodeRef self, SeededRandom random)
 {
-    /// <summary>How the ring is kept.</summary>
     public ChordOptions Options { get; } = options;
 
     public NodeRef Self { get; } = self;
 
-    /// <summary>The only chance there is.</summary>
+    /// <summary>The node's only source of randomness, which keeps simulations reproducible.</summary>
     public SeededRandom Random { get; } = random;
 
-    /// <summary>The effects of this call.</summary>
+    /// <summary>The messages and outcomes that the host has not collected yet.</summary>
     public Outbox Outbox { get; } = new();
 
-    /// <summary>The instant of this call.</summary>
+    /// <summary>The time of the input that is being processed.</summary>
     public Instant Now { get; set; }
 
     public void Send(NodeRef to, RingMessage message) => Outbox.EnqueueMessage(Self, to, message);

@@ -1,9 +1,9 @@
 namespace Ordo.Chord.Core;
 
-/// <summary>One node as others know it. A host with several virtual nodes has one address and an id for each.</summary>
-/// <param name="Address">Where it is reached, <c>ip:port</c>.</param>
+/// <summary>Identifies a node. The virtual nodes of one host share an address but have different IDs.</summary>
+/// <param name="Address">The node's address as <c>host:port</c>.</param>
 internal sealed record NodeRef(RingId Id, string Address)
 {
-    /// <summary>Whoever answers at an address: what a node that joins knows of the ring.</summary>
+    /// <summary>Creates a reference to any node at an address, such as the seed of a join.</summary>
     public static NodeRef WithUnknownId(string address) => new(RingId.Zero, address);
 }

@@ -4,16 +4,16 @@ namespace Ordo.Chord.Core;
 
 internal readonly record struct Envelope(NodeRef From, NodeRef To, RingMessage Message);
 
-/// <summary>What a node wants done: its shell takes it after every call, in order.</summary>
+/// <summary>The output of a node's state machine. The host processes it in order and then clears it.</summary>
 internal sealed class Outbox
 {
     private readonly List<Envelope> _messages = [];
     private readonly List<OperationOutcome> _outcomes = [];
 
-    /// <summary>What is to be sent. Messages to a node arrive in order or not at all.</summary>
+    /// <summary>The messages to send. Messages to one node arrive in order or not at all.</summary>
     public IReadOnlyList<Envelope> Messages => _messages;
 
-    /// <summary>The ends of operations that were submitted here.</summary>
+    /// <summary>The outcomes of the operations that were submitted to this node.</summary>
     public IReadOnlyList<OperationOutcome> Outcomes => _outcomes;
 
     public void Clear()

@@ -3,27 +3,29 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.Core;
 
-/// <summary>The open questions of a node; each ends once, with its reply or with null.</summary>
-/// <remarks>Null means that the node asked is silent, out of reach or no part of the ring.</remarks>
+/// <summary>Tracks a node's outstanding requests. Each callback runs once, with the response or with null.</summary>
+/// <remarks>Null means that the peer timed out, is unreachable, or is not in the ring.</remarks>
 internal sealed class RequestTracker(NodeContext context)
 {
     private readonly Dictionary<ulong, PendingRequest> _pendingRequests = [];
     private readonly Queue<(Instant Due, ulong RequestId)> _timeoutQueue = new();
     private readonly List<ulong> _failedRequestIds = [];
-    private ulong _lastRequestId = context.Random.NextUInt64() >> 1; // Answers to an earlier life of this node find no question.
 
-    /// <summary>Called with each node that did not answer, before the question ends.</summary>
+    // A random start keeps responses addressed to an earlier incarnation from matching new requests.
+    private ulong _lastRequestId = context.Random.NextUInt64() >> 1;
+
+    /// <summary>Called with the peer of a failed request, before the request's callback.</summary>
     public Action<NodeRef> OnPeerUnresponsive { get; set; } = _ => { };
 
-    /// <summary>Called with each node that is on no ring, before the question ends.</summary>
+    /// <summary>Called with a peer that is not in the ring, before the request's callback.</summary>
     public Action<NodeRef> OnPeerNotOnRing { get; set; } = _ => { };
 
-    /// <summary>When the next question is to be sent again or given up; at the earliest.</summary>
+    /// <summary>The earliest time at which a request can time out.</summary>
     public Instant NextDeadline => _timeoutQueue.TryPeek(out var first) ? first.Due : Instant.DistantFuture;
 
-    /// <summary>Asks a node.</summary>
-    /// <param name="createRequest">Makes the question with the number it gets.</param>
-    /// <param name="callback">What follows: the reply, or null.</param>
+    /// <summary>Sends a request to a specific node.</summary>
+    /// <param name="createRequest">Creates the request from its request ID.</param>
+    /// <param name="callback">Receives the response, or null on failure.</param>
     public void Send(NodeRef to, Func<ulong, RingRequest> createRequest, Action<RingResponse?> callback) =>
         StartRequest(
             new PendingRequest(to, createRequest(++_lastRequestId), acceptsAnyNode: false, (_, response) =>
@@ -31,9 +33,9 @@ internal sealed class RequestTracker(NodeContext context)
             )
         );
 
-    /// <summary>Asks whichever node there is at an address.</summary>
-    /// <param name="createRequest">Makes the question with the number it gets.</param>
-    /// <param name="callback">What follows: who answered and what, or null.</param>
+    /// <summary>Sends a request that any node at an address may answer.</summary>
+    /// <param name="createRequest">Creates the request from its request ID.</param>
+    /// <param name="callback">Receives the responder and the response, which is null on failure.</param>
     public void SendToAddress(
         string address,
         Func<ulong, RingRequest> createRequest,
@@ -49,7 +51,7 @@ internal sealed class RequestTracker(NodeContext context)
         );
 
     /// <summary>
-    /// Ends the question of a reply; one from another node at the same address means that the one asked is gone.
+    /// Completes a request. A response from a different node means that the intended node no longer exists.
     /// </summary>
     public void HandleResponse(NodeRef from, RingResponse response)
     {
@@ -70,7 +72,7 @@ internal sealed class RequestTracker(NodeContext context)
         }
     }
 
-    /// <summary>Ends all questions to an address that cannot be reached.</summary>
+    /// <summary>Fails all outstanding requests to an unreachable address.</summary>
     public void OnConnectionLost(string address)
     {
         _failedRequestIds.Clear();
@@ -88,7 +90,7 @@ internal sealed class RequestTracker(NodeContext context)
         }
     }
 
-    /// <summary>Sends again what is due, and gives up what was sent often enough.</summary>
+    /// <summary>Resends requests that have timed out, and fails those that have no attempts left.</summary>
     public void Tick()
     {
         while (_timeoutQueue.TryPeek(out var first) && first.Due <= context.Now)

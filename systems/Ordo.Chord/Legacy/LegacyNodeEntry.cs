@@ -4,13 +4,12 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Legacy;
 
-/// <summary>A node in a table of the teaching ring, written <c>(24, 127.0.0.1:5001)</c>.</summary>
+/// <summary>A table entry of the classic protocol, such as <c>(24, 127.0.0.1:5001)</c>.</summary>
 internal sealed record LegacyNodeEntry(int Id, string Address)
 {
     private const string IdAddressSeparator = ", ";
 
-    /// <summary>Reads an entry that somebody else wrote.</summary>
-    /// <returns>False when the text is anything else.</returns>
+    /// <summary>Parses an entry from a peer. Returns false if it is malformed.</summary>
     public static bool TryParse(string text, [NotNullWhen(true)] out LegacyNodeEntry? entry)
     {
         entry = null;

@@ -4,14 +4,15 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Legacy;
 
-/// <summary>A registry or a node of the teaching ring at some address, whoever wrote it.</summary>
+/// <summary>A client for any registry or node that uses the classic protocol (Chord's docs/PROTOCOL.md).</summary>
+/// <remarks>Every call throws <see cref="RpcException"/> if it fails.</remarks>
 internal sealed class LegacyProtocolClient : IDisposable
 {
     private readonly PeerChannel _channel;
     private readonly ChordServices.ChordServicesClient _client;
 
-    /// <summary>Prepares the way; nothing is sent before the first call.</summary>
-    /// <param name="timeout">How long each call may take, the connection included.</param>
+    /// <summary>Creates a client that connects on its first call.</summary>
+    /// <param name="timeout">The timeout of each call, including the time to connect.</param>
     public LegacyProtocolClient(HostAndPort address, TimeSpan timeout)
     {
         Address = address;
@@ -21,8 +22,7 @@ internal sealed class LegacyProtocolClient : IDisposable
 
     public HostAndPort Address { get; }
 
-    /// <summary>Asks a registry for an id.</summary>
-    /// <exception cref="RpcException">The call did not end well; so it is with all methods here.</exception>
+    /// <summary>Requests a node ID from a registry.</summary>
     public Task<register_output> RegisterAsync(HostAndPort self, CancellationToken cancellation = default) =>
         _client
             .registerAsync(
@@ -50,13 +50,13 @@ internal sealed class LegacyProtocolClient : IDisposable
     public Task<find_output> FindAsync(string key, CancellationToken cancellation = default) =>
         _client.findAsync(new find_input { Key = key }, cancellationToken: cancellation).ResponseAsync;
 
-    /// <summary>Takes over all that a node keeps at these places.</summary>
+    /// <summary>Takes over all entries that a node stores under the given IDs.</summary>
     public Task<deligate_output> RequestKeyHandoverAsync(
         deligate_input ids,
         CancellationToken cancellation = default
     ) => _client.deligate_idsAsync(ids, cancellationToken: cancellation).ResponseAsync;
 
-    /// <summary>Asks a node who it is, and for its fingers.</summary>
+    /// <summary>Requests a node's ID and finger table.</summary>
     public Task<gft_output> GetFingerTableAsync(CancellationToken cancellation = default) =>
         _client.get_finger_tableAsync(new gft_input(), cancellationToken: cancellation).ResponseAsync;
 

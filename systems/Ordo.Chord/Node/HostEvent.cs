@@ -4,12 +4,12 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.Node;
 
-/// <summary>What reaches the loop of a host.</summary>
+/// <summary>An input to a host's event loop.</summary>
 internal abstract record HostEvent;
 
-/// <summary>A message of another node.</summary>
-/// <param name="TargetNodeId">The node of this host that it is for.</param>
-/// <param name="ProcessedSignal">Completes when the loop has it; null when nobody waits for that.</param>
+/// <summary>A message from another node.</summary>
+/// <param name="TargetNodeId">The ID of the local node that should receive it.</param>
+/// <param name="ProcessedSignal">An optional signal that completes when the message has been processed.</param>
 internal sealed record MessageReceived(
     NodeRef From,
     RingId TargetNodeId,
@@ -17,7 +17,7 @@ internal sealed record MessageReceived(
     TaskCompletionSource? ProcessedSignal
 ) : HostEvent;
 
-/// <summary>An operation of a client.</summary>
+/// <summary>An operation from a client.</summary>
 internal sealed record OperationSubmitted(
     OperationKind Kind,
     string Key,
@@ -28,11 +28,11 @@ internal sealed record OperationSubmitted(
 /// <summary>An address cannot be reached.</summary>
 internal sealed record ConnectionLost(string Address) : HostEvent;
 
-/// <summary>A message that others answered for a node of the classic protocol.</summary>
+/// <summary>A response that this host created on behalf of a classic node.</summary>
 internal sealed record LegacyReplyPosted(Core.Envelope Envelope) : HostEvent;
 
-/// <summary>Something rare that is done between two messages.</summary>
-/// <param name="OnAbandoned">Tells whoever waits for it that the host has ended.</param>
+/// <summary>An action to run on the event loop.</summary>
+/// <param name="OnAbandoned">Called instead of the action if the event loop stops first.</param>
 internal sealed record ActionPosted(Action<Instant> Action, Action OnAbandoned) : HostEvent;
 
 internal sealed record TimerFired : HostEvent

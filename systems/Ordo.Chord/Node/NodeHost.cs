@@ -12,22 +12,22 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.Node;
 
-/// <summary>Drives the nodes of one address by one loop, which alone calls the machines.</summary>
+/// <summary>Runs the virtual nodes of one address on an event loop. Only that loop may access the nodes.</summary>
 /// <remarks>
-/// Messages, clients' operations and the time come in through one bounded channel; effects go to the links and to those
-/// who wait.
+/// Messages, client operations and timer events arrive through one bounded channel. After each step, the host sends the
+/// nodes' messages and completes the finished operations.
 /// </remarks>
 internal sealed class NodeHost : IAsyncDisposable
 {
     /// <summary>
-    /// How many inputs may wait for the loop, some hundredths of a second's work; beyond it calls and streams wait.
+    /// The capacity of the event queue, which is tens of milliseconds of work. Callers wait while it is full.
     /// </summary>
     private const int MaxQueuedEvents = 4096;
 
-    /// <summary>How many inputs are taken before their effects leave.</summary>
+    /// <summary>How many events are processed before the outboxes are drained.</summary>
     private const int MaxEventsPerStep = 1024;
 
-    /// <summary>How long a join may fail before a word is said about it.</summary>
+    /// <summary>How long a join must keep failing before a warning is logged.</summary>
     private static readonly TimeSpan JoinWarningDelay = TimeSpan.FromSeconds(2);
 
     private readonly Channel<HostEvent> _events = Channel.CreateBounded<HostEvent>(
@@ -56,9 +56,9 @@ internal sealed class NodeHost : IAsyncDisposable
     private string? _lastReportedJoinError;
     private Instant? _joinFailingSince;
 
-    /// <summary>A host without nodes; <see cref="Start"/> gives it some.</summary>
-    /// <param name="print">Gets the lines for standard output; it must not wait.</param>
-    /// <param name="warn">Gets what goes wrong with other nodes, a line each.</param>
+    /// <summary>Creates an empty host. Call <see cref="Start"/> to add its nodes.</summary>
+    /// <param name="print">Receives lines for standard output. It must not block.</param>
+    /// <param name="warn">Receives one-line warnings about other nodes.</param>
     public NodeHost(
         ChordOptions options,
         HostAndPort address,
@@ -83,28 +83,26 @@ internal sealed class NodeHost : IAsyncDisposable
         _timer = clock.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>How the ring is kept. In a registry's ring it is known once an id is.</summary>
     public ChordOptions Options { get; }
 
-    /// <summary>Where the host is reached, as all its nodes say it.</summary>
+    /// <summary>The address that all nodes of this host advertise.</summary>
     public string Address { get; }
 
-    /// <summary>Ends when the loop does: with what broke it, if something did.</summary>
+    /// <summary>Completes when the event loop stops, and faults if the loop failed.</summary>
     public Task EventLoopExitTask => _eventLoopExitSource.Task;
 
-    /// <summary>Ends when all nodes have come onto their ring; cancelled when the loop ends before.</summary>
+    /// <summary>Completes when all nodes have joined. It is canceled if the event loop stops first.</summary>
     public Task AllNodesJoinedTask => _allNodesJoinedSource.Task;
 
-    /// <summary>Ends when all nodes have left their ring in order; cancelled when the loop ends before.</summary>
+    /// <summary>Completes when all nodes have left. It is canceled if the event loop stops first.</summary>
     public Task AllNodesLeftTask => _allNodesLeftSource.Task;
 
-    /// <summary>How many times the loop has turned.</summary>
     public long EventLoopStepCount { get; private set; }
 
     /// <summary>How many links to other addresses are open.</summary>
     public int OpenLinkCount => _peerLinks.Count;
 
-    /// <summary>What a node says of its ring: only those of the same kind speak to each other.</summary>
+    /// <summary>Formats the settings that two nodes must share to communicate, as <c>bits/hash/replicas</c>.</summary>
     public static string FormatRingSettings(ChordOptions options) =>
         $"{options.IdSpace.Bits}/{(options.IdSpace.HashAlgorithm == KeyHashAlgorithm.Sha1 ? "sha1" : "adler32")}/{options.ReplicationFactor}";
 
@@ -114,8 +112,8 @@ internal sealed class NodeHost : IAsyncDisposable
         _eventLoopTask = Task.Run(RunEventLoopAsync);
     }
 
-    /// <summary>A client's operation.</summary>
-    /// <exception cref="RpcException">UNAVAILABLE: the host has ended, and the operation was not begun.</exception>
+    /// <summary>Submits a client's operation and waits for its outcome.</summary>
+    /// <exception cref="RpcException">The host stopped before the operation started (UNAVAILABLE).</exception>
     public async Task<OperationOutcome> SubmitOperationAsync(
         OperationKind kind,
         string key,
@@ -128,8 +126,8 @@ internal sealed class NodeHost : IAsyncDisposable
         return await completion.Task.WaitAsync(cancellation);
     }
 
-    /// <summary>Something that needs the machines, done by the loop.</summary>
-    /// <exception cref="RpcException">UNAVAILABLE: the host has ended, and nothing was done.</exception>
+    /// <summary>Runs a function on the event loop, where it can safely access the nodes.</summary>
+    /// <exception cref="RpcException">The host stopped before the function ran (UNAVAILABLE).</exception>
     public async Task<T> InvokeOnEventLoopAsync<T>(
         Func<IReadOnlyList<ChordNode>, Instant, T> action,
         CancellationToken cancellation = default
@@ -147,7 +145,8 @@ internal sealed class NodeHost : IAsyncDisposable
     }
 
     /// <summary>
-    /// Gives the one node of this host the place of its new id from a registry; what it held goes to its owners.
+    /// Replaces this host's only node after the registry has assigned a new ID. The new node inherits the entries and
+    /// later moves them to their owners.
     /// </summary>
     public Task ReplaceNodeWithNewIdAsync(NodeRef newSelf) =>
         InvokeOnEventLoopAsync(
@@ -167,7 +166,7 @@ internal sealed class NodeHost : IAsyncDisposable
             }
         );
 
-    /// <summary>Gives the one node of this host the table of its registry.</summary>
+    /// <summary>Applies the registry's table to this host's only node.</summary>
     public Task ApplyRegistryTableAsync(
         RegistryView table,
         IReadOnlySet<string> legacyAddresses,
@@ -190,11 +189,10 @@ internal sealed class NodeHost : IAsyncDisposable
             cancellation
         );
 
-    /// <summary>
-    /// Takes what a classic node that has left saves here on its way out: it names the place instead of the key.
-    /// </summary>
+    /// <summary>Imports a value from a departing classic node, which sends the key's ID in place of the key.</summary>
     /// <returns>
-    /// Whether the place had no text; null when no such node has left, and the key is an ordinary one.
+    /// True if the value was stored, or false if the ID already has a value. Null if the request is not part of such a
+    /// handover and must be handled as an ordinary save.
     /// </returns>
     public async Task<bool?> ImportKeyFromDepartedNodeAsync(string key, string text, CancellationToken cancellation)
     {
@@ -215,7 +213,7 @@ internal sealed class NodeHost : IAsyncDisposable
             : null;
     }
 
-    /// <summary>Begins to leave the ring; <see cref="AllNodesLeftTask"/> says when it is done.</summary>
+    /// <summary>Starts to leave the ring. Await <see cref="AllNodesLeftTask"/> for completion.</summary>
     public Task BeginLeaveAsync() =>
         InvokeOnEventLoopAsync(
             (nodes, now) =>
@@ -229,10 +227,10 @@ internal sealed class NodeHost : IAsyncDisposable
             }
         );
 
-    /// <summary>Takes a message of another node; waits while the loop has too much to do.</summary>
-    /// <param name="to">The node of this host that it is for.</param>
-    /// <param name="isLarge">Whether to wait until the loop has it, so that large ones do not pile up.</param>
-    /// <exception cref="RpcException">UNAVAILABLE: the host has ended.</exception>
+    /// <summary>Queues a message from another node, waiting while the queue is full.</summary>
+    /// <param name="to">The ID of the local node that should receive it.</param>
+    /// <param name="isLarge">Whether to wait until it is processed, so that large messages do not accumulate.</param>
+    /// <exception cref="RpcException">The host has stopped (UNAVAILABLE).</exception>
     public async ValueTask EnqueueReceivedMessageAsync(
         NodeRef from,
         RingId to,
@@ -259,7 +257,7 @@ internal sealed class NodeHost : IAsyncDisposable
     }
 
     private static RpcException CreateStoppedError() =>
-        new(new Status(StatusCode.Unavailable, "this node is ending: ask another one"));
+        new(new Status(StatusCode.Unavailable, "this node is stopping. Try another node"));
 
     private async ValueTask EnqueueEventAsync(HostEvent hostEvent, CancellationToken cancellation)
     {
@@ -273,7 +271,6 @@ internal sealed class NodeHost : IAsyncDisposable
         }
     }
 
-    /// <summary>Has the loop take something that nobody waits for.</summary>
     private async Task EnqueueEventUnlessStoppedAsync(HostEvent hostEvent)
     {
         try
@@ -282,14 +279,16 @@ internal sealed class NodeHost : IAsyncDisposable
         }
         catch (ChannelClosedException)
         {
-            // The node has ended, and whatever this was about with it.
+            // The host has stopped, so the event no longer matters.
         }
     }
 
     private void OnTimer()
     {
         _hasTimerFired = true;
-        _events.Writer.TryWrite(TimerFired.Instance); // Where there is no room the loop is awake.
+
+        // If the queue is full, the event loop is about to run anyway.
+        _events.Writer.TryWrite(TimerFired.Instance);
     }
 
     private async Task RunEventLoopAsync()
@@ -304,8 +303,7 @@ internal sealed class NodeHost : IAsyncDisposable
         }
         catch (Exception exception)
         {
-            // An invariant of the machine does not hold: nothing it says from now on may be believed, and the process
-            // is to end with this.
+            // An invariant is broken, so the nodes' state cannot be trusted. This exception ends the process.
             _eventLoopExitSource.SetException(exception);
         }
         finally
@@ -348,7 +346,7 @@ internal sealed class NodeHost : IAsyncDisposable
         return true;
     }
 
-    /// <summary>Nobody waits for a loop that has ended.</summary>
+    /// <summary>Releases every caller that is still waiting after the event loop has stopped.</summary>
     private void AbandonPendingWork()
     {
         _allNodesJoinedSource.TrySetCanceled();
@@ -371,7 +369,7 @@ internal sealed class NodeHost : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends the operations that the machine will not end any more.</summary>
+    /// <summary>Completes all pending operations with an unknown outcome.</summary>
     private void FailPendingOperations()
     {
         foreach (var ((_, requestId), submitted) in _pendingOperations)
@@ -384,7 +382,7 @@ internal sealed class NodeHost : IAsyncDisposable
                     null,
                     null,
                     [],
-                    $"the node has ended meanwhile: {(isWrite ? "look whether it was done" : "ask another one")}"
+                    $"the node has stopped. {(isWrite ? "Check whether the write was applied" : "Try another node")}"
                 )
             );
         }
@@ -398,7 +396,8 @@ internal sealed class NodeHost : IAsyncDisposable
         EventLoopStepCount++;
         for (var count = 0; count < MaxEventsPerStep && _events.Reader.TryRead(out var hostEvent); count++)
         {
-            // What waited here while the process stood still is judged by the time at which it is taken up.
+            // Read the clock for every event. After a process pause, a stale time would make an expired lease look
+            // valid.
             now = Now();
             HandleEvent(hostEvent, now);
         }
@@ -417,7 +416,7 @@ internal sealed class NodeHost : IAsyncDisposable
     }
 
     /// <summary>
-    /// A ring in motion sends a node away once or twice, which is nobody's concern; what lasts is told, once.
+    /// Logs a join error that persists, without repeating it. Brief failures are normal while the ring changes.
     /// </summary>
     private void WarnIfJoinErrorPersists(string error)
     {
@@ -425,11 +424,11 @@ internal sealed class NodeHost : IAsyncDisposable
         if (error != _lastReportedJoinError && Now() - _joinFailingSince.Value > JoinWarningDelay)
         {
             _lastReportedJoinError = error;
-            _warn($"not on the ring yet: {error}; trying again");
+            _warn($"could not join the ring: {error}. Retrying.");
         }
     }
 
-    /// <summary>Tells those who wait for all nodes to have come or gone, and what keeps them from coming.</summary>
+    /// <summary>Signals when all nodes have joined or left, and reports join errors.</summary>
     private void UpdateJoinAndLeaveStatus()
     {
         if (!_allNodesJoinedSource.Task.IsCompleted)
@@ -464,7 +463,7 @@ internal sealed class NodeHost : IAsyncDisposable
                 SubmitOperation(submitted, now);
                 break;
             case LegacyReplyPosted { Envelope: var envelope }:
-                // Another node takes from this one what this one says in its own name.
+                // A peer accepts only one sender address per stream, so a relayed response must name this node.
                 Send(envelope.To.Address == Address ? envelope : envelope with { From = _nodes[0].Self });
                 break;
             case ConnectionLost lost:
@@ -487,7 +486,9 @@ internal sealed class NodeHost : IAsyncDisposable
         _pendingOperations.Add((node.Self.Id, requestId), submitted);
     }
 
-    /// <summary>Each node that a request to save passes says so.</summary>
+    /// <summary>
+    /// Prints the line that the classic protocol requires from every node that a save request visits.
+    /// </summary>
     private void PrintIfSaveOperation(OperationKind? kind, string? key)
     {
         if (kind is OperationKind.PutIfAbsent or OperationKind.Put)
@@ -496,7 +497,6 @@ internal sealed class NodeHost : IAsyncDisposable
         }
     }
 
-    /// <summary>The node of this host that lies nearest before a place.</summary>
     private ChordNode FindClosestPrecedingLocalNode(RingId id)
     {
         var nearest = _nodes[0];
@@ -526,8 +526,8 @@ internal sealed class NodeHost : IAsyncDisposable
     }
 
     /// <summary>
-    /// The node that a message is for; place zero, if no node's own, is any on the ring, for who knows only the
-    /// address.
+    /// Finds the recipient of a message. A sender that knows only the address uses ID zero, and such a request can go
+    /// to any local node that is in the ring.
     /// </summary>
     private ChordNode? FindTargetNode(RingId to, RingMessage message)
     {
@@ -536,9 +536,7 @@ internal sealed class NodeHost : IAsyncDisposable
         return acceptsAnyNode ? _nodes.Find(node => node.State == NodeState.Member) ?? exact : exact;
     }
 
-    /// <summary>
-    /// Takes the effects of all nodes, until there are none: nodes of one host speak to each other here.
-    /// </summary>
+    /// <summary>Drains all outboxes, and repeats until no messages between local nodes remain.</summary>
     private void DrainOutboxes(Instant now)
     {
         do
@@ -599,7 +597,7 @@ internal sealed class NodeHost : IAsyncDisposable
 
         if (due != _timerDueAt || _hasTimerFired)
         {
-            // The system's timers may fire a moment early: it is set again then.
+            // A system timer can fire slightly early, so it is set again even if the due time has not changed.
             (_timerDueAt, _hasTimerFired) = (due, false);
             var delay =
                 TimeSpan.FromMicroseconds(Math.Max(0, (due - now).TotalMicroseconds)) + TimeSpan.FromMilliseconds(1);

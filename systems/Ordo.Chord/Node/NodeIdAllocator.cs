@@ -5,19 +5,16 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Node;
 
-/// <summary>Finds places for the nodes of an address.</summary>
-/// <remarks>
-/// In a wide ring they are the address's own. In a small one another node may have them already; then the next ones are
-/// taken that the address leads to.
-/// </remarks>
+/// <summary>Chooses the IDs of a host's virtual nodes in a ring without a registry.</summary>
+/// <remarks>The IDs are hashes of the address. In a small ID space, IDs that other nodes use are skipped.</remarks>
 internal static class NodeIdAllocator
 {
-    /// <summary>In a wider ring no two nodes ever meet at a place.</summary>
+    /// <summary>Larger ID spaces are not checked in advance, because collisions are unlikely there.</summary>
     private const int MaxBitsForCollisionCheck = 16;
 
-    /// <summary>Finds as many places as an address is to have.</summary>
-    /// <param name="count">How many. Fewer are given where the ring has no more.</param>
-    /// <param name="seed">A node of the ring; null for a ring that begins.</param>
+    /// <summary>Returns one ID for each virtual node.</summary>
+    /// <param name="count">The number of IDs. Fewer are returned if the ring has too few free IDs.</param>
+    /// <param name="seed">A node of the ring, or null for a new ring.</param>
     /// <exception cref="CommandException">The ring is full.</exception>
     public static async Task<List<RingId>> AllocateAsync(
         IdSpace space,
@@ -41,10 +38,10 @@ internal static class NodeIdAllocator
             .ToList();
         return freeIds.Count > 0
             ? freeIds
-            : throw new CommandException($"the ring at {seed} is full: all its {1L << space.Bits} places are taken.");
+            : throw new CommandException($"the ring at {seed} is full. All {1L << space.Bits} IDs are in use.");
     }
 
-    /// <summary>The places that an address leads to, and after as many as the ring has simply all of them.</summary>
+    /// <summary>Returns hashes of the address, followed by every ID in case the hashes miss a free one.</summary>
     private static IEnumerable<RingId> GetCandidateIds(IdSpace space, string address)
     {
         var size = 1 << space.Bits;
@@ -55,7 +52,7 @@ internal static class NodeIdAllocator
     }
 
     /// <summary>
-    /// The places of others. Whoever stood at this address before is gone, since its port is this node's.
+    /// Returns the IDs of other hosts. Entries with this host's address are stale, because this process holds the port.
     /// </summary>
     private static async Task<HashSet<RingId>> GetUsedIdsAsync(
         HostAndPort seed,
@@ -76,7 +73,7 @@ internal static class NodeIdAllocator
         }
         catch (RpcException)
         {
-            // It has fallen silent again: the join will say so, and whether the place is free.
+            // The seed has become unreachable. The join will report that, and will also detect an ID collision.
             return [];
         }
     }

@@ -15,7 +15,7 @@ using Ordo.Systems.Hosting;
 namespace Ordo.Chord.Node;
 
 /// <summary>
-/// A node with its port: the shell of <see cref="ChordNode"/>, in a registry's ring or in one without.
+/// Runs a <see cref="NodeHost"/> with its gRPC services, optional web page and optional registry client.
 /// </summary>
 internal sealed class NodeServer : IAsyncDisposable
 {
@@ -70,14 +70,16 @@ internal sealed class NodeServer : IAsyncDisposable
 
     public NodeHost NodeHost => _nodeHost!;
 
-    /// <summary>Ends when the node cannot go on.</summary>
+    /// <summary>Completes when the event loop stops, and faults if the loop failed.</summary>
     public Task EventLoopExitTask => NodeHost.EventLoopExitTask;
 
-    /// <summary>Listens, comes onto the ring, and says so on the output.</summary>
+    /// <summary>Starts listening, joins or creates the ring, and prints the node's position.</summary>
     /// <param name="output">Receives the console lines of the node.</param>
     /// <exception cref="ListenException">The port cannot be listened on.</exception>
-    /// <exception cref="CommandException">The node to join can never be joined.</exception>
-    /// <exception cref="RpcException">The registry does not answer or has no place.</exception>
+    /// <exception cref="CommandException">
+    /// The seed address is unusable, or its ring is full or incompatible.
+    /// </exception>
+    /// <exception cref="RpcException">The registry is unreachable or has no free ID.</exception>
     public static async Task<NodeServer> StartAndJoinRingAsync(
         NodeServerOptions options,
         TextWriter output,
@@ -88,15 +90,16 @@ internal sealed class NodeServer : IAsyncDisposable
         if (options.SeedAddress == options.Address || options.RegistryAddress == options.Address)
         {
             throw new CommandException(
-                $"{options.Address} is the node's own address, and it would come onto a ring through itself: name another node or a registry."
+                $"cannot join through {options.Address}, which is this node's own address. Specify another "
+                    + "node or a registry."
             );
         }
 
         var server = new NodeServer(options, output, warn);
         try
         {
-            // In reach before the ring leads anybody here, and with all ports before it takes over anything; calls wait
-            // for its place.
+            // Open all ports first. The node must be reachable before peers route to it, and a port conflict must fail
+            // before it takes over keys. Early calls wait until the node has joined.
             await server._grpcHost.StartAsync(cancellation);
             await server.StartWebHostAsync(cancellation);
             await server.CreateOrJoinRingAsync(cancellation);
@@ -161,7 +164,7 @@ internal sealed class NodeServer : IAsyncDisposable
     }
 
     private static RpcException CreateStoppingError() =>
-        new(new Status(StatusCode.Unavailable, "this node is ending: ask another one"));
+        new(new Status(StatusCode.Unavailable, "this node is stopping. Try another node"));
 
     private async Task StartWebHostAsync(CancellationToken cancellation)
     {
@@ -171,7 +174,7 @@ internal sealed class NodeServer : IAsyncDisposable
             var address = _options.Address with { Port = port };
             _webHost = new KestrelHost { PublicHostName = address.Host };
             _webHost.ConfigureLimits(WebEndpoints.RaiseRequestLineLimit);
-            _webHost.ListenHttp(KestrelHost.ResolveEndPoint(address), $"{address}, the port of the page,");
+            _webHost.ListenHttp(KestrelHost.ResolveEndPoint(address), $"{address}, the web page's address,");
             _webHost.MapRoutes(app => app.MapRingPageAndApi(_crawler, _options.TimeProvider));
             await _webHost.StartAsync(cancellation);
         }
@@ -237,8 +240,8 @@ internal sealed class NodeServer : IAsyncDisposable
             );
             await registry.RefreshTableAsync(host, null, cancellation);
 
-            // Others see it in the table already. What they say waits until it has its place: a node that says it has
-            // none is not asked again for a while.
+            // Peers can already see this node in the registry. Accept their messages only after applying the table. An
+            // earlier NotOnRingResponse would make them avoid this node for a while.
             _nodeHostStartedSource.SetResult(host);
             _registryPollTask = registry.PollTableAsync(host, _registryPollCancellation.Token);
             await WaitUntilJoinedAsync(host, cancellation);
@@ -246,13 +249,13 @@ internal sealed class NodeServer : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // The place that was given is nobody's again.
+            // Release the assigned ID.
             await registry.DeregisterAsync();
             throw;
         }
     }
 
-    /// <summary>Waits until all nodes are on the ring, or the loop is broken.</summary>
+    /// <summary>Waits until all nodes have joined or the event loop fails.</summary>
     private static async Task WaitUntilJoinedAsync(NodeHost host, CancellationToken cancellation) =>
         await await Task.WhenAny(host.AllNodesJoinedTask, host.EventLoopExitTask).WaitAsync(cancellation);
 

@@ -3,25 +3,25 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Node;
 
-/// <summary>What the process of a node is told at its start.</summary>
-/// <param name="Address">Where it listens and is reached.</param>
+/// <summary>The startup options of a node process.</summary>
+/// <param name="Address">The address that the node listens on and advertises.</param>
 internal sealed record NodeServerOptions(HostAndPort Address)
 {
-    /// <summary>The registry that hands out places; null in a ring without one.</summary>
+    /// <summary>The registry that assigns IDs, or null for a ring without a registry.</summary>
     public HostAndPort? RegistryAddress { get; init; }
 
-    /// <summary>A node of the ring to join; null begins a ring.</summary>
+    /// <summary>The node to join through, or null to create a ring.</summary>
     public HostAndPort? SeedAddress { get; init; }
 
-    /// <summary>m, in a ring without a registry: 1 to 160.</summary>
+    /// <summary>The ID length in a ring without a registry, from 1 to 160 bits.</summary>
     public int IdBits { get; init; } = RingId.BitCount;
 
     public int ReplicationFactor { get; init; } = 3;
 
-    /// <summary>How many places the node has, in a ring without a registry.</summary>
+    /// <summary>How many IDs the process has in a ring without a registry.</summary>
     public int VirtualNodeCount { get; init; } = 1;
 
-    /// <summary>The port of its page; null for none.</summary>
+    /// <summary>The port of the web page, or null to disable it.</summary>
     public int? WebPort { get; init; }
 
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;

@@ -5,9 +5,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Registry;
 
-/// <summary>
-/// The registry's half of <c>ChordServices</c>. The methods of a node say whose they are.
-/// </summary>
+/// <summary>Implements the registry methods of <c>ChordServices</c>. Node methods return UNIMPLEMENTED.</summary>
 internal sealed class LegacyRegistryService(RegistryTableManager tableManager) : ChordServices.ChordServicesBase
 {
     public override Task<register_output> register(register_input request, ServerCallContext context)
@@ -70,7 +68,7 @@ internal sealed class LegacyRegistryService(RegistryTableManager tableManager) :
         throw CreateNodeOnlyMethodError("get_finger_table");
 
     private static RpcException CreateNodeOnlyMethodError(string method) =>
-        new(new Status(StatusCode.Unimplemented, $"This is the registry: {method} is for a node."));
+        new(new Status(StatusCode.Unimplemented, $"This server is a registry. Call {method} on a node."));
 
     private static T RunTableChangeMappingIoErrors<T>(Func<T> change)
     {

@@ -6,9 +6,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.Registry;
 
-/// <summary>
-/// Asks the nodes of the table who they are and takes out the dead, as <see cref="FailureDetector"/> decides.
-/// </summary>
+/// <summary>Probes the registered nodes and removes those that <see cref="FailureDetector"/> declares dead.</summary>
 internal sealed class NodeMonitor(
     RegistryTableManager tableManager,
     FailureDetectorOptions options,
@@ -16,17 +14,17 @@ internal sealed class NodeMonitor(
     Action<string> log
 )
 {
-    /// <summary>How often it is looked whose turn it is. It adds to the time until a dead node is noticed.</summary>
+    /// <summary>How often the monitor checks for due probes. This adds to the failure detection time.</summary>
     private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(0.05);
 
     private readonly Lock _lock = new();
     private readonly FailureDetector _failureDetector = new(options);
 
-    // Touched by the loop alone, in which every probe begins.
+    // Only the loop in RunAsync accesses these fields. A probe gets its client before its first await.
     private readonly Dictionary<string, LegacyProtocolClient> _clientsByAddress = new(StringComparer.Ordinal);
     private RegistryTable? _tableAtLastClientPrune;
 
-    /// <summary>Runs until it is cancelled.</summary>
+    /// <summary>Monitors the nodes until cancellation.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         using var timer = new PeriodicTimer(TickInterval, clock);
@@ -59,8 +57,8 @@ internal sealed class NodeMonitor(
         }
     }
 
-    /// <summary>Asks a node who it is.</summary>
-    /// <exception cref="OperationCanceledException"><paramref name="stop"/> fired.</exception>
+    /// <summary>Requests a node's ID and classifies the result.</summary>
+    /// <exception cref="OperationCanceledException"><paramref name="stop"/> was canceled.</exception>
     internal static async Task<ProbeOutcome> ProbeAsync(LegacyProtocolClient peer, CancellationToken stop)
     {
         try
@@ -102,16 +100,16 @@ internal sealed class NodeMonitor(
 
             if (deathReason is not null && tableManager.RemoveNode(node))
             {
-                log($"node {node.Id} at {node.Address} is out of the ring: {deathReason}.");
+                log($"node {node.Id} at {node.Address} was removed from the ring: {deathReason}.");
             }
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // The registry ends; what this node does is nobody's question any more.
+            // The registry is stopping, so the result no longer matters.
         }
         catch (IOException failure)
         {
-            log($"node {node.Id} at {node.Address} is gone, and the table cannot be written: {failure.Message}.");
+            log($"could not save the removal of failed node {node.Id} at {node.Address}: {failure.Message}.");
         }
     }
 
@@ -148,7 +146,7 @@ internal sealed class NodeMonitor(
     }
 
     /// <summary>
-    /// In floating point: in whole numbers the product is too large once a machine has run for some hours.
+    /// Reads the clock. Floating point is needed because an integer product overflows after a few hours of uptime.
     /// </summary>
     private Instant Now() => new((long)(clock.GetTimestamp() * 1e6 / clock.TimestampFrequency));
 }

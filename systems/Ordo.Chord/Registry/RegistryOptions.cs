@@ -3,15 +3,14 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Registry;
 
-/// <summary>What a registry is told at its start.</summary>
-/// <param name="IdBits">m: the ring has 2^m places; 1 to 31.</param>
+/// <summary>The startup options of a registry.</summary>
+/// <param name="IdBits">The ID length, from 1 to 31 bits.</param>
 internal sealed record RegistryOptions(HostAndPort Address, int IdBits, string DataDirectory)
 {
-    /// <summary>
-    /// Whether a table without living nodes is forgotten at the start, so that ids begin anew. Default false.
-    /// </summary>
+    /// <summary>Whether to discard the stored table at startup if none of its nodes responds.</summary>
     /// <remarks>
-    /// The original registry starts empty. Otherwise, the table stays, and its dead nodes go one by one.
+    /// A reset restarts the ID sequence, as the lab's registry does at every start. Without it, the failure detector
+    /// removes the dead nodes individually.
     /// </remarks>
     public bool ResetIfAllNodesDead { get; init; }
 

@@ -5,10 +5,10 @@ using Ordo.Systems.Hosting;
 
 namespace Ordo.Chord.Registry;
 
-/// <summary>A registry: its port, its table on disk, and the watch over its nodes.</summary>
+/// <summary>Runs the registry's gRPC services, persistent table and node monitor.</summary>
 internal sealed class RegistryServer : IAsyncDisposable
 {
-    /// <summary>The longest request: a host name, a port, and room for what others add.</summary>
+    /// <summary>The request size limit. It allows for a host name, a port and unknown fields.</summary>
     private const int MaxRequestBytes = 4096;
 
     private readonly KestrelHost _grpcHost;
@@ -22,14 +22,16 @@ internal sealed class RegistryServer : IAsyncDisposable
         TableManager = tableManager;
     }
 
-    /// <summary>Completes when the registry has ended; with a failure when it could not go on.</summary>
+    /// <summary>Completes when the node monitor stops, and faults if the monitor failed.</summary>
     public Task NodeMonitorExitTask => _nodeMonitorTask;
 
     internal RegistryTableManager TableManager { get; }
 
     /// <summary>Opens the directory, reads the table, and listens.</summary>
-    /// <param name="print">Gets the lines for standard output, one by one. It must not wait for who reads them.</param>
-    /// <exception cref="CommandException">The directory cannot be used, or its table is another ring's.</exception>
+    /// <param name="print">Receives lines for standard output. It must not block.</param>
+    /// <exception cref="CommandException">
+    /// The directory is unusable, or its table has a different ID length.
+    /// </exception>
     /// <exception cref="ListenException">The port cannot be listened on.</exception>
     public static async Task<RegistryServer> StartAsync(
         RegistryOptions options,
@@ -61,7 +63,7 @@ internal sealed class RegistryServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Closes the port and the directory; the table stays.</summary>
+    /// <summary>Stops the server and unlocks the directory. The table remains on disk.</summary>
     public async ValueTask DisposeAsync()
     {
         try
@@ -87,7 +89,7 @@ internal sealed class RegistryServer : IAsyncDisposable
         }
         catch (Exception failure) when (failure is IOException or DirectoryLockedException)
         {
-            throw new CommandException($"{failure.Message.TrimEnd('.')}: the registry keeps its table there.");
+            throw new CommandException($"{failure.Message.TrimEnd('.')}. Use --data to choose another directory.");
         }
     }
 }

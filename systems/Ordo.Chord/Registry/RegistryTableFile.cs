@@ -5,7 +5,7 @@ using Ordo.Storage;
 namespace Ordo.Chord.Registry;
 
 /// <summary>
-/// The table on disk. It is replaced as a whole: after a crash the file is the table before or after a change.
+/// Stores the table in a file that is replaced atomically, so a crash leaves either the old or the new table.
 /// </summary>
 internal sealed class RegistryTableFile(IDisk disk)
 {
@@ -13,13 +13,13 @@ internal sealed class RegistryTableFile(IDisk disk)
     private const string TempFileName = "table.tmp";
 
     /// <summary>
-    /// Far above the largest table: <see cref="RegistryTable.MaxNodes"/> nodes with the longest host names are 18 MB.
+    /// The read limit. A table of <see cref="RegistryTable.MaxNodes"/> nodes with the longest host names needs 18 MB.
     /// </summary>
     private const long MaxFileBytes = 32 * 1024 * 1024;
 
-    /// <summary>Reads the table; null when none was ever written.</summary>
-    /// <exception cref="CommandException">The file is not what was written.</exception>
-    /// <exception cref="IOException">The disk fails.</exception>
+    /// <summary>Reads the table, or returns null if the file does not exist.</summary>
+    /// <exception cref="CommandException">The file is corrupt or has an unsupported format.</exception>
+    /// <exception cref="IOException">The file could not be read.</exception>
     public RegistryTable? Load()
     {
         if (!disk.ListFiles().Contains(FileName))
@@ -32,14 +32,13 @@ internal sealed class RegistryTableFile(IDisk disk)
         var read = file.Read(0, bytes);
         return RegistryTableCodec.TryDecode(bytes.AsSpan(0, read), out var error)
             ?? throw new CommandException(
-                $"the table in '{disk}' is damaged: {error}. Remove that directory, or give another one with --data, and the nodes register anew."
+                $"the table in '{disk}' is damaged: {error}. Remove that directory, or choose another one with "
+                    + "--data. The nodes will then register again."
             );
     }
 
     /// <summary>Writes a table; it is durable when this returns.</summary>
-    /// <exception cref="IOException">
-    /// The disk fails, or is full; the file holds the table before, or this one.
-    /// </exception>
+    /// <exception cref="IOException">The write failed. The file holds either the old or the new table.</exception>
     public void Save(RegistryTable table)
     {
         disk.DeleteFile(TempFileName);

@@ -4,11 +4,11 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Registry;
 
-/// <summary>With which table a registry begins: the one on disk, or none.</summary>
+/// <summary>Decides whether a registry starts with its stored table or an empty one.</summary>
 internal static class RegistryTableLoader
 {
-    /// <summary>The table to begin with.</summary>
-    /// <exception cref="CommandException">The table on disk is damaged, or of a ring of another size.</exception>
+    /// <summary>Returns the registry's initial table.</summary>
+    /// <exception cref="CommandException">The stored table is unreadable or has a different ID length.</exception>
     public static async Task<RegistryTable> LoadOrCreateAsync(
         RegistryTableFile file,
         RegistryOptions options,
@@ -25,14 +25,15 @@ internal static class RegistryTableLoader
 
         if (options.ResetIfAllNodesDead && !await IsAnyNodeAliveAsync(stored, options.FailureDetectorOptions))
         {
-            log($"no node of the ring in '{options.DataDirectory}' answers: a new ring begins.");
+            log($"starting a new ring, because no node listed in '{options.DataDirectory}' responded.");
             return RegistryTable.CreateEmpty(options.IdBits);
         }
 
         return stored.IdBits == options.IdBits
             ? stored
             : throw new CommandException(
-                $"'{options.DataDirectory}' holds a ring of m = {stored.IdBits}: start the registry with {stored.IdBits}, or give another directory with --data."
+                $"'{options.DataDirectory}' holds a ring with {stored.IdBits}-bit IDs. Start the registry with "
+                    + $"M = {stored.IdBits}, or choose another directory with --data."
             );
     }
 
@@ -73,11 +74,11 @@ internal static class RegistryTableLoader
         }
         catch (OperationCanceledException)
         {
-            return true; // One is enough.
+            return true; // The first live node cancels the remaining probes.
         }
     }
 
-    /// <summary>Whether a node of the old ring lives at an address, and not somebody else by now.</summary>
+    /// <summary>Returns whether an address responds with one of the IDs that the stored table lists for it.</summary>
     private static async Task<bool> IsNodeAliveAsync(
         IGrouping<string, int> ids,
         TimeSpan timeout,

@@ -4,13 +4,11 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Registry;
 
-/// <summary>The one place where the table changes.</summary>
-/// <remarks>
-/// A change is on disk before anybody hears of it; readers take the table that stands and never wait.
-/// </remarks>
-/// <param name="file">Where each change is written first.</param>
+/// <summary>Serializes all changes to the registry's table.</summary>
+/// <remarks>A change is durable before it becomes visible. Readers get the current table without locking.</remarks>
+/// <param name="file">The file to which each change is written first.</param>
 /// <param name="print">
-/// Gets a line for each node that comes, in the order of the ids: under the gate, so it must not wait.
+/// Receives a line for each registration, in order. It is called under the lock and must not block.
 /// </param>
 internal sealed class RegistryTableManager(RegistryTable table, RegistryTableFile file, Action<string> print)
 {
@@ -20,8 +18,8 @@ internal sealed class RegistryTableManager(RegistryTable table, RegistryTableFil
 
     public RegistryTable Table => _table;
 
-    /// <summary>Adds a node and says so.</summary>
-    /// <returns>The node; null when the table is full.</returns>
+    /// <summary>Registers a node and prints its ID and neighbors.</summary>
+    /// <returns>The node, or null if the table is full.</returns>
     /// <exception cref="IOException">The table cannot be written; nothing has changed.</exception>
     public RegisteredNode? RegisterNode(HostAndPort address)
     {
@@ -58,7 +56,7 @@ internal sealed class RegistryTableManager(RegistryTable table, RegistryTableFil
     }
 
     /// <summary>Removes a node.</summary>
-    /// <returns>Whether it was there.</returns>
+    /// <returns>Whether the node was registered.</returns>
     /// <exception cref="IOException">The table cannot be written; nothing has changed.</exception>
     public bool RemoveNode(int id)
     {
@@ -68,8 +66,8 @@ internal sealed class RegistryTableManager(RegistryTable table, RegistryTableFil
         }
     }
 
-    /// <summary>Removes a node unless its id belongs to another one by now.</summary>
-    /// <returns>Whether it was there.</returns>
+    /// <summary>Removes a node unless its ID has since been assigned to another node.</summary>
+    /// <returns>Whether the node was removed.</returns>
     /// <exception cref="IOException">The table cannot be written; nothing has changed.</exception>
     public bool RemoveNode(RegisteredNode node)
     {

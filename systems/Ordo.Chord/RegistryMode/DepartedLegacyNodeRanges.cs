@@ -3,21 +3,21 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.RegistryMode;
 
-/// <summary>The places of classic nodes that have left a short while ago: there a number as a key is a place.</summary>
+/// <summary>Tracks the ranges of classic nodes that have recently left.</summary>
 /// <remarks>
-/// Such a node gives its place back first, waits 1.5 s, and then saves everything on its successor, with the number of
-/// the place instead of the key.
+/// A classic node deregisters, waits 1.5 seconds, and then saves its values on its successor with their IDs as the
+/// keys. A numeric key in one of these ranges is therefore treated as an ID.
 /// </remarks>
 internal sealed class DepartedLegacyNodeRanges
 {
-    /// <summary>The 1.5 s that such a node waits, and the time to save what it has.</summary>
+    /// <summary>Covers the departing node's wait of 1.5 seconds and the time to save its values.</summary>
     private static readonly TimeSpan Retention = TimeSpan.FromSeconds(10);
 
     private readonly List<(RingId From, RingId To, Instant ExpiresAt)> _ranges = [];
 
-    /// <summary>Notes who stood in one table of the registry and stands no more in the next.</summary>
-    /// <param name="before">The table before; null when there was none.</param>
-    /// <param name="legacyAddresses">The addresses in it that speak the classic protocol only.</param>
+    /// <summary>Records the ranges of the classic nodes that are missing from a new table.</summary>
+    /// <param name="before">The previous table, or null if this is the first one.</param>
+    /// <param name="legacyAddresses">The addresses of the classic nodes in the previous table.</param>
     public void OnRegistryTableChanged(
         Instant now,
         RegistryView? before,
@@ -41,7 +41,7 @@ internal sealed class DepartedLegacyNodeRanges
         }
     }
 
-    /// <summary>Whether a place belonged to such a node.</summary>
+    /// <summary>Returns whether an ID belonged to a classic node that recently left.</summary>
     public bool CoversKeyId(Instant now, RingId id) =>
         _ranges.Exists(range => now <= range.ExpiresAt && id.IsInRange(range.From, range.To));
 }

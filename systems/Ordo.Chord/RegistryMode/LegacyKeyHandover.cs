@@ -7,19 +7,17 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.RegistryMode;
 
-/// <summary>
-/// Keys that come from a successor that speaks the classic protocol only, and that go to one.
-/// </summary>
-/// <param name="peerDetector">Who speaks the classic protocol only.</param>
-/// <param name="warn">Gets a line when keys stay where they should not.</param>
+/// <summary>Transfers keys from and to a successor that supports only the classic protocol.</summary>
+/// <param name="peerDetector">Identifies the classic nodes.</param>
+/// <param name="warn">Receives a warning if keys could not be fetched from the successor.</param>
 internal sealed class LegacyKeyHandover(NodeHost host, PeerProtocolDetector peerDetector, Action<string> warn)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long the others need to see a new table: they ask for it once a second.</summary>
+    /// <summary>How long other nodes need to see a table change. They poll the registry once a second.</summary>
     private static readonly TimeSpan TablePropagationDelay = TimeSpan.FromSeconds(1.5);
 
-    /// <summary>Takes the keys of this node's range over, once it stands in the table.</summary>
+    /// <summary>Fetches the keys of this node's range. The node must already be registered.</summary>
     public async Task TakeOverKeysFromSuccessorAsync(CancellationToken cancellation)
     {
         var (successor, from, to) = await host.InvokeOnEventLoopAsync(
@@ -52,13 +50,14 @@ internal sealed class LegacyKeyHandover(NodeHost host, PeerProtocolDetector peer
         catch (RpcException failure)
         {
             warn(
-                $"node {space.FormatId(successor.Id)} at {successor.Address} did not hand over the keys of its old range: {failure.Status.Detail}"
+                $"node {space.FormatId(successor.Id)} at {successor.Address} did not hand over the keys of its "
+                    + $"old range: {failure.Status.Detail}"
             );
         }
     }
 
     /// <summary>
-    /// Gives the keys of this node to its successor, once others have had time to see in the table that it is gone.
+    /// Saves this node's keys on its successor, after waiting for the other nodes to see that it has deregistered.
     /// </summary>
     /// <returns>Why some keys were not handed over, or null on success.</returns>
     public async Task<string?> HandOverKeysToSuccessorAsync()
@@ -90,7 +89,9 @@ internal sealed class LegacyKeyHandover(NodeHost host, PeerProtocolDetector peer
         }
     }
 
-    /// <summary>Copies of what others own stay with them.</summary>
+    /// <summary>
+    /// Returns the live entries that the node owns. Replicas are skipped because their owners have them.
+    /// </summary>
     private static List<StoreEntry> GetOwnedEntries(ChordNode node) =>
         [.. node.Store.GetAll().Where(entry => !entry.IsTombstone && node.OwnedRange.Owns(entry.Name.KeyId))];
 

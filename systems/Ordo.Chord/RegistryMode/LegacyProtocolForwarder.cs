@@ -9,17 +9,16 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.RegistryMode;
 
-/// <summary>Stands in for the nodes that speak the classic protocol only.</summary>
+/// <summary>A local proxy for nodes that support only the classic protocol.</summary>
 /// <remarks>
-/// An operation becomes a call of the same method there, and what comes back becomes the outcome. What
-/// only our own nodes can be asked is answered from the registry's table, so that no lookup takes the others for dead.
+/// The proxy translates operations to classic calls, and their responses to outcomes. Classic nodes support neither
+/// pings nor lookup steps, so the proxy answers those from the registry's table. Otherwise the classic nodes would be
+/// considered dead.
 /// </remarks>
-/// <param name="post">Takes an answer to whoever asked.</param>
+/// <param name="post">Delivers a response to the requesting node.</param>
 internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envelope> post) : IDisposable
 {
-    /// <summary>
-    /// How many calls may be under way. A node written against the spec works on ten at a time; the others wait there.
-    /// </summary>
+    /// <summary>Limits concurrent calls. A classic node handles ten at a time and queues the rest.</summary>
     private const int MaxInFlightCalls = 1024;
 
     /// <summary>How often a put tries to save its text after it has removed the old one.</summary>
@@ -38,9 +37,7 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
     /// <summary>The addresses that speak the classic protocol only.</summary>
     public IReadOnlySet<string> LegacyAddresses { get; private set; } = new HashSet<string>();
 
-    /// <summary>
-    /// Takes the registry's table, and who in it speaks the classic protocol only; the loop calls this.
-    /// </summary>
+    /// <summary>Updates the table and the set of classic nodes. Must be called on the event loop.</summary>
     public void UpdateRegistryView(RegistryView table, IReadOnlySet<string> legacyAddresses)
     {
         RegistryView = table;
@@ -62,7 +59,7 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
         }
     }
 
-    /// <summary>Takes a message for such a node; the loop calls this.</summary>
+    /// <summary>Handles a message addressed to a classic node. Must be called on the event loop.</summary>
     public void ForwardOrRespond(Envelope envelope)
     {
         var (from, to, message) = envelope;
@@ -105,8 +102,7 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
             && !_forwardedWriteTimestamps.TryAdd(operation.OperationId, Stopwatch.GetTimestamp())
         )
         {
-            // A classic node does not know that it was asked before: what the first call finds is the answer to this
-            // one, too.
+            // A classic node does not deduplicate writes. Drop the retry, because the first call supplies the outcome.
             return;
         }
 
@@ -121,7 +117,7 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
                         operation,
                         to,
                         GetOutcomeOfUnsentOperation(operation),
-                        $"{FormatNode(to)} has too much to do: try again"
+                        $"{FormatNode(to)} is overloaded. Try again"
                     )
                 )
             );
@@ -142,7 +138,8 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
     }
 
     /// <summary>
-    /// Saves copies of a dead node of ours at the classic node that owns them by now, which keeps what it has already.
+    /// Saves entries on the classic node that now owns them, for example after an Ordo node has failed. The classic
+    /// node keeps any value that it already has.
     /// </summary>
     private async Task SaveEntriesOnPeerAsync(
         LegacyProtocolClient peer,
@@ -162,7 +159,7 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
         }
         catch (Exception failure) when (failure is RpcException or ObjectDisposedException)
         {
-            // Not all of them: they stay here, and are given again.
+            // Reporting a full store makes the sender keep the entries and try again later.
             isFull = true;
         }
 
@@ -194,7 +191,7 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
                 operation,
                 node,
                 OutcomeKind.Unknown,
-                $"{FormatNode(node)} left the ring meanwhile"
+                $"{FormatNode(node)} left the ring during the operation"
             );
         }
         finally
@@ -244,7 +241,7 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
                     operation,
                     node,
                     OutcomeKind.Rejected,
-                    $"{FormatNode(node)} speaks the classic protocol, which does not hand out texts"
+                    $"{FormatNode(node)} supports only the classic protocol, which cannot read values"
                 );
         }
     }
@@ -316,9 +313,7 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
         string? error = null
     ) => new(operation.RequestId, kind, owner, null, [.. operation.VisitedNodes, owner], error);
 
-    /// <summary>
-    /// The node that a classic answer tells by number and address; the one that was asked when it makes no sense.
-    /// </summary>
+    /// <summary>Returns the owner that a find response names, or the called node if the response is invalid.</summary>
     private NodeRef ResolveOwner(find_output found, NodeRef calledNode, RegistryView? table)
     {
         if (found.Id < 0 || found.Id >= 1L << options.IdSpace.Bits)

@@ -5,20 +5,17 @@ using Ordo.Chord.Legacy;
 
 namespace Ordo.Chord.RegistryMode;
 
-/// <summary>
-/// A range as <c>deligate_ids</c> encodes it: a list of all its IDs, and the response for them.
-/// </summary>
+/// <summary>Converts ranges and entries for <c>deligate_ids</c>, whose request lists every ID of a range.</summary>
 internal static class LegacyRangeCodec
 {
-    /// <summary>How many ids one call names.</summary>
     private const int IdsPerCall = 64 * 1024;
 
     /// <summary>
-    /// How many ids are named in all. A ring of classic nodes is small; naming the ids of a wide one would take hours.
+    /// Limits the IDs requested in one handover. Classic rings are small, and listing a large range would take hours.
     /// </summary>
     private const int MaxIdsPerHandover = 1024 * 1024;
 
-    /// <summary>The ids from one place, excluded, to another, a call at a time.</summary>
+    /// <summary>Lists the IDs in (from, to], with one batch for each call.</summary>
     public static IEnumerable<int[]> GetIdBatches(IdSpace space, RingId from, RingId to)
     {
         var size = 1L << space.Bits;
@@ -32,21 +29,19 @@ internal static class LegacyRangeCodec
     }
 
     /// <summary>
-    /// The key of an entry for a classic node: without one its id, which those nodes take for the id itself.
+    /// Returns the key to send to a classic node. An entry without a key uses its ID, because those nodes treat a
+    /// numeric key as an ID.
     /// </summary>
     public static string GetLegacyKey(IdSpace space, StoreEntry entry) =>
         entry.Name.Key ?? space.IdToNumber(entry.Name.KeyId).ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>
-    /// What came back as entries: named when our own node sent them, else for whatever key has the place.
-    /// </summary>
+    /// <summary>Converts a handover response to entries. They include keys only if an Ordo node sent them.</summary>
     public static List<StoreEntry> ToStoreEntries(IdSpace space, deligate_output response)
     {
         var entries = new List<StoreEntry>();
         for (var i = 0; i < Math.Min(response.Key.Count, response.Text.Count); i++)
         {
-            // The name is empty for a text that our own node has from a classic one, without a key: the place says
-            // which it is.
+            // An empty name means either the empty key or an entry without a key. The hash distinguishes the two.
             var keyId = space.NumberToId(response.Key[i]);
             var key = i < response.Name.Count && space.HashKey(response.Name[i]) == keyId ? response.Name[i] : null;
             entries.Add(

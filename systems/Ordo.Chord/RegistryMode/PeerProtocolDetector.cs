@@ -6,22 +6,20 @@ using NodeRef = Ordo.Chord.Core.NodeRef;
 
 namespace Ordo.Chord.RegistryMode;
 
-/// <summary>
-/// Finds out which nodes of a registry's ring are our own, and which speak the classic protocol only.
-/// </summary>
+/// <summary>Detects which registered nodes support Ordo's protocol and which support only the classic one.</summary>
 /// <remarks>
-/// A node is asked until it answers, and nobody is led to it before: classic nodes stand in the table before they
-/// listen, and some never come to it. Whoever comes back at the same address has another id, and is asked anew.
+/// A node is excluded from routing until its protocol is known. Classic nodes register before they listen, and some
+/// never start listening. A node that restarts with a new ID is probed again.
 /// </remarks>
 internal sealed class PeerProtocolDetector(TimeProvider clock)
 {
-    /// <summary>How many are asked at once; the others have their turn with the next table.</summary>
+    /// <summary>How many nodes are probed per table refresh. The rest wait for a later refresh.</summary>
     private const int MaxConcurrentProbes = 64;
 
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// How long a node is left alone that is silent instead of refusing: the table waits for the answers.
+    /// The delay before a probe that timed out is repeated. Each such probe delays the table refresh.
     /// </summary>
     private static readonly TimeSpan ProbeRetryDelay = TimeSpan.FromSeconds(5);
 
@@ -29,13 +27,13 @@ internal sealed class PeerProtocolDetector(TimeProvider clock)
     private readonly HashSet<NodeRef> _legacyNodes = [];
     private readonly Dictionary<NodeRef, long> _lastProbeTimeoutTimestamps = [];
 
-    /// <summary>The addresses of classic nodes. Each look makes another set.</summary>
+    /// <summary>The addresses of classic nodes. Each detection replaces the set instead of modifying it.</summary>
     public IReadOnlySet<string> LegacyAddresses { get; private set; } = new HashSet<string>();
 
-    /// <summary>The nodes that have never answered, nor refused to: they may be there, and this one slow.</summary>
+    /// <summary>The nodes whose probes timed out. They may be alive, because this node may be the slow one.</summary>
     public IReadOnlyCollection<NodeRef> UnresponsiveNodes => [.. _lastProbeTimeoutTimestamps.Keys];
 
-    /// <summary>Asks the nodes that are not known yet, and forgets those that are no longer there.</summary>
+    /// <summary>Probes the nodes whose protocol is unknown, and discards those that are no longer registered.</summary>
     public async Task DetectAsync(IReadOnlyCollection<NodeRef> nodes, CancellationToken cancellation)
     {
         _ordoProtocolNodes.IntersectWith(nodes);
@@ -51,10 +49,9 @@ internal sealed class PeerProtocolDetector(TimeProvider clock)
         LegacyAddresses = _legacyNodes.Select(node => node.Address).ToHashSet();
     }
 
-    /// <summary>Whether a node has ever answered, or asked.</summary>
     public bool IsProtocolKnown(NodeRef node) => _ordoProtocolNodes.Contains(node) || _legacyNodes.Contains(node);
 
-    /// <summary>A node has asked for keys in the classic protocol: it is about to listen.</summary>
+    /// <summary>Marks a node as classic because it has requested its keys. Such a node is about to listen.</summary>
     public void MarkAsLegacy(NodeRef node)
     {
         if (!IsProtocolKnown(node))

@@ -8,9 +8,9 @@ using NodeRef = Ordo.Chord.Core.NodeRef;
 
 namespace Ordo.Chord.RegistryMode;
 
-/// <summary>A node's place in a registry's table: asks for it, follows the table, and gives it back.</summary>
-/// <param name="peerDetector">Finds out who in the table speaks what.</param>
-/// <param name="warn">Gets a line when the registry falls silent, and when it is back.</param>
+/// <summary>Registers a node, polls the registry's table, and deregisters the node when it leaves.</summary>
+/// <param name="peerDetector">Detects the protocol of each registered node.</param>
+/// <param name="warn">Receives warnings, such as the start and end of a registry outage.</param>
 internal sealed class RegistryClient(
     HostAndPort registry,
     HostAndPort self,
@@ -25,7 +25,6 @@ internal sealed class RegistryClient(
     /// </summary>
     private static readonly TimeSpan RegistrationTimeout = TimeSpan.FromSeconds(15);
 
-    /// <summary>How often the table is asked for.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     private readonly LegacyProtocolClient _protocolClient = new(registry, CallTimeout);
@@ -34,10 +33,10 @@ internal sealed class RegistryClient(
 
     public int AssignedNodeId { get; private set; }
 
-    /// <summary>Asks for a place.</summary>
-    /// <returns>m: the ring has 2^m places.</returns>
+    /// <summary>Registers this node and sets <see cref="AssignedNodeId"/>.</summary>
+    /// <returns>The ring's ID length in bits.</returns>
     /// <exception cref="RpcException">
-    /// The registry is silent or talks nonsense; FAILED_PRECONDITION: it has no place.
+    /// The call failed. FAILED_PRECONDITION means that the ring is full or the response was invalid.
     /// </exception>
     public async Task<int> RegisterAsync(CancellationToken cancellation)
     {
@@ -51,7 +50,7 @@ internal sealed class RegistryClient(
         var isNumber = int.TryParse(response.M, NumberStyles.None, CultureInfo.InvariantCulture, out var bits);
         if (!isNumber || bits is < 1 or > IdSpace.MaxLegacyBits || response.Id < 0 || response.Id >= 1L << bits)
         {
-            var error = $"it gave the id {response.Id} in a ring of '{response.M}' bits, which makes no sense";
+            var error = $"invalid response with ID {response.Id} and ID length '{response.M}'";
             throw new RpcException(new Status(StatusCode.FailedPrecondition, error));
         }
 
@@ -67,13 +66,11 @@ internal sealed class RegistryClient(
         }
         catch (RpcException failure)
         {
-            warn(
-                $"the registry at {registry} was not told that node {AssignedNodeId} is gone: {failure.Status.Detail}"
-            );
+            warn($"could not deregister node {AssignedNodeId} at {registry}: {failure.Status.Detail}");
         }
     }
 
-    /// <summary>Follows the table until it is cancelled, or the node ends.</summary>
+    /// <summary>Refreshes the table periodically until cancellation or until the node stops.</summary>
     public async Task PollTableAsync(NodeHost host, CancellationToken stop)
     {
         using var timer = new PeriodicTimer(PollInterval);
@@ -86,12 +83,14 @@ internal sealed class RegistryClient(
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // The node leaves.
+            // The node is leaving.
         }
     }
 
-    /// <summary>Looks at the table once, and gives the node what it says.</summary>
-    /// <param name="requestedId">A place whose keys its owner has asked for in the classic protocol; null for none.</param>
+    /// <summary>Fetches the table and applies it. Registers this node again if it is no longer listed.</summary>
+    /// <param name="requestedId">
+    /// An ID from a <c>deligate_ids</c> request, or null. Its owner is marked as a classic node.
+    /// </param>
     public async Task RefreshTableAsync(NodeHost host, int? requestedId, CancellationToken cancellation)
     {
         await _refreshLock.WaitAsync(cancellation);
@@ -105,7 +104,7 @@ internal sealed class RegistryClient(
                     ?? throw new RpcException(
                         new Status(
                             StatusCode.FailedPrecondition,
-                            $"node {AssignedNodeId}, which it has just taken in, is not in its table"
+                            $"node {AssignedNodeId} is missing from the table after registering"
                         )
                     );
             }
@@ -119,7 +118,7 @@ internal sealed class RegistryClient(
             if (_isRefreshFailing)
             {
                 _isRefreshFailing = false;
-                warn($"the registry at {registry} answers again");
+                warn($"the registry at {registry} is available again");
             }
         }
         catch (RpcException failure)
@@ -128,8 +127,8 @@ internal sealed class RegistryClient(
             {
                 _isRefreshFailing = true;
                 var isFull = failure.StatusCode == StatusCode.FailedPrecondition;
-                var error = isFull ? "has no place for this node any more" : "does not answer";
-                warn($"the registry at {registry} {error} ({failure.Status.Detail}): the ring goes on without it");
+                var error = isFull ? "could not register this node again" : "is unavailable";
+                warn($"the registry at {registry} {error} ({failure.Status.Detail}). Using the last known table.");
             }
         }
         finally
@@ -144,7 +143,7 @@ internal sealed class RegistryClient(
         _refreshLock.Dispose();
     }
 
-    /// <summary>The table as the registry tells it; null when this node does not stand in it.</summary>
+    /// <summary>Fetches the table, or returns null if this node is not listed in it.</summary>
     private async Task<RegistryView?> FetchTableAsync(IdSpace space, CancellationToken cancellation)
     {
         pft_output fingerTable;
@@ -158,7 +157,7 @@ internal sealed class RegistryClient(
         }
         catch (RpcException failure) when (failure.StatusCode is StatusCode.Unknown or StatusCode.Internal)
         {
-            // Registries of another make stumble over an id that they do not know.
+            // Other registry implementations fail with a generic error for an unknown ID.
             var chordInfo = await _protocolClient.GetRegisteredNodesAsync(cancellation);
             if (IsRegisteredAsSelf(chordInfo.Info) == true)
             {
@@ -180,7 +179,7 @@ internal sealed class RegistryClient(
     }
 
     /// <summary>
-    /// All nodes of the table; those that this node's own fingers tell where the registry tells no more.
+    /// Returns all registered nodes, or only this node's fingers if the registry cannot list its nodes.
     /// </summary>
     private async Task<(IReadOnlyList<string> Entries, bool IsComplete)> GetAllNodeEntriesAsync(
         pft_output fingerTable,
@@ -198,7 +197,8 @@ internal sealed class RegistryClient(
     }
 
     /// <summary>
-    /// Whether a table has this node under its id; false when that id is another node's, null when nobody has it.
+    /// Returns true if this node's ID is listed with its address, false if it is listed only with another address, and
+    /// null if it is not listed.
     /// </summary>
     private bool? IsRegisteredAsSelf(IEnumerable<string> entries)
     {
@@ -225,7 +225,7 @@ internal sealed class RegistryClient(
         );
     }
 
-    /// <summary>Comes again with another id, when the registry took this node for dead or lost its table.</summary>
+    /// <summary>Registers again after the registry has declared this node dead or lost its table.</summary>
     private async Task RegisterAgainWithNewIdAsync(NodeHost host, CancellationToken cancellation)
     {
         var previousId = AssignedNodeId;
@@ -237,12 +237,12 @@ internal sealed class RegistryClient(
             throw new RpcException(
                 new Status(
                     StatusCode.FailedPrecondition,
-                    $"its ring has {bits} bits now, and this node is of one with {space.Bits}"
+                    $"the registry now uses {bits}-bit IDs, but this node uses {space.Bits}-bit IDs"
                 )
             );
         }
 
-        warn($"the registry at {registry} knew node {previousId} no more: this is node {AssignedNodeId} from now on");
+        warn($"registered again as node {AssignedNodeId}, because {registry} no longer listed node {previousId}");
         await host.ReplaceNodeWithNewIdAsync(new NodeRef(space.NumberToId(AssignedNodeId), host.Address));
     }
 }

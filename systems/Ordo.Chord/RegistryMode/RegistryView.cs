@@ -3,11 +3,11 @@ using Ordo.Chord.Legacy;
 
 namespace Ordo.Chord.RegistryMode;
 
-/// <summary>What a registry tells a node of its ring, without the entries that make no sense.</summary>
-/// <remarks>A table that lies leads nowhere, and the next one comes in a second.</remarks>
+/// <summary>A node's copy of the registry's table.</summary>
+/// <remarks>Invalid entries are skipped. The next poll replaces the view a second later.</remarks>
 internal sealed class RegistryView
 {
-    /// <summary>The most nodes that are taken from a table; a registry of ours has no more.</summary>
+    /// <summary>How many entries are read from a table. Ordo's registry has the same limit.</summary>
     private const int MaxNodes = 64 * 1024;
 
     private readonly IdSpace _idSpace;
@@ -23,14 +23,14 @@ internal sealed class RegistryView
         _sortedNodes = [.. OtherNodes.Append(self).OrderBy(node => node.Id)];
     }
 
-    /// <summary>The node before this one; null when the registry names none of the others.</summary>
+    /// <summary>This node's predecessor, or null if the registry named no node in <see cref="OtherNodes"/>.</summary>
     public NodeRef? Predecessor { get; }
 
-    /// <summary>All nodes but this one, each id once.</summary>
+    /// <summary>All nodes except this one, without duplicate IDs.</summary>
     public IReadOnlyList<NodeRef> OtherNodes { get; }
 
-    /// <summary>Reads a table.</summary>
-    /// <param name="self">This node; what else the table has at its address is of an earlier life.</param>
+    /// <summary>Parses the entries that a registry returned.</summary>
+    /// <param name="self">This node. Other entries with its address are stale and are skipped.</param>
     public static RegistryView Parse(IdSpace space, NodeRef self, int predecessor, IEnumerable<string> entries)
     {
         var others = new Dictionary<int, NodeRef>();
@@ -50,7 +50,7 @@ internal sealed class RegistryView
         return new RegistryView(space, self, others.GetValueOrDefault(predecessor), others.Values);
     }
 
-    /// <summary>The table without the nodes that a node should not be led to.</summary>
+    /// <summary>Returns a view that contains only this node and the nodes that match the predicate.</summary>
     public RegistryView FilterNodes(Func<NodeRef, bool> isKnown) =>
         new(
             _idSpace,
@@ -59,14 +59,13 @@ internal sealed class RegistryView
             OtherNodes.Where(isKnown)
         );
 
-    /// <summary>The node to which a place belongs by this table.</summary>
+    /// <summary>Returns the owner of an ID according to this table.</summary>
     public NodeRef FindOwner(RingId id) => _sortedNodes.FirstOrDefault(node => node.Id >= id) ?? _sortedNodes[0];
 
-    /// <summary>Where the range of a node begins by this table, excluded: at the node before it.</summary>
+    /// <summary>Returns the exclusive start of a node's range, which is its predecessor's ID.</summary>
     public RingId GetRangeStart(NodeRef node) =>
         (_sortedNodes.LastOrDefault(other => other.Id < node.Id) ?? _sortedNodes[^1]).Id;
 
-    /// <summary>The node of a number; null when the table has none.</summary>
     public NodeRef? FindNodeById(int number)
     {
         var id = _idSpace.NumberToId(number);

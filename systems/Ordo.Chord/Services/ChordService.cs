@@ -8,12 +8,10 @@ using OutcomeKind = Ordo.Chord.Core.Messages.OutcomeKind;
 
 namespace Ordo.Chord.Services;
 
-/// <summary>
-/// <c>ordo.chord.v1.Chord</c>: texts, lookups and the node from inside (see ordo/chord/v1/chord.proto).
-/// </summary>
+/// <summary>Implements <c>ordo.chord.v1.Chord</c>, the client API in ordo/chord/v1/chord.proto.</summary>
 internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBase
 {
-    /// <summary>A node as it is in this moment; null when this host has none of that id.</summary>
+    /// <summary>Describes a node's current state, or returns null if this host has no node with the ID.</summary>
     public static NodeDescription? CreateNodeDescription(IReadOnlyList<ChordNode> nodes, RingId? id)
     {
         var node = id is null ? nodes[0] : nodes.FirstOrDefault(node => node.Self.Id == id);
@@ -42,7 +40,7 @@ internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBas
         };
     }
 
-    /// <summary>Fingers that follow each other and lead to the same node are told as one.</summary>
+    /// <summary>Groups consecutive fingers that point to the same node.</summary>
     private static IEnumerable<Finger> GroupConsecutiveFingers(ChordNode node)
     {
         var fingers = node.RoutingTable.Fingers;
@@ -77,10 +75,7 @@ internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBas
         return outcome.Kind == OutcomeKind.Success
             ? new GetReply { Text = outcome.Text ?? "", Owner = RingMessageCodec.ToWire(outcome.Owner!) }
             : throw new RpcException(
-                new Status(
-                    StatusCode.NotFound,
-                    $"no text under this key; it would be on the node at {outcome.Owner!.Address}"
-                )
+                new Status(StatusCode.NotFound, $"the key does not exist on its owner at {outcome.Owner!.Address}")
             );
     }
 
@@ -144,13 +139,13 @@ internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBas
             id = RingMessageCodec.TryReadId(request.Id, out var parsedId)
                 ? parsedId
                 : throw new RpcException(
-                    new Status(StatusCode.InvalidArgument, $"an id has {RingId.BitCount / 8} bytes")
+                    new Status(StatusCode.InvalidArgument, $"a node ID must have {RingId.BitCount / 8} bytes")
                 );
         }
 
         return await host.InvokeOnEventLoopAsync(
             (nodes, _) => CreateNodeDescription(nodes, id),
             context.CancellationToken
-        ) ?? throw new RpcException(new Status(StatusCode.NotFound, "no node of this address has that id"));
+        ) ?? throw new RpcException(new Status(StatusCode.NotFound, "no node at this address has that ID"));
     }
 }

@@ -5,15 +5,16 @@ using Ordo.Chord.Node;
 
 namespace Ordo.Chord.Services;
 
-/// <summary>
-/// What an operation's end is to a client of gRPC: an outcome, or a status that says whether it may have been done.
-/// </summary>
+/// <summary>Executes operations for the gRPC services and maps failures to gRPC statuses.</summary>
 internal static class GrpcKeyOperations
 {
-    /// <summary>Does an operation for a client, as soon as there is a host.</summary>
-    /// <returns>The host, and an outcome that is done, exists or absent; its owner is known.</returns>
+    /// <summary>Waits until the host is ready, and then executes an operation.</summary>
+    /// <returns>
+    /// The host, and an outcome of Success, AlreadyExists or NotFound. The outcome always has an owner.
+    /// </returns>
     /// <exception cref="RpcException">
-    /// INVALID_ARGUMENT: too long. UNAVAILABLE: not begun. DEADLINE_EXCEEDED: perhaps done.
+    /// The key or value is too long (INVALID_ARGUMENT), the operation was not started (UNAVAILABLE), or its outcome is
+    /// unknown (DEADLINE_EXCEEDED).
     /// </exception>
     public static async Task<(NodeHost Host, OperationOutcome Outcome)> ExecuteAsync(
         Task<NodeHost> hostReady,
@@ -29,15 +30,15 @@ internal static class GrpcKeyOperations
         {
             OutcomeKind.Unknown => throw CreateRpcException(
                 StatusCode.DeadlineExceeded,
-                outcome.Error ?? "no owner answered in time"
+                outcome.Error ?? "the key's owner did not respond in time"
             ),
             OutcomeKind.Rejected when ChordOptions.IsKeyOrTextTooLong(key, text) => throw CreateRpcException(
                 StatusCode.InvalidArgument,
-                outcome.Error ?? "too long"
+                outcome.Error ?? "the key or value is too long"
             ),
             OutcomeKind.Rejected => throw CreateRpcException(
                 StatusCode.Unavailable,
-                outcome.Error ?? "not begun: try again"
+                outcome.Error ?? "the operation was not started. Try again"
             ),
             _ => (host, outcome),
         };

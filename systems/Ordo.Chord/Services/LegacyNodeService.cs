@@ -7,22 +7,21 @@ using Ordo.Chord.Node;
 
 namespace Ordo.Chord.Services;
 
-/// <summary>The node's half of <c>ChordServices</c>; calls wait until the node has its id.</summary>
-/// <param name="hostReady">The host, once it is on its ring.</param>
+/// <summary>Implements the node methods of <c>ChordServices</c>. See Chord's docs/PROTOCOL.md.</summary>
+/// <param name="hostReady">Completes when the host has joined its ring. Calls wait for it.</param>
 /// <param name="refreshTable">
-/// Has the table looked at again, in a registry's ring, since the owner of a place has asked for its keys.
+/// Refreshes the registry's table when the new owner of the given ID requests its keys.
 /// </param>
 internal sealed class LegacyNodeService(Task<NodeHost> hostReady, Func<int, CancellationToken, Task> refreshTable)
     : ChordServices.ChordServicesBase
 {
     /// <summary>
-    /// How much one answer hands over, as other programs take 4 MiB; the rest is saved at its new owner one by one.
+    /// Keeps a handover response below gRPC's default limit of 4 MiB. The remaining entries are later saved on their
+    /// new owner individually.
     /// </summary>
     private const int MaxHandoverResponseBytes = 3 * 1024 * 1024;
 
-    /// <summary>
-    /// The fingers as a classic table has them: each node once, where it comes first; alone, itself.
-    /// </summary>
+    /// <summary>Returns the fingers in order and without duplicates. A node that is alone lists only itself.</summary>
     public static List<NodeRef> GetDistinctFingers(ChordNode node) =>
         [.. node.RoutingTable.Fingers.Select(finger => finger ?? node.Self).Distinct()];
 
@@ -91,7 +90,7 @@ internal sealed class LegacyNodeService(Task<NodeHost> hostReady, Func<int, Canc
     }
 
     /// <summary>
-    /// Hands a range to a classic node; what is still this node's by the registry's table stays here as well.
+    /// Hands entries over to a classic node. An entry is deleted here only if this node no longer owns it.
     /// </summary>
     public override async Task<deligate_output> deligate_ids(deligate_input request, ServerCallContext context)
     {
@@ -169,7 +168,7 @@ internal sealed class LegacyNodeService(Task<NodeHost> hostReady, Func<int, Canc
         throw CreateRegistryOnlyMethodError("get_chord_info");
 
     private static RpcException CreateRegistryOnlyMethodError(string method) =>
-        new(new Status(StatusCode.Unimplemented, $"This is a node: {method} is for the registry."));
+        new(new Status(StatusCode.Unimplemented, $"This server is a node. Call {method} on the registry."));
 
     private static List<StoreEntry> GetLiveEntriesByKeyId(ChordNode node, HashSet<RingId> ids) =>
         [.. node.Store.GetAll().Where(entry => !entry.IsTombstone && ids.Contains(entry.Name.KeyId))];

@@ -8,7 +8,8 @@ namespace Ordo.Chord.Services;
 
 /// <summary><c>NodeService</c>: a node for clients of another implementation.</summary>
 /// <remarks>
-/// Its clients print the second word of what <c>save</c> answers, and all of what the others do, as the id of the node.
+/// Those clients read the node ID from the response message. It must be the second word for <c>save</c>, and the whole
+/// message for <c>find</c> and <c>remove</c>.
 /// </remarks>
 internal sealed class NodeCompatibilityService(Task<NodeHost> hostReady) : NodeService.NodeServiceBase
 {

@@ -7,15 +7,17 @@ using Ordo.Chord.V1;
 namespace Ordo.Chord.Services;
 
 /// <summary>
-/// <c>ordo.chord.v1.Ring</c>: what other nodes say; INVALID_ARGUMENT ends a stream that no node could send.
+/// Implements <c>ordo.chord.v1.Ring</c>, which receives messages from other nodes. An invalid message ends its stream
+/// with INVALID_ARGUMENT.
 /// </summary>
 internal sealed class RingPeerService(Task<NodeHost> hostReady, CancellationToken stopping) : Ring.RingBase
 {
-    /// <summary>The header that says which ring a node is of.</summary>
+    /// <summary>The request header that holds the sender's ring settings.</summary>
     public const string RingSettingsHeader = "ordo-chord-ring";
 
     /// <summary>
-    /// From this size on a stream waits until the loop has the message, so that little waits for the loop.
+    /// A stream pauses until a message of at least this size has been processed. This limits the memory use of the
+    /// event queue.
     /// </summary>
     private const int LargeMessageThresholdBytes = 32 * 1024;
 
@@ -52,7 +54,10 @@ internal sealed class RingPeerService(Task<NodeHost> hostReady, CancellationToke
         if (context.RequestHeaders.GetValue(RingSettingsHeader) != localRingName)
         {
             throw new RpcException(
-                new Status(StatusCode.FailedPrecondition, $"this is another ring: it is {localRingName}")
+                new Status(
+                    StatusCode.FailedPrecondition,
+                    $"the ring settings differ. The receiver uses {localRingName}"
+                )
             );
         }
 
@@ -70,11 +75,11 @@ internal sealed class RingPeerService(Task<NodeHost> hostReady, CancellationToke
         }
         catch (IOException)
         {
-            // The other side is gone.
+            // The peer has disconnected.
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
-            // Whoever speaks here finds out that the stream has ended.
+            // This host is stopping. The peer will see the stream end.
         }
 
         return new SendMessagesResponse();
@@ -93,13 +98,12 @@ internal sealed class RingPeerService(Task<NodeHost> hostReady, CancellationToke
             || RingMessageCodec.Decode(envelope) is not { } message
         )
         {
-            throw new RpcException(new Status(StatusCode.InvalidArgument, "this is no message between nodes"));
+            throw new RpcException(new Status(StatusCode.InvalidArgument, "malformed ring message"));
         }
 
         if (from.Address != sender || sender == host.Address)
         {
-            var error =
-                $"a stream is of one address, {sender}, and this message says that it comes from {from.Address}";
+            var error = $"invalid sender: the stream belongs to {sender}, and the message is from {from.Address}";
             throw new RpcException(new Status(StatusCode.InvalidArgument, error));
         }
 

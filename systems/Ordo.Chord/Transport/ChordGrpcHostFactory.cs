@@ -3,19 +3,19 @@ using Ordo.Systems.Hosting;
 
 namespace Ordo.Chord.Transport;
 
-/// <summary>The ports of a registry or a node: at an address as people type it.</summary>
+/// <summary>Creates the gRPC host of a registry or a node.</summary>
 internal static class ChordGrpcHostFactory
 {
     /// <summary>
-    /// The longest message a node takes: a batch of entries, and one more with the largest key and text.
+    /// The largest message that a node accepts. It fits a full batch plus one entry of the maximum size.
     /// </summary>
     public const int MaxMessageBytes = 4 * 1024 * 1024;
 
-    private const int MaxConnections = 100_000; // A registry of the largest ring has one from each node.
+    private const int MaxConnections = 100_000; // A registry has one connection from each of up to 65,536 nodes.
 
-    /// <summary>Prepares a port of gRPC. Nothing listens before it is started.</summary>
-    /// <param name="address">Where to listen; a host name is resolved.</param>
-    /// <exception cref="ListenException">There is no such host.</exception>
+    /// <summary>Creates a gRPC host without starting it.</summary>
+    /// <param name="address">The address to listen on. It may contain a host name.</param>
+    /// <exception cref="ListenException">The host name could not be resolved.</exception>
     public static KestrelHost Create(HostAndPort address)
     {
         var host = new KestrelHost(MaxConnections);

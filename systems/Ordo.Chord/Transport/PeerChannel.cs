@@ -6,29 +6,25 @@ using Ordo.Systems.Hosting;
 
 namespace Ordo.Chord.Transport;
 
-/// <summary>
-/// The way to a registry or a node, whoever wrote it: one connection, made with the first call and again after it
-/// broke.
-/// </summary>
+/// <summary>A gRPC channel to any registry or node. It reconnects automatically after a failure.</summary>
 internal sealed class PeerChannel : IDisposable
 {
     /// <summary>
-    /// A range that a classic node hands over comes in one message, and is lost when that is not taken.
+    /// The response size limit. A classic node hands over a range in one message, so rejecting it would lose the keys.
     /// </summary>
     private const int MaxReceiveBytes = 64 * 1024 * 1024;
 
-    /// <summary>
-    /// How HTTP/2 calls an answer that is none of its own, and the wish of a server for HTTP/1.1 (RFC 9113, section 7).
-    /// </summary>
+    /// <summary>The HTTP/2 error codes PROTOCOL_ERROR and HTTP_1_1_REQUIRED (RFC 9113, section 7).</summary>
     private const long Http2ProtocolErrorCode = 1,
         Http11RequiredErrorCode = 13;
 
     private readonly GrpcChannel _channel;
 
-    /// <summary>Prepares the way; nothing is sent before the first call.</summary>
-    /// <param name="timeout">How long each call with one answer may take, the connection included.</param>
+    /// <summary>Creates a channel that connects on its first call.</summary>
+    /// <param name="timeout">The timeout of each unary call, including the time to connect.</param>
     /// <param name="keepAliveInterval">
-    /// After how long a silence it is pinged: only nodes of ours, since others close connections that ping.
+    /// The idle time before a keep-alive ping. Set it only for Ordo nodes, because other implementations close
+    /// connections that send pings.
     /// </param>
     public PeerChannel(HostAndPort address, TimeSpan timeout, TimeSpan? keepAliveInterval = null)
     {
@@ -45,7 +41,7 @@ internal sealed class PeerChannel : IDisposable
 
     public CallInvoker Invoker { get; }
 
-    /// <summary>Whether nobody can have seen a call that failed: there was no connection for it.</summary>
+    /// <summary>Returns whether a call failed while connecting, so that the peer cannot have received it.</summary>
     public static bool IsConnectFailure(RpcException failure) =>
         failure.Status.DebugException
             is TimeoutException
@@ -57,7 +53,8 @@ internal sealed class PeerChannel : IDisposable
     public void Dispose() => _channel.Dispose();
 
     /// <summary>
-    /// Ends calls after their time, cancelled ones as all of .NET does, and tells in one sentence why one failed.
+    /// Adds a deadline to each unary call and simplifies its error messages. A canceled call throws
+    /// <see cref="OperationCanceledException"/>.
     /// </summary>
     private sealed class DeadlineInterceptor(TimeSpan timeout) : Interceptor
     {
@@ -100,14 +97,14 @@ internal sealed class PeerChannel : IDisposable
             {
                 null when status is { StatusCode: StatusCode.DeadlineExceeded, Detail: "" } => new Status(
                     status.StatusCode,
-                    "the call took longer than it may"
+                    "the call timed out"
                 ),
                 null => status,
                 HttpProtocolException { ErrorCode: Http2ProtocolErrorCode or Http11RequiredErrorCode } protocolError =>
-                    new Status(status.StatusCode, "whoever answers does not speak gRPC", protocolError),
+                    new Status(status.StatusCode, "the server does not support gRPC", protocolError),
                 TimeoutException timeoutError => new Status(
                     StatusCode.Unavailable,
-                    "no connection within the time for it",
+                    "the connection attempt timed out",
                     timeoutError
                 ),
                 var cause => new Status(status.StatusCode, cause.Message.TrimEnd('.'), status.DebugException),

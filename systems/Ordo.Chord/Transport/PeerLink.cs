@@ -7,31 +7,28 @@ using Ordo.CommandLine;
 namespace Ordo.Chord.Transport;
 
 /// <summary>
-/// The way to one other address: a stream that this node alone writes. What gathers while a batch is under way leaves
-/// with the next. It is made for one stream: when that breaks, whoever is there counts as out of reach, and the next
-/// message takes a new link.
+/// An outgoing message stream to one peer. Messages that are queued during a write form the next batch.
 /// </summary>
+/// <remarks>
+/// A link does not reconnect. If its stream breaks, the peer is considered unreachable, and the next message opens a
+/// new link.
+/// </remarks>
 internal sealed class PeerLink : IAsyncDisposable
 {
-    /// <summary>
-    /// Envelopes that may wait. More do only when the other side stands still, and is better taken for gone.
-    /// </summary>
+    /// <summary>The capacity of the send queue. If it overflows, the peer is considered failed.</summary>
     private const int MaxQueuedEnvelopes = 16 * 1024;
 
-    /// <summary>Bytes of the envelopes that may wait: some of the largest.</summary>
     private const long MaxQueuedBytes = 32 * 1024 * 1024;
 
     /// <summary>
-    /// From this size on a batch is full: with the largest envelope as its last the other side still takes it.
+    /// A batch is closed at this size. It stays within the peer's limit even if its last message has the maximum size.
     /// </summary>
     private const int BatchThresholdBytes = 64 * 1024;
 
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(2);
 
-    /// <summary>
-    /// How long the other side may take to say that it has read everything, when a link is not needed any more.
-    /// </summary>
+    /// <summary>How long a graceful close waits for the peer to confirm that it has read the stream.</summary>
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(2);
 
     private readonly Channel<(Envelope Envelope, int Bytes)> _sendQueue = Channel.CreateBounded<(Envelope, int)>(
@@ -50,9 +47,9 @@ internal sealed class PeerLink : IAsyncDisposable
     private readonly Task _sendStreamTask;
     private long _queuedBytes;
 
-    /// <summary>Opens the way.</summary>
+    /// <summary>Opens the stream in the background.</summary>
     /// <param name="onConnectionLost">
-    /// Called at most once, by any thread, when the stream ends and was not to: with the reason.
+    /// Called with the status if the stream ends before the link is disposed. It is called at most once, on any thread.
     /// </param>
     public PeerLink(HostAndPort address, string ringSettings, Action<PeerLink, Status> onConnectionLost)
     {
@@ -65,10 +62,10 @@ internal sealed class PeerLink : IAsyncDisposable
 
     public string PeerAddress { get; }
 
-    /// <summary>When it was last used, as a number that grows: for whoever has too many links.</summary>
+    /// <summary>Orders the links by their last use, so that the pool can evict the least recently used one.</summary>
     public long LastUseSequenceNumber { get; set; }
 
-    /// <summary>Sends a message; false when too many wait already.</summary>
+    /// <summary>Queues a message, or returns false if the queue is full.</summary>
     public bool TryEnqueue(Envelope envelope)
     {
         var bytes = envelope.CalculateSize();
@@ -76,7 +73,7 @@ internal sealed class PeerLink : IAsyncDisposable
             && _sendQueue.Writer.TryWrite((envelope, bytes));
     }
 
-    /// <summary>Closes the link once what waits has been sent. Nobody counts as out of reach by that.</summary>
+    /// <summary>Sends the queued messages and then closes the link.</summary>
     public async Task FlushAndCloseAsync()
     {
         _sendQueue.Writer.TryComplete();
@@ -107,7 +104,8 @@ internal sealed class PeerLink : IAsyncDisposable
             _onConnectionLost(this, call.GetStatus());
         }
 
-        await writeTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // It fails when the call has ended, which was told.
+        // Writes fail after the call has ended, which was already reported above.
+        await writeTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task WriteBatchesAsync(IClientStreamWriter<Batch> stream)

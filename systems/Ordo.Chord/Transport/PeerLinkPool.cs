@@ -4,17 +4,17 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Transport;
 
-/// <summary>The links to all other addresses, each opened with the first message to it. The loop alone sends.</summary>
+/// <summary>Keeps one link per peer address and opens it on first use. Only the event loop may send.</summary>
 /// <param name="onConnectionLost">Called by any thread with an address that cannot be reached.</param>
 internal sealed class PeerLinkPool(string ringSettings, Action<string> onConnectionLost, Action<string> warn)
     : IAsyncDisposable
 {
     /// <summary>
-    /// How many links are open at once, enough for neighbours and fingers; the one unused for the longest time goes.
+    /// The pool's capacity, which covers neighbors and fingers. The least recently used link is evicted.
     /// </summary>
     private const int MaxLinks = 512;
 
-    /// <summary>How many addresses are remembered that were complained about.</summary>
+    /// <summary>Limits the set of addresses that is kept to suppress repeated warnings.</summary>
     private const int MaxWarnedAddresses = 1024;
 
     private readonly Lock _lock = new();
@@ -42,7 +42,7 @@ internal sealed class PeerLinkPool(string ringSettings, Action<string> onConnect
         }
         else if (!link.TryEnqueue(RingMessageCodec.Encode(envelope)))
         {
-            OnLinkFailed(link, new Status(StatusCode.Unavailable, "it takes nothing any more"));
+            OnLinkFailed(link, new Status(StatusCode.Unavailable, "the send queue is full"));
         }
     }
 
@@ -104,17 +104,21 @@ internal sealed class PeerLinkPool(string ringSettings, Action<string> onConnect
 
             _links.Remove(link.PeerAddress);
             BeginCloseLocked(() => link.DisposeAsync().AsTask());
-            var isRejection = reason.StatusCode is StatusCode.FailedPrecondition or StatusCode.InvalidArgument; // A classic node has no such method, which the next table tells.
+
+            // UNIMPLEMENTED needs no warning. It comes from a classic node, which the next table refresh detects.
+            var isRejection = reason.StatusCode is StatusCode.FailedPrecondition or StatusCode.InvalidArgument;
             if (isRejection && _warnedAddresses.Count < MaxWarnedAddresses && _warnedAddresses.Add(link.PeerAddress))
             {
-                warn($"{link.PeerAddress} refuses to talk: {reason.Detail}");
+                warn($"{link.PeerAddress} rejected this node's messages: {reason.Detail}");
             }
         }
 
         onConnectionLost(link.PeerAddress);
     }
 
-    /// <summary>Begins to close a link. That is not waited for here: the link itself calls this at its end.</summary>
+    /// <summary>
+    /// Closes a link in the background. Waiting could deadlock, because the link's own task calls this.
+    /// </summary>
     private void BeginCloseLocked(Func<Task> close)
     {
         _closeTasks.RemoveWhere(task => task.IsCompleted);

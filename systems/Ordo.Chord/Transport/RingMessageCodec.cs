@@ -10,14 +10,12 @@ using Wire = Ordo.Chord.V1;
 
 namespace Ordo.Chord.Transport;
 
-/// <summary>
-/// The messages between nodes as bytes (ordo/chord/v1/ring.proto), and back; malformed ones give null.
-/// </summary>
+/// <summary>Converts messages between nodes to and from the types of ordo/chord/v1/ring.proto.</summary>
 internal static class RingMessageCodec
 {
     private const int IdBytes = RingId.BitCount / 8;
 
-    /// <summary>How many nodes, names or entries one message may carry: far more than our own nodes send.</summary>
+    /// <summary>The maximum length of a list in a message. Valid messages stay far below it.</summary>
     private const int MaxListLength = 64 * 1024;
 
     public static Wire.Envelope Encode(Envelope envelope)
@@ -55,7 +53,7 @@ internal static class RingMessageCodec
         return wire;
     }
 
-    /// <summary>The message in an envelope; null when it holds none that a node could have sent.</summary>
+    /// <summary>Decodes the message in an envelope, or returns null if it is malformed.</summary>
     public static RingMessage? Decode(Wire.Envelope wire)
     {
         var decoder = new Decoder();
@@ -63,7 +61,7 @@ internal static class RingMessageCodec
         return decoder.HasFailed ? null : message;
     }
 
-    /// <summary>A place as bytes.</summary>
+    /// <summary>Encodes an ID as 20 big-endian bytes.</summary>
     public static ByteString ToWire(RingId id)
     {
         var bytes = new byte[IdBytes];
@@ -72,7 +70,7 @@ internal static class RingMessageCodec
         return UnsafeByteOperations.UnsafeWrap(bytes);
     }
 
-    /// <summary>A place from bytes.</summary>
+    /// <summary>Decodes an ID. Returns false unless the input has exactly 20 bytes.</summary>
     public static bool TryReadId(ByteString bytes, out RingId id)
     {
         id = default;
@@ -90,7 +88,7 @@ internal static class RingMessageCodec
 
     public static Wire.NodeRef ToWire(NodeRef node) => new() { Id = ToWire(node.Id), Address = node.Address };
 
-    /// <summary>A node that came; null when it is none.</summary>
+    /// <summary>Decodes a node reference, or returns null if it is missing or malformed.</summary>
     public static NodeRef? ToNodeRef(Wire.NodeRef? node) =>
         node is not null
         && node.Address.Length is > 0 and <= HostAndPort.MaxHostLength + 8
@@ -98,13 +96,13 @@ internal static class RingMessageCodec
             ? new NodeRef(id, node.Address)
             : null;
 
-    /// <summary>A thousand years: more than any removal is remembered for.</summary>
+    /// <summary>Caps a received tombstone age at 1,000 years to prevent overflow.</summary>
     private const long MaxTombstoneAgeMs = 1000L * 365 * 24 * 3600 * 1000;
 
     private static Wire.Empty EmptyMessage { get; } = new();
 
     private static UnreachableException CreateUnknownMessageError(RingMessage message) =>
-        new($"{message.GetType().Name} has no form on the wire.");
+        new($"{message.GetType().Name} has no wire encoding.");
 
     private static void Encode(RingRequest request, Wire.Envelope wire)
     {
@@ -331,7 +329,7 @@ internal static class RingMessageCodec
         return wire;
     }
 
-    /// <summary>Reads one message; remembers whether something in it was wrong.</summary>
+    /// <summary>Decodes one message and records whether any field was invalid.</summary>
     private sealed class Decoder
     {
         public bool HasFailed { get; private set; }

@@ -5,15 +5,13 @@ using NodeRef = Ordo.Chord.Core.NodeRef;
 
 namespace Ordo.Chord.Transport;
 
-/// <summary>
-/// The node by which another one comes onto the ring: who it is, and whether its ring is the right one.
-/// </summary>
+/// <summary>Identifies the node through which this node joins, and checks that their ring settings match.</summary>
 internal static class SeedNodeResolver
 {
     private static readonly TimeSpan CallTimeoutAndRetryDelay = TimeSpan.FromSeconds(1);
 
-    /// <summary>Asks an address until a node of a ring answers there.</summary>
-    /// <exception cref="CommandException">Whoever is there can never be joined.</exception>
+    /// <summary>Polls an address until it reports a node that is a member of a ring.</summary>
+    /// <exception cref="CommandException">The peer is not an Ordo node or has different ring settings.</exception>
     public static async Task<NodeRef> ResolveAsync(
         HostAndPort address,
         string ringSettings,
@@ -33,7 +31,8 @@ internal static class SeedNodeResolver
                 if (response.Ring.Length > 0 && response.Ring != ringSettings)
                 {
                     throw new CommandException(
-                        $"{address} is on another ring, {response.Ring} (bits/hash/replicas), and this node would be on one of {ringSettings}: give it the same --bits and --replicas."
+                        $"{address} uses the ring settings {response.Ring} (bits/hash/replicas), but this node "
+                            + $"uses {ringSettings}. Use the same --bits and --replicas."
                     );
                 }
 
@@ -42,12 +41,13 @@ internal static class SeedNodeResolver
                     return node;
                 }
 
-                error = "it is on no ring yet";
+                error = "it has not joined a ring yet";
             }
             catch (RpcException failure) when (failure.StatusCode == StatusCode.Unimplemented)
             {
                 throw new CommandException(
-                    $"{address} is no node of ours: a classic ring is joined through its registry, 'ordo chord node REGISTRY ADDRESS'."
+                    $"{address} is not an Ordo Chord node. To join through a registry, use 'ordo chord node "
+                        + "REGISTRY ADDRESS'."
                 );
             }
             catch (RpcException failure)
@@ -58,7 +58,7 @@ internal static class SeedNodeResolver
             if (!warned)
             {
                 warned = true;
-                warn($"nobody leads onto a ring at {address} ({error}): trying again until somebody does");
+                warn($"waiting for the seed node at {address} ({error}). Retrying every second.");
             }
 
             await Task.Delay(CallTimeoutAndRetryDelay, cancellation);

@@ -1,20 +1,19 @@
 namespace Ordo.Chord.Web;
 
-/// <summary>What a node can tell of its ring to those who draw it, many at once.</summary>
+/// <summary>Supplies the data for the ring's web page. Implementations must support concurrent calls.</summary>
 /// <remarks>
-/// Every method answers within the node's own time limits: what it could not learn stands in the picture's problem and
-/// is no exception.
+/// Every method applies its own timeouts, and reports unreachable nodes in its result instead of throwing.
 /// </remarks>
 internal interface IRingInspector
 {
-    /// <summary>All nodes, as this one can find them by walking the ring.</summary>
+    /// <summary>Returns all nodes that can be discovered from this node.</summary>
     Task<RingInfo> GetRingAsync(CancellationToken ct);
 
-    /// <summary>One node with its table, or null when the ring has no node of that id.</summary>
+    /// <summary>Returns a node with its routing table, or null if no node has the ID.</summary>
     /// <param name="id">40 hexadecimal digits, in lower case.</param>
     Task<NodeDetails?> GetNodeAsync(string id, CancellationToken ct);
 
-    /// <summary>The way of a lookup that starts at this node.</summary>
-    /// <param name="key">Any text, the empty one included; at most <see cref="WebEndpoints.MaxKeyBytes"/> in UTF-8.</param>
+    /// <summary>Looks up a key from this node and returns the path.</summary>
+    /// <param name="key">Any string of at most <see cref="WebEndpoints.MaxKeyBytes"/> UTF-8 bytes.</param>
     Task<LookupInfo> LookupAsync(string key, CancellationToken ct);
 }

@@ -1,14 +1,12 @@
 namespace Ordo.Chord.Web;
 
 /// <summary>The ring as one node sees it.</summary>
-/// <param name="Self">The id of the node that tells it.</param>
-/// <param name="Bits">The ring has 2^bits places; 1 to 160.</param>
-/// <param name="Mode">
-/// <c>ring</c> where nodes find each other, <c>registry</c> where a registry hands out places and tables.
-/// </param>
-/// <param name="Replicas">On how many nodes a key lies, its owner included.</param>
-/// <param name="Nodes">All nodes known to be in the ring, clockwise from place zero.</param>
-/// <param name="Error">One sentence on why the picture may be incomplete, or null.</param>
+/// <param name="Self">The ID of the node that was queried first.</param>
+/// <param name="Bits">The ID length, from 1 to 160 bits.</param>
+/// <param name="Mode"><c>registry</c> if a registry assigns the IDs, or <c>ring</c> otherwise.</param>
+/// <param name="Replicas">How many nodes store each key, including its owner.</param>
+/// <param name="Nodes">All known nodes, clockwise from ID zero.</param>
+/// <param name="Error">Why the result may be incomplete, or null.</param>
 internal sealed record RingInfo(
     string Self,
     int Bits,
@@ -19,15 +17,13 @@ internal sealed record RingInfo(
 );
 
 /// <summary>One node of the ring.</summary>
-/// <param name="Id">Its place, 40 hexadecimal digits in lower case.</param>
-/// <param name="Label">Its place for people: the number, or the first eight digits of a long one.</param>
-/// <param name="RingFraction">How far around the ring it stands: 0 at the top, rising clockwise, below 1.</param>
-/// <param name="Address">Where it listens, <c>host:port</c>.</param>
-/// <param name="KeyCount">How many keys it owns, or null where it does not tell.</param>
-/// <param name="ReplicaCount">How many keys of other nodes it holds copies of, or null where it does not tell.</param>
-/// <param name="State">
-/// <see cref="LiveState"/>, or <see cref="UnresponsiveState"/> for a node that did not answer lately and is not removed yet.
-/// </param>
+/// <param name="Id">The ID as 40 lowercase hexadecimal digits.</param>
+/// <param name="Label">The short form of the ID for display.</param>
+/// <param name="RingFraction">The clockwise position on the ring, from 0 at the top to 1.</param>
+/// <param name="Address">The address as <c>host:port</c>.</param>
+/// <param name="KeyCount">How many keys the node owns, or null if unknown.</param>
+/// <param name="ReplicaCount">How many keys it stores for other nodes, or null if unknown.</param>
+/// <param name="State">Either <see cref="LiveState"/> or <see cref="UnresponsiveState"/>.</param>
 internal sealed record NodeSummary(
     string Id,
     string Label,
@@ -41,23 +37,22 @@ internal sealed record NodeSummary(
     /// <summary>The <see cref="State"/> of a node that answers.</summary>
     public const string LiveState = "live";
 
-    /// <summary>The <see cref="State"/> of a node that did not answer lately.</summary>
+    /// <summary>The <see cref="State"/> of a node that did not respond but is still listed by its peers.</summary>
     public const string UnresponsiveState = "unresponsive";
 }
 
-/// <summary>One node and what it knows of others.</summary>
-/// <param name="Id">Its place, 40 hexadecimal digits in lower case.</param>
-/// <param name="Address">Where it listens, <c>host:port</c>.</param>
-/// <param name="Predecessor">The id of the node before it, or null while it knows none.</param>
-/// <param name="Successors">The ids of the nodes after it, nearest first.</param>
-/// <param name="KeyCount">How many keys it owns, or null where it does not tell.</param>
-/// <param name="ReplicaCount">How many keys of other nodes it holds copies of, or null where it does not tell.</param>
+/// <summary>A node and its routing table.</summary>
+/// <param name="Id">The ID as 40 lowercase hexadecimal digits.</param>
+/// <param name="Address">The address as <c>host:port</c>.</param>
+/// <param name="Predecessor">The predecessor's ID, or null if unknown.</param>
+/// <param name="Successors">The IDs of the successors, nearest first.</param>
+/// <param name="KeyCount">How many keys the node owns, or null if unknown.</param>
+/// <param name="ReplicaCount">How many keys it stores for other nodes, or null if unknown.</param>
 /// <param name="RangeStartFraction">
-/// It owns the places after this fraction up to its own; the whole ring where this is its own fraction.
+/// The exclusive start of the node's range, from 0 to 1. If it equals the node's position, the node owns the whole
+/// ring.
 /// </param>
-/// <param name="Kind">
-/// <see cref="OrdoKind"/>, or <see cref="LegacyKind"/> if it speaks only the teaching protocol; null if unresponsive.
-/// </param>
+/// <param name="Kind"><see cref="OrdoKind"/>, <see cref="LegacyKind"/>, or null for an unresponsive node.</param>
 internal sealed record NodeDetails(
     string Id,
     string Label,
@@ -71,28 +66,26 @@ internal sealed record NodeDetails(
     string? Kind
 )
 {
-    /// <summary>The <see cref="Kind"/> of a node of ours.</summary>
+    /// <summary>The <see cref="Kind"/> of an Ordo node.</summary>
     public const string OrdoKind = "ordo";
 
-    /// <summary>The <see cref="Kind"/> of a foreign node.</summary>
+    /// <summary>The <see cref="Kind"/> of a node that supports only the classic protocol.</summary>
     public const string LegacyKind = "classic";
 }
 
-/// <summary>Fingers of consecutive numbers that lead to the same node.</summary>
-/// <param name="FirstIndex">
-/// The number of the first one; finger i begins 2^(i − 1) places after the node, and i counts from 1.
-/// </param>
-/// <param name="StartFraction">Where the first one begins, 0 to 1.</param>
-/// <param name="Node">The id of the first node at that place or after it.</param>
+/// <summary>Consecutive fingers that point to the same node.</summary>
+/// <param name="FirstIndex">The one-based index of the first finger. Finger i starts at distance 2^(i − 1).</param>
+/// <param name="StartFraction">The start of the first finger as a fraction of the ring.</param>
+/// <param name="Node">The ID of the node that the fingers point to.</param>
 internal sealed record FingerGroupInfo(int FirstIndex, int LastIndex, double StartFraction, string Node);
 
-/// <summary>The way of one lookup.</summary>
-/// <param name="RingFraction">The key's place, 0 to 1.</param>
-/// <param name="Path">The ids of the nodes that were asked, in order: the one that began, …, the owner.</param>
-/// <param name="Owner">The id of the node that the key belongs to; empty when the lookup failed.</param>
-/// <param name="Found">Whether there is a text under the key.</param>
-/// <param name="Text">The text, or the beginning of a long one; null when there is none.</param>
-/// <param name="Error">One sentence on why the lookup failed, or null.</param>
+/// <summary>The path and result of a lookup.</summary>
+/// <param name="RingFraction">The key's position on the ring, from 0 to 1.</param>
+/// <param name="Path">The IDs of the visited nodes, from the origin to the owner.</param>
+/// <param name="Owner">The owner's ID, or an empty string if the lookup failed.</param>
+/// <param name="Found">Whether the key exists.</param>
+/// <param name="Text">The value, truncated if it is long, or null if it is not available.</param>
+/// <param name="Error">Why the lookup failed, or null.</param>
 internal sealed record LookupInfo(
     string Key,
     string KeyId,

@@ -10,33 +10,27 @@ using Ordo.Systems.Hosting;
 
 namespace Ordo.Chord.Web;
 
-/// <summary>The picture of the ring for a browser, read only: the page, and its data as JSON.</summary>
+/// <summary>Serves the ring's read-only web page and its JSON API.</summary>
 internal static class WebEndpoints
 {
-    /// <summary>
-    /// The longest key to look up, in UTF-8: far more than anyone types, and small enough for a request line.
-    /// </summary>
+    /// <summary>The maximum size of a key in a lookup request, in UTF-8 bytes.</summary>
     public const int MaxKeyBytes = 64 * 1024;
 
-    /// <summary>
-    /// A key of <see cref="MaxKeyBytes"/> with each byte written as <c>%XX</c>, and the path before it.
-    /// </summary>
+    /// <summary>Allows for the path and a key of <see cref="MaxKeyBytes"/> with every byte percent-encoded.</summary>
     private const int MaxRequestLineBytes = (3 * MaxKeyBytes) + 256;
 
     private const int NodeIdHexDigits = 40;
 
-    /// <summary>What stands before the names of the page's files in this program (<c>Web/Pages</c>).</summary>
+    /// <summary>The prefix of the resource names of the files in <c>Web/Pages</c>.</summary>
     private const string EmbeddedResourcePrefix = "Web/";
 
-    /// <summary>
-    /// Lets the longest key through: Kestrel refuses request lines above 8 KiB before any route sees them.
-    /// </summary>
+    /// <summary>Raises Kestrel's request line limit of 8 KiB, so that the longest key fits.</summary>
     public static void RaiseRequestLineLimit(KestrelServerLimits limits) =>
         limits.MaxRequestLineSize = Math.Max(limits.MaxRequestLineSize, MaxRequestLineBytes);
 
     /// <summary>Adds <c>/</c>, the page's files and <c>/api/…</c>.</summary>
-    /// <param name="inspector">What the node knows.</param>
-    /// <param name="timeProvider">The clock that spaces the looks at the ring.</param>
+    /// <param name="inspector">The source of the ring's data.</param>
+    /// <param name="timeProvider">The clock that expires the cached ring data.</param>
     public static void MapRingPageAndApi(
         this IEndpointRouteBuilder routes,
         IRingInspector inspector,
@@ -67,7 +61,7 @@ internal static class WebEndpoints
             WriteProblemAsync(
                 context,
                 StatusCodes.Status404NotFound,
-                "There is /api/ring, /api/node/{id} and /api/lookup?key=…"
+                "Unknown endpoint. Use /api/ring, /api/node/{id} or /api/lookup?key=…"
             )
         );
     }
@@ -80,7 +74,7 @@ internal static class WebEndpoints
             await WriteProblemAsync(
                 context,
                 StatusCodes.Status400BadRequest,
-                $"A node's id has {NodeIdHexDigits} hexadecimal digits; /api/ring lists them."
+                $"A node ID must have {NodeIdHexDigits} hexadecimal digits. See /api/ring for the IDs."
             );
             return;
         }
@@ -91,7 +85,7 @@ internal static class WebEndpoints
                 ? WriteProblemAsync(
                     context,
                     StatusCodes.Status404NotFound,
-                    "The ring has no node of that id now; /api/ring lists those it has."
+                    "No node in the ring has that ID. See /api/ring for the current nodes."
                 )
                 : WriteJsonAsync(context, node)
         );
@@ -101,9 +95,9 @@ internal static class WebEndpoints
     {
         var keys = context.Request.Query["key"];
         var error =
-            keys.Count != 1 ? "Say one key: /api/lookup?key=Kazan. The empty key is key=."
+            keys.Count != 1 ? "Specify exactly one key, as in /api/lookup?key=Kazan. The key may be empty."
             : Encoding.UTF8.GetByteCount($"{keys}") > MaxKeyBytes
-                ? $"A key looked up here has at most {MaxKeyBytes} bytes in UTF-8."
+                ? $"The key must have at most {MaxKeyBytes} bytes in UTF-8."
             : null;
         await (
             error is null
@@ -122,7 +116,7 @@ internal static class WebEndpoints
         return Results.Text(JsonText.Serialize(value), "application/json").ExecuteAsync(context);
     }
 
-    /// <summary>One look at the ring serves all who ask within half a second: it asks every node.</summary>
+    /// <summary>Shares one crawl among all requests within half a second, because a crawl queries every node.</summary>
     private sealed class RingInfoCache(IRingInspector inspector, TimeProvider timeProvider, CancellationToken stopping)
     {
         private static readonly TimeSpan CacheDuration = TimeSpan.FromMilliseconds(500);

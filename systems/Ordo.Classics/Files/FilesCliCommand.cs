@@ -13,7 +13,8 @@ internal static class FilesCliCommand
         var arguments = new Argument<string[]>("server")
         {
             Description =
-                "The server's number, the configuration file and an optional history file to start from. Without arguments, three servers start on this machine.",
+                "The server's number, the configuration file and an optional history file to start from. "
+                + "Without arguments, three servers start on this machine.",
             HelpName = "N CONFIG [HISTORY]",
             Arity = ArgumentArity.ZeroOrMore,
         };
@@ -61,7 +62,7 @@ internal static class FilesCliCommand
                         printer.EnqueueLine(
                             "    $ ordo classic files <int server_num> <config file path> [<transaction-history-file>]"
                         );
-                        throw new CommandException("A server needs its number and the file that names all servers.");
+                        throw new CommandException("A server needs its number and the configuration file.");
                 }
             }
         );

@@ -49,7 +49,7 @@ internal static class FilesConfig
             .ToList();
         return servers.DistinctBy(server => server.Number).Count() == servers.Count && servers.Count > 0
             ? servers
-            : throw new CommandException($"{path} must name servers with different numbers.");
+            : throw new CommandException($"{path} must list servers with unique numbers.");
     }
 
     private static FilesServerConfig? ParseLine(string line) =>

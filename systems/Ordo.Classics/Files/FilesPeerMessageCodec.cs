@@ -122,7 +122,7 @@ internal static class FilesPeerMessageCodec
             transaction.RequestId,
         ];
 
-    /// <summary>The cluster ID is an optional last element. Without it, an election has the original bytes.</summary>
+    /// <summary>The cluster ID is an optional last element. Without it, the message has the original format.</summary>
     private static ElectionMessage ParseElectionMessage(string[] fields)
     {
         var rank = ParseRank(fields[1..4]);
@@ -149,7 +149,7 @@ internal static class FilesPeerMessageCodec
     private static ElectionRank ParseRank(string[] fields) =>
         fields is [var server, var epoch, var counter]
             ? new ElectionRank(Parse<int>(server), new Zxid(ParseEpochOrCounter(epoch), ParseEpochOrCounter(counter)))
-            : throw new FormatException("A rank has three elements.");
+            : throw new FormatException("A rank must have three elements.");
 
     private static Transaction ParseTransaction(string[] fields) =>
         fields is [var command, var epoch, var counter, var origin, var request]
@@ -159,7 +159,7 @@ internal static class FilesPeerMessageCodec
                 origin == "-1" ? Transaction.ReplayedOriginSentinel : Parse<int>(origin),
                 Parse<long>(request)
             )
-            : throw new FormatException("A transaction has five elements.");
+            : throw new FormatException("A transaction must have five elements.");
 
     private static FileCommand ParseWriteCommand(string text) =>
         FileCommand.TryParse(text, out var command) && command.IsWrite

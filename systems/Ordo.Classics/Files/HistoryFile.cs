@@ -56,7 +56,8 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
             if (transactions is [.., var previous] && !(transaction.Zxid > previous.Zxid))
             {
                 throw new CommandException(
-                    $"{path}, line {index + 1}: {transaction.Zxid} follows {previous.Zxid}. Sort the lines by epoch and counter, and remove duplicates."
+                    $"{path}, line {index + 1}: {transaction.Zxid} follows {previous.Zxid}. "
+                        + "Sort the lines by epoch and counter, and remove duplicates."
                 );
             }
 

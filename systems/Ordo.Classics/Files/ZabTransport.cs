@@ -85,7 +85,7 @@ internal sealed class ZabTransport(
             await ExchangeMessagesAsync<LeaderMessage>(connection, input, output, cancellation);
         });
 
-    /// <summary>Registers a new connection to a peer. Returns it with a task that ends when the old one has.</summary>
+    /// <summary>Registers a new connection to a peer. Also returns a task that waits for the old one to end.</summary>
     private (Connection Connection, Task Previous) ReplaceConnection(int peer, bool isIncoming)
     {
         lock (_lock)

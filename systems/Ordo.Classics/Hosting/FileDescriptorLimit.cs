@@ -15,7 +15,8 @@ internal static class FileDescriptorLimit
         {
             throw new CommandException(
                 $"The limit of open files is too low for {serverCount} servers. "
-                    + $"Raise it with 'ulimit -n {InboundConnectionLimiter.GetRequiredFileDescriptors(connectionCount)}', "
+                    + "Raise it with 'ulimit -n "
+                    + $"{InboundConnectionLimiter.GetRequiredFileDescriptors(connectionCount)}', "
                     + "or use fewer servers."
             );
         }

@@ -96,7 +96,8 @@ internal sealed class IdClusterDataDirectory(string path)
         if (copyCount < required)
         {
             throw new CommandException(
-                $"{path} has the data of only {copyCount} of the {serverCount} servers of the last run, but {required} are "
+                $"{path} has the data of only {copyCount} of the {serverCount} servers of the last run, but "
+                    + $"{required} are "
                     + "needed to know the last ID. Restore the missing directories, or delete all to start from ID 1."
             );
         }

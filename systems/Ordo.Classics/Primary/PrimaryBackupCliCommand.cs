@@ -155,7 +155,8 @@ internal static class PrimaryBackupCliCommand
         {
             throw new CommandException(
                 $"{server} is not a client port. If it is a server's internal port, use port "
-                    + $"{server.Port + PrimaryBackupConfig.ClientPortOffset}. Each server prints its client port at startup."
+                    + $"{server.Port + PrimaryBackupConfig.ClientPortOffset}. "
+                    + "Each server prints its client port at startup."
             );
         }
         catch (XmlRpcFaultException fault)
@@ -165,7 +166,8 @@ internal static class PrimaryBackupCliCommand
         catch (IOException)
         {
             throw new CommandException(
-                $"No server responds at {server}. Try another one, or start them with 'ordo {SystemCommand.Name} primary'."
+                $"No server responds at {server}. "
+                    + $"Try another one, or start them with 'ordo {SystemCommand.Name} primary'."
             );
         }
     }

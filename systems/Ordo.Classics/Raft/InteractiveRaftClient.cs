@@ -7,19 +7,19 @@ using Ordo.Systems.Hosting;
 
 namespace Ordo.Classics.Raft;
 
-/// <summary>The interactive client. It outlives wrong lines, and servers that are not there.</summary>
+/// <summary>The interactive client. It keeps running after invalid input or a failed call.</summary>
 internal sealed class InteractiveRaftClient(TextReader input, TextWriter output) : IDisposable
 {
     private const string UsageText =
         "Commands: connect <address> <port>, getleader, suspend <seconds>, setval <key> <value>, getval <key>, quit.";
 
-    /// <summary>A server may take five seconds for a value, and another one before it as much to pass it on.</summary>
+    /// <summary>Allows for five seconds to commit a write, and five more if a follower forwards it.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(12);
 
     private HostAndPort? _serverAddress;
     private GrpcChannel? _channel;
 
-    /// <summary>Runs until <c>quit</c>, the end of the input, or the token.</summary>
+    /// <summary>Runs until <c>quit</c>, the end of the input, or cancellation.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         output.WriteLine("The client starts");
@@ -50,10 +50,11 @@ internal sealed class InteractiveRaftClient(TextReader input, TextWriter output)
     {
         output.Write("> ");
         output.Flush();
-        return await Task.Run(input.ReadLine, CancellationToken.None).WaitAsync(stop); // The console's reader hears of no token.
+        // Console reads cannot be canceled, so only the wait is canceled.
+        return await Task.Run(input.ReadLine, CancellationToken.None).WaitAsync(stop);
     }
 
-    /// <summary>What there is to say to a line; null for nothing.</summary>
+    /// <summary>Executes a command, and returns its output or null.</summary>
     private async Task<string?> ExecuteCommandAsync(string[] arguments, CancellationToken stop)
     {
         switch (arguments)

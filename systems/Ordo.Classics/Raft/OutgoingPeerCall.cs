@@ -5,22 +5,23 @@ using Ordo.Raft;
 
 namespace Ordo.Classics.Raft;
 
-/// <summary>A call to another server, and the message of the machine that it stands for.</summary>
+/// <summary>A call to another server, and the Raft message from which it was created.</summary>
 internal sealed record OutgoingPeerCall(MemberId To, RaftMessage RaftMessage, IMessage GrpcRequest)
 {
-    /// <summary>What the answer to a <see cref="RequestVoteRequest"/> says to the machine.</summary>
+    /// <summary>Converts the response to a <see cref="RequestVoteRequest"/> into a Raft message.</summary>
     public RaftMessage ConvertResponseToRaftMessage(RequestVoteResponse response) =>
         new VoteReply(new(Math.Max(response.Term, RaftMessage.Term.Value)), response.Result);
 
-    /// <summary>What the answer to an <see cref="AppendEntriesRequest"/> says to the machine.</summary>
+    /// <summary>Converts the response to an <see cref="AppendEntriesRequest"/> into a Raft message.</summary>
     /// <remarks>
-    /// The commit index of a heartbeat is never beyond what the follower has acknowledged, and is what it was asked
-    /// for.
+    /// A heartbeat uses its commit index as the previous log index. That index never exceeds what the follower has
+    /// acknowledged.
     /// </remarks>
     public RaftMessage ConvertResponseToRaftMessage(AppendEntriesResponse response) =>
         (RaftMessage, response.Success) switch
         {
-            _ when response.Term > RaftMessage.Term.Value => new VoteReply(new(response.Term), Granted: false), // Nothing else of it counts.
+            // If the response has a newer term, only that term matters.
+            _ when response.Term > RaftMessage.Term.Value => new VoteReply(new(response.Term), Granted: false),
             (Heartbeat heartbeat, true) => new HeartbeatReply(
                 heartbeat.Term,
                 heartbeat.Round,
@@ -43,6 +44,8 @@ internal sealed record OutgoingPeerCall(MemberId To, RaftMessage RaftMessage, IM
                 default,
                 default
             ),
-            _ => new VoteReply(RaftMessage.Term, Granted: false), // It refuses what nobody may, and would do so again at once.
+            // Raft does not allow this rejection. Return a message without effect, as an immediate retry would fail
+            // too.
+            _ => new VoteReply(RaftMessage.Term, Granted: false),
         };
 }

@@ -5,30 +5,28 @@ using Ordo.Systems;
 namespace Ordo.Classics.Raft;
 
 /// <summary>
-/// <c>ordo classic raft</c>: the election and the log of the lab, for existing clients and servers.
+/// The command <c>ordo classic raft</c>, which runs the servers and the client of the Raft lab.
 /// </summary>
 internal static class RaftCliCommand
 {
-    /// <summary>Builds the verb.</summary>
     public static CliCommand Create()
     {
         var id = new Argument<int?>("id")
         {
-            Description =
-                "Which server of the configuration this is; without one, each is started in a process of its own.",
+            Description = "The ID of the server to run. If omitted, every configured server starts in its own process.",
             HelpName = "ID",
             Arity = ArgumentArity.ZeroOrOne,
             CustomParser = result => (int?)CliOptions.ParseInteger(result, "ID", 0, int.MaxValue),
         };
         var config = new Option<string>("--config")
         {
-            Description = "All servers, a line 'ID ADDRESS PORT' each.",
+            Description = "The file that lists the servers, one per line as 'ID ADDRESS PORT'.",
             HelpName = "FILE",
             DefaultValueFactory = _ => "config.conf",
         };
         var command = new CliCommand(
             "raft",
-            "Runs one server of a Raft cluster that keeps nothing: a lab, which shows elections and its log. Ctrl-C ends it.",
+            "Runs in-memory Raft servers that demonstrate elections and log replication. Press Ctrl-C to stop.",
             "ordo classic raft",
             "ordo classic raft 0",
             "ordo classic raft client"
@@ -58,7 +56,8 @@ internal static class RaftCliCommand
                 var servers = File.Exists(path)
                     ? RaftClusterConfig.Read(path)
                     : throw new CommandException(
-                        $"there is no {path}: 'ordo {SystemCommand.Name} raft' writes one for three servers on this machine."
+                        $"{path} does not exist. "
+                            + $"Run 'ordo {SystemCommand.Name} raft' to create it for three local servers."
                     );
                 var self = servers.FindMemberId(number);
                 await using var server = self.IsNone
@@ -82,7 +81,7 @@ internal static class RaftCliCommand
     {
         var command = new CliCommand(
             "client",
-            "Reads lines and asks a server: connect, getleader, suspend, setval, getval, quit.",
+            "Runs an interactive client with the commands connect, getleader, suspend, setval, getval and quit.",
             "ordo classic raft client"
         );
         command.SetAction(

@@ -11,10 +11,10 @@ internal sealed record RaftServerConfig(int Id, HostAndPort Address)
     public override string ToString() => $"{Id} {Address}";
 }
 
-/// <summary>All servers, a line <c>id address port</c> each.</summary>
+/// <summary>The list of servers. Each line of its file has the form <c>ID ADDRESS PORT</c>.</summary>
 internal sealed class RaftClusterConfig
 {
-    /// <summary>What holds in an empty folder.</summary>
+    /// <summary>The configuration to use when no file exists.</summary>
     public const string DefaultFileContents = """
         0 127.0.0.1 5000
         1 127.0.0.1 5001
@@ -24,16 +24,16 @@ internal sealed class RaftClusterConfig
 
     private readonly List<RaftServerConfig> _servers = [];
 
-    /// <summary>The machine's names for the servers: their places, from 1 on.</summary>
+    /// <summary>The Raft member IDs, which are the one-based positions of the servers in the list.</summary>
     public IReadOnlyList<MemberId> MemberIds =>
         [.. Enumerable.Range(1, _servers.Count).Select(number => new MemberId(number))];
 
     public RaftServerConfig this[MemberId member] => _servers[member.Value - 1];
 
-    /// <summary>The server with an id; <see cref="MemberId.None"/> without one.</summary>
+    /// <summary>Returns a server's member ID, or <see cref="MemberId.None"/> if the server is not listed.</summary>
     public MemberId FindMemberId(int id) => new(_servers.FindIndex(server => server.Id == id) + 1);
 
-    /// <exception cref="CommandException">The file cannot be read, or a line is none.</exception>
+    /// <exception cref="CommandException">The file cannot be read, or a line is invalid.</exception>
     public static RaftClusterConfig Read(string path) => Parse(File.ReadLines(path), path);
 
     internal static RaftClusterConfig Parse(IEnumerable<string> lines, string path)
@@ -43,11 +43,11 @@ internal sealed class RaftClusterConfig
         {
             var server = ParseLine(line)
                 ?? throw new CommandException(
-                    $"{path}: '{line}' is no server; a line is 'ID ADDRESS PORT', for example '0 127.0.0.1 50000'."
+                    $"{path}: invalid line '{line}'. Use 'ID ADDRESS PORT', for example '0 127.0.0.1 50000'."
                 );
             if (!config.FindMemberId(server.Id).IsNone)
             {
-                throw new CommandException($"{path} has two servers {server.Id}.");
+                throw new CommandException($"{path} lists server {server.Id} twice. Use unique IDs.");
             }
 
             config._servers.Add(server);

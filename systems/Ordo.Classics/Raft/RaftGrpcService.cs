@@ -3,7 +3,7 @@ using Ordo.Classics.Raft.Wire;
 
 namespace Ordo.Classics.Raft;
 
-/// <summary>What servers and clients of the task call.</summary>
+/// <summary>The gRPC service that the lab's servers and clients call.</summary>
 internal sealed class RaftGrpcService(RaftLabServer server) : RaftService.RaftServiceBase
 {
     public override Task<RequestVoteResponse> RequestVote(RequestVoteRequest request, ServerCallContext context) =>
@@ -33,7 +33,7 @@ internal sealed class RaftGrpcService(RaftLabServer server) : RaftService.RaftSe
         new() { LeaderId = leader?.Id ?? -1, Address = leader?.Address.ToString() ?? "" };
 }
 
-/// <summary>The same for the clients of DamirNabiull.</summary>
+/// <summary>The service variant for the clients published by the GitHub user DamirNabiull.</summary>
 internal sealed class RaftClientGrpcService(RaftLabServer server) : ClientService.ClientServiceBase
 {
     public override Task<ConnectResponse> Connect(EmptyMessage request, ServerCallContext context) =>
@@ -57,7 +57,7 @@ internal sealed class RaftClientGrpcService(RaftLabServer server) : ClientServic
         Task.FromResult(server.GetValue(request));
 }
 
-/// <summary>The same for the clients of ummagumm-a.</summary>
+/// <summary>The service variant for the clients published by the GitHub user ummagumm-a.</summary>
 internal sealed class SnakeCaseClientGrpcService(RaftLabServer server) : Wire.Raft.RaftBase
 {
     public override Task<GetLeaderReply> get_leader(EmptyMessage request, ServerCallContext context) =>

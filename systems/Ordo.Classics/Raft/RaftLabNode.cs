@@ -66,19 +66,19 @@ internal sealed class RaftLabNode
     public int Term => (int)_raft.Term.Value;
 
     /// <summary>
-    /// Who leads as far as known here, maybe this server; <see cref="MemberId.None"/> while nobody does.
+    /// The known leader, which may be this server, or <see cref="MemberId.None"/> if no leader is known.
     /// </summary>
     public MemberId LeaderId => _raft.Leader;
 
     /// <summary>
-    /// The leader, or while one is elected whom this server voted for; null when that is nobody else.
+    /// The leader if it is known. Otherwise, the other server that this one voted for, or null.
     /// </summary>
     public RaftServerConfig? LeaderOrVotedForServer =>
         !LeaderId.IsNone ? _config[LeaderId]
         : !_votedFor.IsNone && _votedFor != _ownMemberId ? _config[_votedFor]
         : null;
 
-    /// <summary>What is committed and applied here.</summary>
+    /// <summary>The committed values that this server has applied.</summary>
     public IReadOnlyDictionary<string, string> KeyValueStore => _keyValueStore;
 
     private bool HasCandidacyTimedOut => _raft.Role == RaftRole.Candidate && _raft.Term == _timedOutCandidacyTerm;
@@ -133,7 +133,7 @@ internal sealed class RaftLabNode
     }
 
     /// <summary>
-    /// Sets a value; only a leader can. The task tells once it is committed, or another entry is in its place.
+    /// Proposes a value, which only the leader can do. The task completes when the entry is committed or replaced.
     /// </summary>
     public Task<bool> SetValueAsync(string key, string value)
     {
@@ -148,7 +148,7 @@ internal sealed class RaftLabNode
         return completion.Task;
     }
 
-    /// <summary>The calls to be made since the last time.</summary>
+    /// <summary>Removes and returns the queued calls to other servers.</summary>
     public IReadOnlyList<OutgoingPeerCall> DrainOutgoingCalls()
     {
         var calls = _outgoingCalls;
@@ -234,7 +234,7 @@ internal sealed class RaftLabNode
             MaxInflightAppends = 1,
         };
 
-    /// <summary>Has everything done that the machine wants; gives its answer to whoever asked in this turn.</summary>
+    /// <summary>Executes the state machine's effects, and returns its response to the current request.</summary>
     private RaftMessage? EndStep()
     {
         RaftMessage? response = null;

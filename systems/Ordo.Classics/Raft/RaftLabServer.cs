@@ -10,18 +10,19 @@ using Ordo.Systems.Hosting;
 namespace Ordo.Classics.Raft;
 
 /// <summary>
-/// A server with its port: a lock owns the machine, a timer wakes it, and the calls to others run beside it.
+/// Hosts a <see cref="RaftLabNode"/> on a port. A lock protects the node, a timer drives its timeouts, and calls to
+/// other servers run asynchronously.
 /// </summary>
 internal sealed class RaftLabServer : IAsyncDisposable
 {
-    /// <summary>Some elections: a later answer is of no use.</summary>
+    /// <summary>Spans several election timeouts, after which a response is no longer useful.</summary>
     private static readonly TimeSpan PeerCallTimeout = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan WriteCommitTimeout = TimeSpan.FromSeconds(5);
 
     private const int MaxMessageBytes = 4 * 1024 * 1024;
 
-    /// <summary>The longest key with its value: in UTF-8 it fits a message.</summary>
+    /// <summary>The maximum combined length of a key and its value, so that they fit in one message.</summary>
     private const int MaxKeyPlusValueLength = 1024 * 1024;
 
     private const float MaxSuspendSeconds = 24 * 60 * 60;
@@ -38,10 +39,10 @@ internal sealed class RaftLabServer : IAsyncDisposable
     private readonly Timer _tickTimer;
     private readonly long _startTimestamp = Stopwatch.GetTimestamp();
 
-    // The machine's clock stands still while the server is suspended: it is behind the real one by all these times.
+    // The node's clock stops while the server is suspended, so it lags by the total duration of all suspensions.
     private TimeSpan _totalSuspendedTime;
     private TimeSpan _suspendedUntil;
-    private RaftLabNode? _node; // While the port listens.
+    private RaftLabNode? _node; // Null unless the server is running.
 
     public RaftLabServer(RaftClusterConfig config, MemberId self, Action<string> print)
     {
@@ -64,7 +65,7 @@ internal sealed class RaftLabServer : IAsyncDisposable
 
     private Instant NowExcludingSuspensions => default(Instant) + (ElapsedSinceStart - _totalSuspendedTime);
 
-    /// <summary>Serves until told to stop.</summary>
+    /// <summary>Serves requests until canceled.</summary>
     /// <exception cref="CommandException">
     /// The port cannot be listened on, or a Raft invariant is broken.
     /// </exception>
@@ -72,8 +73,8 @@ internal sealed class RaftLabServer : IAsyncDisposable
     {
         await _kestrelHost.StartAsync(stop);
 
-        // The first call of a process takes as long as some elections: it is one to itself, refused while there is no
-        // machine.
+        // The first gRPC call of a process can take several election timeouts. The server warms up by calling itself.
+        // That call is rejected, because the node does not exist yet.
         await CallPeerAndHandleResponseAsync(
             RaftMessageMapper.ToPeerCall(
                 _selfId,
@@ -100,7 +101,7 @@ internal sealed class RaftLabServer : IAsyncDisposable
         await _stopOrFailureSignal.Task;
     }
 
-    /// <summary>Has a turn of the machine, and makes the calls that come of it.</summary>
+    /// <summary>Runs one step of the node, and sends the resulting calls.</summary>
     /// <exception cref="RpcException">The server is suspended.</exception>
     public T RunStep<T>(Func<RaftLabNode, Instant, T> step)
     {
@@ -110,7 +111,7 @@ internal sealed class RaftLabServer : IAsyncDisposable
         {
             if (_node is null || ElapsedSinceStart < _suspendedUntil)
             {
-                SetTimer(); // It may have rung a little early.
+                SetTimer(); // The timer may have fired slightly early.
                 throw new RpcException(
                     new Status(StatusCode.Unavailable, "The server is currently suspended. Try again later.")
                 );
@@ -141,7 +142,7 @@ internal sealed class RaftLabServer : IAsyncDisposable
         return result;
     }
 
-    /// <summary>Tells who leads, on the console too.</summary>
+    /// <summary>Returns the leader, and prints it to the console.</summary>
     public RaftServerConfig? GetAndPrintLeaderOrVotedFor() =>
         RunStep(
             (node, _) =>
@@ -152,7 +153,7 @@ internal sealed class RaftLabServer : IAsyncDisposable
             }
         );
 
-    /// <summary>Hears and says nothing for a while, in which no time passes for the machine.</summary>
+    /// <summary>Suspends all communication and stops the node's clock for the given time.</summary>
     public void Suspend(float seconds) =>
         RunStep(
             (_, _) =>
@@ -160,7 +161,7 @@ internal sealed class RaftLabServer : IAsyncDisposable
                 if (seconds is not (>= 0 and <= MaxSuspendSeconds))
                 {
                     throw new RpcException(
-                        new Status(StatusCode.InvalidArgument, $"A server sleeps for 0 to {MaxSuspendSeconds} seconds.")
+                        new Status(StatusCode.InvalidArgument, $"The period must be 0 to {MaxSuspendSeconds} seconds.")
                     );
                 }
 
@@ -173,7 +174,8 @@ internal sealed class RaftLabServer : IAsyncDisposable
         );
 
     /// <summary>
-    /// Sets a value through the leader; false when it is not committed within the time for it, though it may be later.
+    /// Sets a value through the leader. Returns false if the write is not committed in time. It may still be committed
+    /// later.
     /// </summary>
     public async Task<SetValResponse> SetValueAsync(SetValRequest request)
     {
@@ -187,7 +189,7 @@ internal sealed class RaftLabServer : IAsyncDisposable
             throw new RpcException(
                 new Status(
                     StatusCode.InvalidArgument,
-                    $"A key has at most {MaxKeyPlusValueLength} characters with its value."
+                    $"The key and value together must not exceed {MaxKeyPlusValueLength} characters."
                 )
             );
         }
@@ -207,7 +209,7 @@ internal sealed class RaftLabServer : IAsyncDisposable
         }
     }
 
-    /// <summary>What is committed here.</summary>
+    /// <summary>Reads a committed value from this server.</summary>
     public GetValResponse GetValue(GetValRequest request) =>
         RunStep(
             (node, _) =>
@@ -220,7 +222,7 @@ internal sealed class RaftLabServer : IAsyncDisposable
     {
         lock (_lock)
         {
-            _node = null; // From here on nothing is told, asked or answered.
+            _node = null; // Prevents further output, calls and responses.
         }
 
         await _tickTimer.DisposeAsync();
@@ -264,7 +266,7 @@ internal sealed class RaftLabServer : IAsyncDisposable
         }
         catch (RpcException)
         {
-            // It is suspended, or ends.
+            // The server is suspended or stopping.
         }
     }
 
@@ -282,7 +284,7 @@ internal sealed class RaftLabServer : IAsyncDisposable
         }
         catch (RpcException)
         {
-            // One of the two is suspended, or the other is dead or slow: the next heartbeat or election asks again.
+            // A server is suspended, or the peer is down or slow. The next heartbeat or election retries.
         }
     }
 }

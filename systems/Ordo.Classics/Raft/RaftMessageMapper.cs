@@ -75,9 +75,9 @@ internal static class RaftMessageMapper
         );
     }
 
-    /// <summary>The call for a message; null for one that the next heartbeat makes good.</summary>
-    /// <param name="self">The sender's id in the configuration.</param>
-    /// <param name="termAt">The term of an entry that the sender has.</param>
+    /// <summary>Converts a message to a request. Returns null if the next heartbeat can replace the message.</summary>
+    /// <param name="self">The sender's ID in the configuration.</param>
+    /// <param name="termAt">Returns the term of an entry in the sender's log.</param>
     public static OutgoingPeerCall? ToPeerCall(
         MemberId to,
         ConsensusMessage message,

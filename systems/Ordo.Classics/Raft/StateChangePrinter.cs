@@ -8,9 +8,9 @@ internal sealed class StateChangePrinter(Action<string> print)
     private (RaftRole Role, Term Term) _lastPrintedState = (RaftRole.Follower, new(-1));
     private (Term Term, int? VotedFor) _lastPrintedVote;
 
-    /// <param name="role">What the server is now.</param>
-    /// <param name="term">In which term.</param>
-    /// <param name="votedFor">The id of the server that has its vote in that term.</param>
+    /// <param name="role">The current role.</param>
+    /// <param name="term">The current term.</param>
+    /// <param name="votedFor">The ID of the server that this one voted for in that term.</param>
     public void PrintChanges(RaftRole role, Term term, int? votedFor)
     {
         var last = _lastPrintedState;

@@ -43,7 +43,7 @@ internal sealed class DeliveryServerHost
         // There are more handlers than connections, so silent connections are evicted before they use up the handlers.
         using var listener = new SocketListener(address, MaxConnections, maxHandlers: 2 * MaxConnections);
         var host = new DeliveryServerHost(node, journal, address.Port, print);
-        print($"Listenning on server: {address.Port}"); // The original's spelling.
+        print($"Listenning on server: {address.Port}"); // The spelling matches the original program's output.
         await TaskGroup.RunUntilAnyEndsAsync(
             [host._loop.RunAsync, token => listener.RunAsync(host.ServeConnectionAsync, token)],
             stop

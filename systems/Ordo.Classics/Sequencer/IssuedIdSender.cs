@@ -154,7 +154,8 @@ internal sealed class IssuedIdSender(IPEndPoint server, NodeEventLoop<SequencerM
         if (!response.IsEmpty && !Interlocked.Exchange(ref _hasPrintedInvalidResponse, true))
         {
             print(
-                $"Server {server.Port} responded with {SequencerWireFormat.FormatForDisplay(response)} instead of b'{id}'. "
+                $"Server {server.Port} responded with {SequencerWireFormat.FormatForDisplay(response)} instead "
+                    + $"of b'{id}'. "
                     + "A server must respond with the ID that it received."
             );
         }

@@ -65,7 +65,8 @@ internal sealed class SequencerDataDirectory
             if (isCounterUnknown && hasExternalServers)
             {
                 throw new CommandException(
-                    $"{SequencerJournalPath} has no counter, and external servers cannot report their last ID. On the first "
+                    $"{SequencerJournalPath} has no counter, and external servers cannot report their last ID. "
+                        + "On the first "
                         + "start, pass --continue-after 0. If the counter is lost, pass the last ID that was issued."
                 );
             }
@@ -142,8 +143,10 @@ internal sealed class SequencerDataDirectory
             {
                 var port = Path.GetFileName(directory)[ServerDirectoryPrefix.Length..];
                 throw new CommandException(
-                    $"Server {port} has delivered ID {server.LastDeliveredId}, but the sequencer has no record of it and "
-                        + $"would issue it again. Restore {SequencerJournalPath}, or pass the last ID that was issued with "
+                    $"Server {port} has delivered ID {server.LastDeliveredId}, but the sequencer has no "
+                        + "record of it and "
+                        + "would issue it again. "
+                        + $"Restore {SequencerJournalPath}, or pass the last ID that was issued with "
                         + "--continue-after."
                 );
             }

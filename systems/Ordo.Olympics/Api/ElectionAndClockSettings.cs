@@ -1,6 +1,6 @@
 namespace Ordo.Olympics.Api;
 
-/// <summary>The settings of leader election and clock synchronization. The defaults are those of the source.</summary>
+/// <summary>The settings of leader election and clock synchronization, with the original design's defaults.</summary>
 internal sealed record ElectionAndClockSettings
 {
     /// <summary>The clock of a front end starts up to this many seconds ahead of the system clock.</summary>

@@ -33,7 +33,9 @@ internal sealed class ElectionAndClockSyncHost(
     /// <summary>Whether a caller of <c>newElection</c> awaits a result. Periodic elections print none.</summary>
     private bool _isElectionResultRequested;
 
-    /// <summary>The registry has the last word, because a coordinator message can be lost.</summary>
+    /// <summary>
+    /// Whether this server is the leader. The registry must agree, because a coordinator message can be lost.
+    /// </summary>
     private bool IsLeader =>
         Volatile.Read(ref _announcedLeaderAddress) == registry.SelfAddress
         && registry.IsCurrent
@@ -44,7 +46,7 @@ internal sealed class ElectionAndClockSyncHost(
     {
         methods[("newElection", 0)] = async _ =>
         {
-            // If the lock is taken, the caller may be its holder: the source's servers take it before they call this.
+            // If the lock is taken, the caller may be its holder: the original servers take it before they call this.
             await registry.SubmitChangeAsync(new RegistryChange.AcquireElectionLock());
             print($"Election requested at {registry.SelfAddress}");
             Volatile.Write(ref _isElectionResultRequested, true);

@@ -6,7 +6,10 @@ using Ordo.Systems.Core;
 
 namespace Ordo.Olympics.Api;
 
-/// <summary>The endpoints for a front end that uses the source's HTTP protocol for the multicast.</summary>
+/// <summary>
+/// The multicast endpoints for a foreign front end, which is another implementation that uses only HTTP calls. See "A
+/// foreign front end in the multicast" in this project's docs/GUIDE.md.
+/// </summary>
 /// <remarks>
 /// These endpoints accept calls only in the name of the foreign front end that has joined the group. Ordo's own front
 /// ends use <see cref="WebSocketMulticastLink"/>, so a call in the name of one of them is forged and is rejected.
@@ -87,7 +90,8 @@ internal sealed class ForeignMemberMulticastEndpoints(
             if (message.Time <= _latestAcceptedLogicalTime)
             {
                 throw new RequestFailedException(
-                    $"Timestamp {message.Time} is not after {_latestAcceptedLogicalTime}. Send calls one at a time, in order."
+                    $"Timestamp {message.Time} is not after {_latestAcceptedLogicalTime}. "
+                        + "Send calls one at a time, in order."
                 );
             }
 

@@ -50,7 +50,7 @@ internal sealed class HttpMulticastLink : IMulticastLink
         _stopTokenSource.Dispose();
     }
 
-    /// <summary>The source's protocol has no batches, and a sender acknowledges its own messages.</summary>
+    /// <summary>The HTTP protocol has no batches, and a sender acknowledges its own messages.</summary>
     private IEnumerable<string> ToRequestPaths(GroupMessage message)
     {
         if (message is GroupMessage.ClientRequestBatch request)

@@ -4,8 +4,8 @@ using System.Text.Json.Nodes;
 
 namespace Ordo.Olympics.Api;
 
-/// <summary>How servers ask each other, and a client them.</summary>
-/// <param name="timeoutSeconds">How long an answer may take.</param>
+/// <summary>Sends the HTTP calls of the Olympics protocol.</summary>
+/// <param name="timeoutSeconds">How long to wait for each response.</param>
 internal sealed class HttpRpcClient(double timeoutSeconds = 1) : IDisposable
 {
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false })
@@ -16,8 +16,8 @@ internal sealed class HttpRpcClient(double timeoutSeconds = 1) : IDisposable
 
     public static bool IsSuccessResponse(JsonObject? response) => $"{response?["response"]}" == "success";
 
-    /// <summary>Asks a server; null when it does not answer in time.</summary>
-    /// <param name="request">The method and its words, with slashes between them.</param>
+    /// <summary>Calls a server. Returns null if no JSON object arrives before the timeout.</summary>
+    /// <param name="request">The method name and its arguments, separated by slashes.</param>
     public async Task<JsonObject?> CallAsync(string server, string request, CancellationToken stop = default)
     {
         try
@@ -32,7 +32,7 @@ internal sealed class HttpRpcClient(double timeoutSeconds = 1) : IDisposable
         }
     }
 
-    /// <summary>Tells a client something; false when it does not take it in time.</summary>
+    /// <summary>Sends a call and ignores the response body. Returns false if no response arrives in time.</summary>
     public async Task<bool> TrySendAsync(string client, string request, CancellationToken stop) =>
         await GetResponseBodyOrNullAsync(client, request, stop) is not null;
 

@@ -24,7 +24,7 @@ internal sealed class MulticastLoop(
     /// <summary>While this many requests are held back, new ones are only counted. They are multicast later.</summary>
     private const int MaxHeldBackRequests = 1_000_000;
 
-    /// <summary>No response waits for the order, so requests are multicast and acknowledged in batches.</summary>
+    /// <summary>Clients do not wait for the multicast, so requests can be batched for this interval.</summary>
     private static readonly TimeSpan StepInterval = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Each report to the cluster's log costs a disk write on every member.</summary>
@@ -35,7 +35,6 @@ internal sealed class MulticastLoop(
         List<MulticastFrame>
     )>(MaxInboxBatches);
 
-    /// <summary>The links to the other front ends, by their runs.</summary>
     private readonly Dictionary<long, IMulticastLink> _linksByIncarnation = [];
 
     private int _requestCountToMulticast;
@@ -99,7 +98,7 @@ internal sealed class MulticastLoop(
         }
     }
 
-    /// <summary>Receives the messages of another front end. The path ends with the sender's run.</summary>
+    /// <summary>Receives the messages of another front end. The path ends with the sender's incarnation.</summary>
     public async Task AcceptAndReadWebSocketAsync(HttpContext context)
     {
         var incarnationText = context.Request.Path.Value!.Split('/')[^1];

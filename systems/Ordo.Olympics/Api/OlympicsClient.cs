@@ -4,10 +4,10 @@ using Ordo.CommandLine;
 
 namespace Ordo.Olympics.Api;
 
-/// <summary>A client's way to the scores: a front-end from the dispatcher, and another one when that dies.</summary>
+/// <summary>Calls the front end that the dispatcher assigns, and switches to another if it fails.</summary>
 internal sealed class OlympicsClient(string dispatcher, TextWriter output) : IAsyncDisposable
 {
-    private const int AttemptsBeforeWarning = 10; // Tries before it says why it waits.
+    private const int AttemptsBeforeWarning = 10;
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan FrontEndReassignmentInterval = TimeSpan.FromSeconds(5);
 
@@ -17,9 +17,9 @@ internal sealed class OlympicsClient(string dispatcher, TextWriter output) : IAs
     private string? _lastPrintedLine;
     private long _frontEndAssignedAt;
 
-    /// <summary>Asks a front-end.</summary>
-    /// <param name="isIdempotent">Whether it does no harm to ask twice, when an answer is lost.</param>
-    /// <returns>Null when an answer was lost and the request may have been carried out.</returns>
+    /// <summary>Calls the assigned front end, and waits for one if none is available.</summary>
+    /// <param name="isIdempotent">Whether the request can safely be repeated if its response is lost.</param>
+    /// <returns>The response, or null if the outcome of a request that is not idempotent is unknown.</returns>
     public async Task<JsonObject?> CallFrontEndAsync(
         bool isIdempotent,
         CancellationToken stop,
@@ -31,7 +31,8 @@ internal sealed class OlympicsClient(string dispatcher, TextWriter output) : IAs
             if (attempt == AttemptsBeforeWarning)
             {
                 StandardError.WriteLine(
-                    $"no dispatcher with a front-end answers at {dispatcher}; 'ordo {SystemCommand.Name} up' starts both. It tries on."
+                    $"Cannot reach a front end through the dispatcher at {dispatcher}. Retrying. "
+                        + $"To start the servers, run 'ordo {SystemCommand.Name} up'."
                 );
             }
 
@@ -57,7 +58,7 @@ internal sealed class OlympicsClient(string dispatcher, TextWriter output) : IAs
         }
     }
 
-    /// <summary>Gives the server back.</summary>
+    /// <summary>Releases the assigned front end at the dispatcher.</summary>
     public async ValueTask DisposeAsync()
     {
         if (_frontEndAddress is { } server)
@@ -70,7 +71,8 @@ internal sealed class OlympicsClient(string dispatcher, TextWriter output) : IAs
     }
 
     /// <summary>
-    /// The front-end to ask; now and then another one, so that a server that comes back has clients again.
+    /// Returns the assigned front end. The assignment is renewed periodically, so that a restarted front end gets
+    /// clients again.
     /// </summary>
     private async Task<string?> GetOrRenewFrontEndAddressAsync(CancellationToken stop)
     {

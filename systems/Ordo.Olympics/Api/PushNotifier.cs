@@ -6,7 +6,7 @@ namespace Ordo.Olympics.Api;
 /// <summary>
 /// Sends each new score to the push clients of its event. The first live front end takes over from a failed one.
 /// </summary>
-/// <param name="frontEnds">Those that live.</param>
+/// <param name="frontEnds">Returns the addresses of the live front ends.</param>
 internal sealed class PushNotifier(
     ServerRegistry registry,
     IScoreStore store,
@@ -14,7 +14,7 @@ internal sealed class PushNotifier(
     HttpRpcClient peerClient
 )
 {
-    private const int MaxPushAttempts = 10; // Then a client is gone.
+    private const int MaxPushAttempts = 10; // After this many failures, the client is unsubscribed.
     private static readonly TimeSpan ScorePollInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
@@ -23,8 +23,8 @@ internal sealed class PushNotifier(
         (long LastPushed, Task PushTask)
     > _pushProgressBySubscriber = [];
 
-    /// <summary>Tells a client of the scores from now on.</summary>
-    /// <exception cref="RequestFailedException">There are too many.</exception>
+    /// <summary>Subscribes a client to the future scores of an event.</summary>
+    /// <exception cref="RequestFailedException">The event has too many subscribers.</exception>
     public async Task SubscribeAsync(string client, string eventName)
     {
         var subscription = new PushSubscription(
@@ -36,11 +36,11 @@ internal sealed class PushNotifier(
             is null
         )
         {
-            throw new RequestFailedException($"Too many clients listen to {eventName}");
+            throw new RequestFailedException($"Cannot subscribe to {eventName}, because it has too many subscribers.");
         }
     }
 
-    /// <summary>Runs until told to stop.</summary>
+    /// <summary>Polls the store and pushes new scores until canceled.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         using var timer = new PeriodicTimer(ScorePollInterval);
@@ -58,7 +58,8 @@ internal sealed class PushNotifier(
     }
 
     /// <summary>
-    /// Begins to tell whoever is free and lacks some. Who is slow misses what is older than the latest scores.
+    /// Starts a push to each subscriber that has new updates and no push in progress. A slow subscriber misses updates
+    /// that are no longer in the scoreboard's list of recent updates.
     /// </summary>
     private async Task PushNewScoresAsync(CancellationToken stop)
     {
@@ -90,7 +91,7 @@ internal sealed class PushNotifier(
         var skippedCount = updateCount - latest.Count;
         foreach (var ((client, eventName), subscription) in assigned)
         {
-            // Nobody knows what the client of a dead front-end has heard: it gets the last score once more.
+            // The progress of a failed front end is unknown, so its subscribers receive the latest score again.
             var since =
                 subscription.FrontEnd == registry.SelfAddress
                     ? subscription.SinceUpdate

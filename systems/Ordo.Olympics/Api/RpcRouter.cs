@@ -7,23 +7,27 @@ using Ordo.Olympics.Core;
 
 namespace Ordo.Olympics.Api;
 
-/// <summary>Answers a request; what it gives is added to the word that it succeeded.</summary>
-/// <param name="arguments">What stood behind its name.</param>
+/// <summary>Handles a call. The router adds <c>"response": "success"</c> to the returned object.</summary>
+/// <param name="arguments">The path segments after the method name.</param>
 internal delegate ValueTask<JsonObject> RpcHandler(string[] arguments);
 
 /// <summary>
-/// Requests as <c>GET /method/word/…</c>, answered with JSON and status 200 whatever they are.
+/// Routes calls of the form <c>GET /method/argument/…</c>. Every response is JSON with status 200, even if the call
+/// fails.
 /// </summary>
-/// <param name="methods">Each by its name and the number of words that it takes.</param>
+/// <param name="methods">The handlers, by method name and argument count.</param>
 internal sealed class RpcRouter(IReadOnlyDictionary<(string Name, int ArgumentCount), RpcHandler> methods)
 {
-    /// <summary>For a method that takes any number of words.</summary>
+    /// <summary>The argument count of a method that accepts any number of arguments.</summary>
     public const int AnyArgumentCount = -1;
 
     private const string NoQuorumMessage =
         "No quorum of the cluster responded (by default, two of the database and front ends 0 and 1).";
 
-    /// <summary>Names stay as they are: the header below keeps browsers from reading an answer as a page.</summary>
+    /// <summary>
+    /// Leaves HTML characters unescaped. This is safe because the <c>nosniff</c> header prevents browsers from treating
+    /// a response as HTML.
+    /// </summary>
     private static readonly JsonSerializerOptions RelaxedJsonOptions = new()
     {
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
@@ -32,7 +36,8 @@ internal sealed class RpcRouter(IReadOnlyDictionary<(string Name, int ArgumentCo
     public async Task HandleAsync(HttpContext context)
     {
         context.Response.Headers.XContentTypeOptions = "nosniff";
-        context.Response.Headers.AccessControlAllowOrigin = "*"; // A page goes on here when its own server is gone.
+        // A web page switches to this server if the front end that served the page fails.
+        context.Response.Headers.AccessControlAllowOrigin = "*";
         context.Response.ContentType = "application/json; charset=utf-8";
         var response = JsonSerializer.SerializeToUtf8Bytes(
             await DispatchAsync(context.Request.Path.Value!),
@@ -44,7 +49,7 @@ internal sealed class RpcRouter(IReadOnlyDictionary<(string Name, int ArgumentCo
 
     private async Task<JsonObject> DispatchAsync(string path)
     {
-        // A slash stays encoded in a path; and clients name servers with and without the scheme.
+        // Kestrel does not decode slashes in a path. Some clients also put "http://" before a server address.
         var segments = path.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase)
             .Replace("http://", "", StringComparison.Ordinal)
             .Trim('/')

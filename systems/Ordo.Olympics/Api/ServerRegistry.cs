@@ -3,7 +3,7 @@ using Ordo.Olympics.Core;
 
 namespace Ordo.Olympics.Api;
 
-/// <summary>A server's way to the list of all: it says every second that it is there, and hears who is.</summary>
+/// <summary>Reads and updates the replicated list of servers, and sends this server's heartbeats.</summary>
 internal sealed class ServerRegistry(IReplica<ReplicatedServerRegistry> replica, ServerEntry self)
 {
     private const int ClusterContactTimeoutMs = 3000;
@@ -12,13 +12,13 @@ internal sealed class ServerRegistry(IReplica<ReplicatedServerRegistry> replica,
 
     public string SelfAddress => self.Address;
 
-    /// <summary>All that elect a leader, in the order of their ring.</summary>
+    /// <summary>The live front ends and the database, in ring order.</summary>
     public IReadOnlyList<ServerEntry> ElectionRingServers => Read(state => state.Ring.ToList());
 
     public IReadOnlyList<ServerEntry> LiveFrontEnds =>
         [.. ElectionRingServers.Where(server => server.Tier == ServerTier.FrontEnd)];
 
-    /// <summary>Whether the cluster has answered in the last seconds.</summary>
+    /// <summary>Whether the cluster has committed a heartbeat of this server in the last three seconds.</summary>
     public bool IsCurrent =>
         Environment.TickCount64 - Volatile.Read(ref _lastOwnHeartbeatAtMs) < ClusterContactTimeoutMs;
 
@@ -28,8 +28,8 @@ internal sealed class ServerRegistry(IReplica<ReplicatedServerRegistry> replica,
     /// <exception cref="OrdoException">The cluster does not answer in time.</exception>
     public Task<string?> SubmitChangeAsync(RegistryChange change) => replica.SubmitAsync(change);
 
-    /// <summary>Takes part until told to stop.</summary>
-    /// <param name="offset">How far the clock is from the system's now.</param>
+    /// <summary>Sends a heartbeat and reports unresponsive servers every second, until canceled.</summary>
+    /// <param name="offset">Returns this server's current offset from the system clock, in seconds.</param>
     /// <exception cref="OrdoException">The cluster does not answer in time.</exception>
     public async Task HeartbeatAndDetectFailuresAsync(Func<double> offset, CancellationToken stop)
     {

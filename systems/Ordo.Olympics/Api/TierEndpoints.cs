@@ -5,10 +5,9 @@ using Ordo.Olympics.Scores;
 
 namespace Ordo.Olympics.Api;
 
-/// <summary>What each tier answers.</summary>
+/// <summary>Creates the HTTP handlers of each tier. See "Wire protocol" in this project's docs/GUIDE.md.</summary>
 internal static class TierEndpoints
 {
-    /// <summary>A front-end.</summary>
     public static Dictionary<(string, int), RpcHandler> ForFrontEnd(
         ScoreService scoreService,
         OffsetClock clock,
@@ -76,7 +75,6 @@ internal static class TierEndpoints
             [("clearReqQueue", 0)] = _ => ToEmptyResponseAsync(multicast.CommitRaffleDrawAsync()),
         };
 
-    /// <summary>The database.</summary>
     public static Dictionary<(string, int), RpcHandler> ForDatabase(ScoreService scoreService) =>
         new()
         {
@@ -95,8 +93,8 @@ internal static class TierEndpoints
                 ),
         };
 
-    /// <summary>The dispatcher.</summary>
-    /// <param name="isReachable">Whether a server answers at this moment.</param>
+    /// <summary>Creates the handlers of the dispatcher.</summary>
+    /// <param name="isReachable">Checks whether the server at an address responds.</param>
     public static Dictionary<(string, int), RpcHandler> ForDispatcher(
         ServerRegistry registry,
         Func<string, Task<bool>> isReachable
@@ -135,13 +133,13 @@ internal static class TierEndpoints
         return [];
     }
 
-    /// <summary>Counts a client for a front-end that is there.</summary>
+    /// <summary>Assigns a client to the reachable front end that has the fewest clients.</summary>
     private static async Task<string> AssignFrontEndAsync(ServerRegistry registry, Func<string, Task<bool>> isReachable)
     {
         var unreachable = new List<string>();
         while (true)
         {
-            // Without a majority nobody can count clients; but scores can still be seen.
+            // Without a quorum, client counts cannot change. Front ends can still serve reads, so return one anyway.
             var isCurrent = registry.IsCurrent;
             var server = isCurrent
                 ? await registry.SubmitChangeAsync(new RegistryChange.AssignClientToFrontEnd(unreachable))

@@ -9,10 +9,10 @@ namespace Ordo.Olympics.Api;
 internal sealed class WebSocketMulticastLink : IMulticastLink
 {
     private const int MaxQueuedBatches = 10_000;
-    private const int MaxMessageBytes = 16 << 20; // Far more than accumulates before a silent front-end is evicted.
+    private const int MaxMessageBytes = 16 << 20; // Far more than accumulates before a silent front end is evicted.
     private static readonly TimeSpan PingInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a front-end may take to accept the connection or to answer a ping.</summary>
+    /// <summary>How long a front end may take to accept the connection or to answer a ping.</summary>
     private static readonly TimeSpan PeerTimeout = TimeSpan.FromSeconds(4);
 
     private readonly Channel<byte[]> _sendQueue = Channel.CreateBounded<byte[]>(MaxQueuedBatches);
@@ -41,7 +41,7 @@ internal sealed class WebSocketMulticastLink : IMulticastLink
         _stopTokenSource.Dispose();
     }
 
-    /// <summary>Gives what the other side sends until the connection ends.</summary>
+    /// <summary>Yields the batches that the peer sends, until the connection closes.</summary>
     public static async IAsyncEnumerable<List<MulticastFrame>> ReadFramesAsync(
         WebSocket socket,
         [EnumeratorCancellation] CancellationToken stop
@@ -86,12 +86,13 @@ internal sealed class WebSocketMulticastLink : IMulticastLink
             socket.Options.KeepAliveInterval = PingInterval;
             socket.Options.KeepAliveTimeout = PeerTimeout;
             await socket.ConnectAsync(peerUri, stop).WaitAsync(PeerTimeout, stop);
-            var closed = socket.ReceiveAsync(new byte[1].AsMemory(), stop).AsTask(); // Nothing comes; but only who reads sees the end.
+            // The peer sends no data, but a pending read is required to detect that the connection has closed.
+            var closed = socket.ReceiveAsync(new byte[1].AsMemory(), stop).AsTask();
             await await Task.WhenAny(closed, RunSendLoopAsync(socket, stop));
         }
         catch (Exception failure) when (failure is WebSocketException or OperationCanceledException or TimeoutException)
         {
-            // Told by the property.
+            // IsBroken reports the failure.
         }
         finally
         {

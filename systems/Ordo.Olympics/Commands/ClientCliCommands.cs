@@ -20,7 +20,7 @@ internal static class ClientCliCommands
     public static CliCommand CreateClientCommand() =>
         CreateMenuOrBenchmarkCommand(
             "client",
-            "Shows scores and medals.",
+            "Show scores and medals.",
             "dispatcher",
             delay: null,
             (client, parseResult, stop) =>
@@ -68,13 +68,13 @@ internal static class ClientCliCommands
     {
         var delay = CliOptions.SecondsOption(
             "--request_delay",
-            "How long to wait between two of --num_requests.",
+            "The delay before each request of --num_requests.",
             0,
             3600
         );
         return CreateMenuOrBenchmarkCommand(
             "cacofonix",
-            "Sets scores, and counts medals.",
+            "Set scores and add medals.",
             "server",
             delay,
             (client, parseResult, stop) => RunMenuAsync(parseResult, stop, ("setScore", async () =>
@@ -155,19 +155,19 @@ internal static class ClientCliCommands
     {
         var host = new Option<string>($"--{optionPrefix}_ip_addr")
         {
-            Description = "Where the dispatcher is.",
+            Description = "The IP address of the dispatcher.",
             HelpName = "IP",
             DefaultValueFactory = _ => "127.0.0.1",
         };
         var port = CliOptions.IntegerOption(
             $"--{optionPrefix}_port",
-            "Its port; 9000 when it is not given.",
+            "The port of the dispatcher. Default 9000.",
             1,
             HostAndPort.MaxPort
         );
         var requests = CliOptions.IntegerOption(
             "--num_requests",
-            "Ask so often without a menu, and tell how long each takes.",
+            "Send this many requests of each type and print their average latency, instead of showing the menu.",
             1,
             int.MaxValue
         );
@@ -213,7 +213,7 @@ internal static class ClientCliCommands
                         requestTime.Stop();
                         if (!HttpRpcClient.IsSuccessResponse(response))
                         {
-                            failures.Add($"{response?["message"] ?? "no answer came"}");
+                            failures.Add($"{response?["message"] ?? "no response"}");
                         }
                     }
 
@@ -256,14 +256,14 @@ internal static class ClientCliCommands
                     {
                         "1" => choices[0].Run(),
                         "2" => choices[1].Run(),
-                        _ => WriteLineAsync(parseResult, $"'{selection}' is neither 1 nor 2."),
+                        _ => WriteLineAsync(parseResult, $"Invalid choice '{selection}'. Enter 1 or 2."),
                     }
                 );
             }
         }
         catch (EndOfStreamException)
         {
-            // Nobody types any more.
+            // Standard input has ended.
         }
     }
 
@@ -328,7 +328,7 @@ internal static class ClientCliCommands
         var response = await request;
         await WriteLineAsync(
             parseResult,
-            response is null ? "No answer came, and it may have been done: look before you do it again."
+            response is null ? "No response arrived, so the outcome is unknown. Read the value before you retry."
                 : $"{response["response"]}" == "success" ? "Operation Successful"
                 : $"{response["message"]}"
         );

@@ -22,29 +22,38 @@ internal sealed class OlympicsCliOptions
     private const double MinPeriodSeconds = 0.05;
     private const double MaxPeriodSeconds = 86_400;
 
-    private const int ClusterPeerPortOffset = 100; // From a server's port to the one where the others reach its member of the cluster,
-    private const int ClusterApiPortOffset = 200; // and to the one where servers reach it that have none.
+    // An embedded cluster member listens at these offsets from the HTTP port of its server.
+    private const int ClusterPeerPortOffset = 100;
+    private const int ClusterApiPortOffset = 200;
 
     private readonly Option<IPAddress?> _dispatcherHostOption = CreateHostOption(
         "--disp_ip",
-        "Where the dispatcher listens, and the front-ends with it.",
+        "The IP address of the dispatcher and the front ends.",
         IPAddress.Loopback
     );
-    private readonly Option<int> _dispatcherPortOption = CreatePortOrCountOption("--disp_port", "Its port.", 9000);
+    private readonly Option<int> _dispatcherPortOption = CreatePortOrCountOption(
+        "--disp_port",
+        "The port of the dispatcher.",
+        9000
+    );
     private readonly Option<int> _firstFrontEndPortOption = CreatePortOrCountOption(
         "--fes_port",
-        "The port of front-end 0; the others have the next ones.",
+        "The port of front end 0. Front end N uses this port plus N.",
         10_000
     );
     private readonly Option<IPAddress?> _databaseHostOption = CreateHostOption(
         "--db_ip",
-        "Where the database listens.",
+        "The IP address of the database.",
         IPAddress.Loopback
     );
-    private readonly Option<int> _databasePortOption = CreatePortOrCountOption("--db_port", "Its port.", 8000);
+    private readonly Option<int> _databasePortOption = CreatePortOrCountOption(
+        "--db_port",
+        "The port of the database.",
+        8000
+    );
     private readonly Option<string> _raffleOrderingOption = new("--raffle_order")
     {
-        Description = "Whose order of requests the raffle goes by: the front-ends', or that of the cluster's log.",
+        Description = "How the raffle orders requests: by Lamport's multicast (lamport) or the cluster's log (ordo).",
         DefaultValueFactory = _ => "lamport",
     };
 
@@ -79,17 +88,17 @@ internal sealed class OlympicsCliOptions
     }
 
     public Option<int> FrontEndCountOption { get; } =
-        CreatePortOrCountOption("--n_servers", $"How many front-ends there are, up to {MaxFrontEnds}.", 2);
+        CreatePortOrCountOption("--n_servers", $"The number of front ends, at most {MaxFrontEnds}.", 2);
     public Option<bool> EnableElectionsOption { get; } =
         CreateBooleanOption("--is_leader_election", "Whether the servers hold periodic leader elections.");
     public Option<bool> EnableClockSyncOption { get; } =
         CreateBooleanOption("--is_clock_sync", "Whether the leader synchronizes the clocks.");
     public Option<bool> EnableRaffleOption { get; } =
-        CreateBooleanOption("--is_raffle", "Whether every hundredth request may win.");
+        CreateBooleanOption("--is_raffle", "Whether the dispatcher periodically draws a raffle winner.");
     public Option<TimeSpan?> ScorePullIntervalOption { get; } =
         CliOptions.SecondsOption(
             "--pull_interval",
-            "Front-ends look for new scores so often, instead of having each at once.",
+            "How long front ends cache scores. By default, they serve each update as soon as they receive it.",
             0.01,
             3600
         );
@@ -142,12 +151,15 @@ internal sealed class OlympicsCliOptions
                 : []
         );
 
-    /// <summary>What Cacofonix shows to change scores. No option: everybody on the machine sees those.</summary>
+    /// <summary>
+    /// The secret that authorizes score updates. It is not an option, because other users of the machine can read a
+    /// command line.
+    /// </summary>
     public static string ScoreUpdateSecret =>
         Environment.GetEnvironmentVariable("ORDO_OLYMPICS_AUTH_ID") is not { Length: > 0 } secret
             ? "3f7ec58a7fb3617730d1d458de624044"
         : secret.Contains('/', StringComparison.Ordinal)
-            ? throw new CommandException("ORDO_OLYMPICS_AUTH_ID can have no slash: it is a part of paths.")
+            ? throw new CommandException("ORDO_OLYMPICS_AUTH_ID must not contain '/', because it is sent in URL paths.")
         : secret;
 
     public bool UsesClusterLogForRaffle(ParseResult parseResult) =>
@@ -213,18 +225,19 @@ internal sealed class OlympicsCliOptions
     public IPEndPoint GetDatabaseAddress(ParseResult parseResult) =>
         new(parseResult.GetRequiredValue(_databaseHostOption)!, parseResult.GetValue(_databasePortOption));
 
-    /// <param name="number">From 0.</param>
+    /// <param name="number">The zero-based number of the front end.</param>
     public IPEndPoint GetFrontEndAddress(ParseResult parseResult, int number) =>
         new(
             parseResult.GetRequiredValue(_dispatcherHostOption)!,
             parseResult.GetValue(_firstFrontEndPortOption) + number
         );
 
-    /// <summary>Opens a server's own member of the cluster that keeps the scores, or uses those of others.</summary>
-    /// <param name="address">Where the server listens.</param>
+    /// <summary>Starts this server's embedded cluster member, or connects as a client if it hosts no member.</summary>
+    /// <param name="address">The HTTP address of this server.</param>
     public Task<BackingCluster> OpenClusterAsync(ParseResult parseResult, IPEndPoint address, CancellationToken stop)
     {
-        // More members would cost every change more time. A majority can begin, so that a single front-end can, too.
+        // Only three servers host a member, because more members would slow down every write. A quorum of two can
+        // bootstrap the cluster, so the system also starts with a single front end.
         IPEndPoint[] members =
         [
             GetDatabaseAddress(parseResult),
@@ -262,7 +275,6 @@ internal sealed class OlympicsCliOptions
             );
     }
 
-    /// <param name="defaultValue">Null for none.</param>
     public static Option<IPAddress?> CreateHostOption(string name, string description, IPAddress? defaultValue) =>
         new(name)
         {
@@ -303,7 +315,8 @@ internal sealed class OlympicsCliOptions
     private static IPAddress? ReportInvalidAddress(ArgumentResult result, string name)
     {
         result.AddError(
-            $"{name} must be an address of IPv4 by which the others find it, such as 127.0.0.1, not '{result.Tokens[0].Value}'"
+            $"{name} must be an IPv4 address that the other servers can reach, such as 127.0.0.1, "
+                + $"not '{result.Tokens[0].Value}'"
         );
         return null;
     }

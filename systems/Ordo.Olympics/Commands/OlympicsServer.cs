@@ -12,7 +12,7 @@ using Ordo.Systems.Hosting;
 
 namespace Ordo.Olympics.Commands;
 
-/// <summary>What one tier does.</summary>
+/// <summary>The parts of a server that depend on its tier.</summary>
 /// <param name="HandleRequest">Handles its HTTP requests.</param>
 /// <param name="BackgroundLoops">Its background loops. One that returns or loses the cluster is started again.</param>
 internal sealed record TierHandlerAndLoops(
@@ -20,9 +20,7 @@ internal sealed record TierHandlerAndLoops(
     IReadOnlyList<Func<CancellationToken, Task>> BackgroundLoops
 );
 
-/// <summary>
-/// What every server of the games stands on: the cluster, the list of all servers, its clock and its port.
-/// </summary>
+/// <summary>Hosts a server of any tier, with its cluster client, server registry, clock and HTTP listener.</summary>
 internal sealed class OlympicsServer : IAsyncDisposable
 {
     /// <summary>The calls that a user may type into the address bar of a browser.</summary>
@@ -59,7 +57,8 @@ internal sealed class OlympicsServer : IAsyncDisposable
                 _ => 0,
             }
         );
-        RpcClient = new HttpRpcClient(tier == ServerTier.Dispatcher ? 0.3 : 1); // Whoever asks the dispatcher waits no longer than a second.
+        // Clients wait only one second for the dispatcher, so its own calls need a shorter timeout.
+        RpcClient = new HttpRpcClient(tier == ServerTier.Dispatcher ? 0.3 : 1);
         PrintLine = print;
     }
 
@@ -68,7 +67,7 @@ internal sealed class OlympicsServer : IAsyncDisposable
     public HttpRpcClient RpcClient { get; }
     public Action<string> PrintLine { get; }
 
-    /// <summary>Runs a server until told to stop.</summary>
+    /// <summary>Runs a server until canceled.</summary>
     public static async Task RunAsync(
         OlympicsCliOptions options,
         ParseResult parseResult,
@@ -118,7 +117,7 @@ internal sealed class OlympicsServer : IAsyncDisposable
         );
     }
 
-    /// <summary>Loads a state as soon as a majority is there.</summary>
+    /// <summary>Opens a replica of a topic's state, and retries until the cluster has a quorum.</summary>
     public async Task<IReplica<T>> OpenReplicaAsync<T>(string name, CancellationToken stop)
         where T : class, new()
     {
@@ -157,7 +156,9 @@ internal sealed class OlympicsServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Does it again, and after a while, when the cluster has not answered or a disk is full.</summary>
+    /// <summary>
+    /// Runs a loop, and restarts it one second after it returns or fails with a cluster or I/O error.
+    /// </summary>
     private static async Task RunLoopWithRetryAsync(Func<CancellationToken, Task> loop, CancellationToken stop)
     {
         for (var lastError = ""; ; )

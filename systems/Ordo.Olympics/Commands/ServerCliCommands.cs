@@ -12,7 +12,7 @@ using Ordo.Systems.Hosting;
 
 namespace Ordo.Olympics.Commands;
 
-/// <summary>The servers of the games: all together, or each by itself.</summary>
+/// <summary>The commands that start all Olympics servers together, or a single one.</summary>
 internal static class ServerCliCommands
 {
     private const string ScoresTopicName = "olympics";
@@ -21,7 +21,7 @@ internal static class ServerCliCommands
     public static CliCommand CreateUpCommand() =>
         CreateServerCommand(
             "up",
-            "Starts the dispatcher, the front-ends and the database, each in a process of its own. Ctrl-C ends them.",
+            "Run the dispatcher, the front ends and the database as separate processes. Press Ctrl-C to stop.",
             $"ordo {SystemCommand.Name} up --n_servers 4",
             async (options, parseResult, stop) =>
             {
@@ -62,7 +62,7 @@ internal static class ServerCliCommands
     public static CliCommand CreateDispatcherCommand() =>
         CreateServerCommand(
             "dispatcher",
-            "Leads clients to the front-ends, and draws the raffle.",
+            "Run the dispatcher, which assigns clients to front ends and draws the raffle.",
             $"ordo {SystemCommand.Name} dispatcher",
             (options, parseResult, stop) =>
                 OlympicsServer.RunAsync(
@@ -101,18 +101,18 @@ internal static class ServerCliCommands
     {
         var number = CliOptions.IntegerArgument(
             "N",
-            "Which of the front-ends.",
+            "The number of this front end.",
             0,
             OlympicsCliOptions.MaxFrontEnds - 1
         );
         var host = OlympicsCliOptions.CreateHostOption(
             "--fes_ip",
-            "Where it listens, when that is not beside the dispatcher.",
+            "The IP address of this front end. The default is the value of --disp_ip.",
             defaultValue: null
         );
         var command = CreateServerCommand(
             "frontend",
-            "Shows scores to clients, and takes those of Cacofonix.",
+            "Run a front end, which serves scores to clients and accepts updates from Cacofonix.",
             $"ordo {SystemCommand.Name} frontend 1",
             (options, parseResult, stop) =>
             {
@@ -143,7 +143,7 @@ internal static class ServerCliCommands
     public static CliCommand CreateDatabaseCommand() =>
         CreateServerCommand(
             "database",
-            "Serves the database API. With --store files, it also stores the scores.",
+            "Run the database server. With --store files, it holds the only copy of the scores.",
             $"ordo {SystemCommand.Name} database",
             (options, parseResult, stop) =>
                 OlympicsServer.RunAsync(
@@ -233,7 +233,8 @@ internal static class ServerCliCommands
         );
         var router = new RpcRouter(methods);
 
-        // Only the program that started all of them can end and start them; who sits before another machine may not.
+        // The page's Kill and Start buttons need the parent process of 'olympics up'. They are enabled only on a
+        // loopback address, so that remote users cannot stop servers.
         var isLocalChildProcess =
             IPAddress.IsLoopback(options.GetFrontEndAddress(parseResult, frontEndId).Address)
             && parseResult.Tokens.Any(token => token.Value == ParentWatcher.ExitOnStdinCloseArgument);
@@ -313,7 +314,8 @@ internal static class ServerCliCommands
     }
 
     /// <summary>
-    /// Draws a winner every few seconds from the list of any front-end: all have the same. One dispatcher does.
+    /// Draws a winner every five seconds while this is the active dispatcher. It asks a random front end, because all
+    /// front ends have the same raffle entries.
     /// </summary>
     private static async Task RunPeriodicRaffleDrawsAsync(OlympicsServer server, CancellationToken stop)
     {

@@ -60,7 +60,7 @@ internal sealed class GroupMulticast(int self, long incarnation)
     }
 
     /// <summary>Handles a message from another front end.</summary>
-    /// <param name="from">The run of the sender.</param>
+    /// <param name="from">The incarnation of the sender.</param>
     public void Receive(long from, long view, GroupMessage message)
     {
         if (view > _groupMembership.ViewCount && _futureViewMessages.Count < MaxFutureViewMessages)

@@ -4,10 +4,12 @@ using Ordo.Systems.Core;
 namespace Ordo.Olympics.Core;
 
 /// <summary>The front ends that order requests together, from one join until the next.</summary>
-/// <param name="Members">The run of each front end, by its number.</param>
+/// <param name="Members">The incarnation of each front end, by front end number.</param>
 internal sealed record GroupView(long Number, IReadOnlyDictionary<int, long> Members);
 
-/// <summary>A member that speaks only the source's <c>multicastMsg</c> and <c>multicastAck</c>.</summary>
+/// <summary>
+/// A front end of another implementation, which supports only <c>multicastMsg</c> and <c>multicastAck</c>.
+/// </summary>
 /// <remarks>It cannot flush or close a view, so it is removed as soon as any other member joins or fails.</remarks>
 internal sealed record ForeignMember(int Pid, long Incarnation, string Address, long View);
 
@@ -19,21 +21,25 @@ internal sealed record ForeignMember(int Pid, long Incarnation, string Address, 
 [JsonDerivedType(typeof(RecordRaffleWinner), "draw")]
 internal abstract record GroupChange
 {
-    /// <summary>Adds a front end and starts a new view. An earlier run with the same number is removed.</summary>
+    /// <summary>
+    /// Adds a front end and starts a new view. An earlier incarnation with the same number is removed.
+    /// </summary>
     public sealed record Join(int Pid, long Incarnation, string Address, bool IsForeign = false) : GroupChange;
 
-    /// <summary>Removes a front end that seems to have failed. If it is alive, it joins again as a new run.</summary>
+    /// <summary>
+    /// Removes a front end that seems to have failed. If it is alive, it rejoins as a new incarnation.
+    /// </summary>
     public sealed record RemoveMember(long Incarnation) : GroupChange;
 
     /// <summary>All requests of a view are delivered.</summary>
     public sealed record CompleteView(long View, Raffle Raffle) : GroupChange;
 
-    /// <summary>A front-end has taken requests, which are ordered by this.</summary>
+    /// <summary>Records new client requests of a front end. The command's position in the log orders them.</summary>
     public sealed record RecordRequestCount(int Pid, int RequestCount) : GroupChange;
 
-    /// <summary>The raffle has a winner; those entered until then do not take part again.</summary>
-    /// <param name="LastMulticastEntry">The last entry in the order of the front-ends.</param>
-    /// <param name="LastLogEntry">The last entry in that of the cluster.</param>
+    /// <summary>Records a raffle winner, and excludes the entries of that draw from later draws.</summary>
+    /// <param name="LastMulticastEntry">The last entry of the draw, in multicast order.</param>
+    /// <param name="LastLogEntry">The last entry of the draw, in the order of the cluster's log.</param>
     public sealed record RecordRaffleWinner(
         LamportTimestamp LastMulticastEntry,
         LamportTimestamp LastLogEntry,
@@ -42,43 +48,42 @@ internal abstract record GroupChange
 }
 
 /// <summary>
-/// Which front-ends order requests together: the same on each, because the cluster orders the changes.
+/// The membership of the multicast group. Every front end sees the same sequence of views, because all changes go
+/// through the cluster's log.
 /// </summary>
-/// <remarks>Birman and Joseph (1987) call it virtual synchrony.</remarks>
+/// <remarks>This is the membership service that virtual synchrony requires (Birman and Joseph, 1987).</remarks>
 internal class MulticastGroup
 {
     private const int MaxRecentWinners = 5;
 
-    /// <summary>Who is there: the number of each, and its run.</summary>
+    /// <summary>The incarnation of each live front end, by front end number.</summary>
     public Dictionary<int, long> LiveMembers { get; init; } = [];
 
     /// <summary>The member of <see cref="LiveMembers"/> that is a foreign front end, if there is one.</summary>
     public ForeignMember? ForeignMember { get; set; }
 
-    /// <summary>Where they are, by their runs.</summary>
+    /// <summary>The address of each live front end, by incarnation.</summary>
     public Dictionary<long, string> Addresses { get; init; } = [];
 
-    /// <summary>The views of which somebody may still lack requests, the present one last.</summary>
+    /// <summary>The views that may still have undelivered requests. The current view is last.</summary>
     public List<GroupView> Views { get; init; } = [];
 
-    /// <summary>How many views there were.</summary>
+    /// <summary>The number of views that have been started.</summary>
     public long ViewCount { get; set; }
 
-    /// <summary>What there was before the first of <see cref="Views"/>.</summary>
+    /// <summary>The state of the raffle at the start of the first of <see cref="Views"/>.</summary>
     public Raffle BaseRaffle { get; set; } = Raffle.Empty;
 
     /// <summary>The last request that took part in a draw.</summary>
     public LamportTimestamp LastDrawnEntry { get; set; }
 
-    /// <summary>
-    /// The order in which this state has heard of requests: the cluster's, where the front-ends need none of their own.
-    /// </summary>
+    /// <summary>The raffle that results from ordering requests by the cluster's log instead of the multicast.</summary>
     public Raffle LogRaffle { get; set; } = Raffle.Empty;
 
-    /// <summary>The winners so far, the newest last.</summary>
+    /// <summary>The most recent winners, oldest first.</summary>
     public List<string> Winners { get; init; } = [];
 
-    /// <summary>What it is at this moment, for a reader who keeps it.</summary>
+    /// <summary>Returns a copy that later changes do not affect.</summary>
     public MulticastGroup Clone() =>
         new()
         {
@@ -135,7 +140,8 @@ internal class MulticastGroup
                 break;
         }
 
-        Views.RemoveAll(view => !view.Members.Any(IsLiveMember)); // What only they had delivered is gone with them.
+        // A view without live members can never be completed, so it is discarded together with its requests.
+        Views.RemoveAll(view => !view.Members.Any(IsLiveMember));
         Addresses.Keys.Except(LiveMembers.Values).ToList().ForEach(incarnation => Addresses.Remove(incarnation));
         return true;
     }

@@ -3,10 +3,10 @@ using Ordo.Systems.Core;
 
 namespace Ordo.Olympics.Core;
 
-/// <summary>How far the order of requests is, and which of them may win.</summary>
-/// <param name="RequestCount">All requests so far.</param>
-/// <param name="Entries">Every hundredth of them, until a draw takes them.</param>
-/// <param name="RecentSenders">Which front-ends took the last ones, the newest last.</param>
+/// <summary>The state of the raffle after a prefix of the totally ordered requests.</summary>
+/// <param name="RequestCount">The number of requests so far.</param>
+/// <param name="Entries">Every 100th request, except for those that were already in a draw.</param>
+/// <param name="RecentSenders">The front ends that received the latest requests, oldest first.</param>
 internal sealed record Raffle(
     long RequestCount,
     ImmutableList<LamportTimestamp> Entries,
@@ -14,12 +14,14 @@ internal sealed record Raffle(
 )
 {
     private const int RequestsPerEntry = 100;
-    private const int MaxEntries = 10_000; // Where nobody draws; a draw every five seconds finds two thousand at full load.
+
+    // Limits memory use if no draws take place. At full load, about 2,000 entries accumulate between two draws.
+    private const int MaxEntries = 10_000;
     private const int MaxRecentSenders = 40;
 
     public static Raffle Empty { get; } = new(0, [], []);
 
-    /// <summary>Without those that were in a draw.</summary>
+    /// <summary>Returns a raffle without the entries up to and including the given one.</summary>
     public Raffle RemoveEntriesThrough(LamportTimestamp lastDrawn) =>
         Entries.Count > 0 && Entries[0].CompareTo(lastDrawn) <= 0
             ? this with
@@ -28,7 +30,7 @@ internal sealed record Raffle(
             }
             : this;
 
-    /// <summary>With the next requests, of which each is known by its place among them.</summary>
+    /// <summary>Returns a raffle with more requests. The callback maps an index among them to a timestamp.</summary>
     public Raffle AddRequests(int requests, Func<int, LamportTimestamp> getTimestamp)
     {
         var entries = Entries;

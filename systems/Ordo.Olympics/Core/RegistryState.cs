@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Ordo.Olympics.Core;
 
-/// <summary>What a server is for; those that elect a leader stand in their ring in this order.</summary>
+/// <summary>The role of a server. The election ring is sorted by these values.</summary>
 internal enum ServerTier
 {
     FrontEnd,
@@ -10,10 +10,10 @@ internal enum ServerTier
     Dispatcher,
 }
 
-/// <summary>A server as all others know it.</summary>
-/// <param name="Incarnation">Another one each time that it starts: with the old one its clients are gone.</param>
-/// <param name="ClockOffset">How far its clock is from the system's, in seconds.</param>
-/// <param name="FrontEndId">Which of the front-ends.</param>
+/// <summary>The registry's record of one server.</summary>
+/// <param name="Incarnation">Identifies one start of the process. A new value resets the client count.</param>
+/// <param name="ClockOffset">The server's offset from the system clock, in seconds.</param>
+/// <param name="FrontEndId">The number of the front end, or 0 for the other tiers.</param>
 internal sealed record ServerEntry(
     string Address,
     ServerTier Tier,
@@ -25,11 +25,10 @@ internal sealed record ServerEntry(
     public int ClientCount { get; init; }
     public bool IsUnresponsive { get; init; }
 
-    /// <summary>How often it said that it is there.</summary>
     public long HeartbeatCount { get; init; }
 }
 
-/// <summary>What can happen to the servers.</summary>
+/// <summary>A command that changes the server registry.</summary>
 [JsonDerivedType(typeof(Heartbeat), "heartbeat")]
 [JsonDerivedType(typeof(MarkUnresponsive), "mark-unresponsive")]
 [JsonDerivedType(typeof(AssignClientToFrontEnd), "assign-client")]
@@ -42,30 +41,30 @@ internal sealed record ServerEntry(
 [JsonDerivedType(typeof(SetScoreDirectory), "set-score-directory")]
 internal abstract record RegistryChange
 {
-    /// <summary>A server is there, as it says every second.</summary>
+    /// <summary>Registers a server or confirms that it is alive. Each server sends one per second.</summary>
     public sealed record Heartbeat(ServerEntry Self) : RegistryChange;
 
-    /// <summary>Somebody has heard nothing since its last word.</summary>
+    /// <summary>Marks a server as unresponsive, unless it has sent another heartbeat in the meantime.</summary>
     public sealed record MarkUnresponsive(string Address, long HeartbeatCount) : RegistryChange;
 
-    /// <summary>A client comes, and gets the front-end with the fewest, the first where several have as few.</summary>
-    /// <param name="Excluded">Those that were tried, and do not answer.</param>
+    /// <summary>Assigns a client to the front end with the fewest clients. Ring order breaks ties.</summary>
+    /// <param name="Excluded">The front ends that the dispatcher has failed to reach.</param>
     public sealed record AssignClientToFrontEnd(params IReadOnlyList<string> Excluded) : RegistryChange;
 
-    /// <summary>A client of one front-end has come or gone.</summary>
+    /// <summary>Changes the client count of a front end, unless the count would become negative.</summary>
     public sealed record AdjustClientCount(string Address, int Delta) : RegistryChange;
 
-    /// <summary>Somebody wants to begin an election, which only one may at a time.</summary>
+    /// <summary>Acquires the lock that prevents concurrent elections. The result is null if it is held.</summary>
     public sealed record AcquireElectionLock : RegistryChange;
 
-    /// <summary>That election is over, or whoever began it is gone.</summary>
+    /// <summary>Releases the lock of an election that has completed or timed out.</summary>
     public sealed record ReleaseElectionLock(long Election) : RegistryChange;
 
-    /// <summary>An election is over: the others are to follow this server's clock.</summary>
+    /// <summary>Records the winner of an election, which then synchronizes the clocks.</summary>
     public sealed record SetLeader(string Leader) : RegistryChange;
 
-    /// <summary>A client wants to hear of an event from a front-end, or nothing more where that is null.</summary>
-    /// <param name="Client">Where it listens.</param>
+    /// <summary>Subscribes a client to an event, or unsubscribes it if the subscription is null.</summary>
+    /// <param name="Client">The address of the client's HTTP listener.</param>
     public sealed record SetPushSubscription(string Client, string Event, PushSubscription? Subscription)
         : RegistryChange;
 
@@ -76,20 +75,18 @@ internal abstract record RegistryChange
     public sealed record SetScoreDirectory(string? Path) : RegistryChange;
 }
 
-/// <summary>From where a client hears of an event.</summary>
-/// <param name="SinceUpdate">How many scores had been set before.</param>
+/// <summary>A client's subscription to an event, with the front end that pushes the updates.</summary>
+/// <param name="SinceUpdate">The number of the last update before the client subscribed.</param>
 internal sealed record PushSubscription(string FrontEnd, long SinceUpdate);
 
-/// <summary>
-/// All servers of the games: the same list for each of them, so that no dispatcher is needed to keep it.
-/// </summary>
+/// <summary>The registry of all servers. Every server has a replica, so it survives a dispatcher failure.</summary>
 internal class RegistryState
 {
     private const int MaxSubscribersPerEvent = 1000; // Each costs a request for every change of its event.
 
     public Dictionary<string, ServerEntry> Servers { get; init; } = [];
 
-    /// <summary>Whose clock the others follow.</summary>
+    /// <summary>The address of the elected leader, which synchronizes the clocks.</summary>
     public string? Leader { get; set; }
 
     /// <summary>How many elections have begun.</summary>
@@ -103,14 +100,14 @@ internal class RegistryState
     /// <summary>The directory of the score files at the database's last start, or null if it had none.</summary>
     public string? ScoreDirectory { get; set; }
 
-    /// <summary>For each event, who wants to hear of it, and from which front-end.</summary>
+    /// <summary>The push subscriptions, by event name and then by client address.</summary>
     public Dictionary<string, Dictionary<string, PushSubscription>> Subscriptions { get; init; } = [];
 
-    /// <summary>Those that are there, but for dispatchers: front-ends by their ports, then the database.</summary>
+    /// <summary>The election ring, which has the live front ends in port order and then the database.</summary>
     public IEnumerable<ServerEntry> Ring =>
         SortInRingOrder(Servers.Values.Where(server => !server.IsUnresponsive && server.Tier != ServerTier.Dispatcher));
 
-    /// <summary>The first of the dispatchers that are there.</summary>
+    /// <summary>The address of the live dispatcher with the lowest port, which draws the raffle.</summary>
     public string? ActiveDispatcher =>
         SortInRingOrder(Servers.Values.Where(server => !server.IsUnresponsive && server.Tier == ServerTier.Dispatcher))
             .FirstOrDefault()
@@ -119,7 +116,7 @@ internal class RegistryState
     public static IEnumerable<ServerEntry> SortInRingOrder(IEnumerable<ServerEntry> servers) =>
         servers.OrderBy(server => server.Tier).ThenBy(GetPort).ThenBy(server => server.Address, StringComparer.Ordinal);
 
-    /// <summary>Gives what was asked for, if anything; null when that cannot be had.</summary>
+    /// <summary>Applies a command and returns its result, or null if it was rejected or has no result.</summary>
     public string? Apply(RegistryChange command)
     {
         switch (command)
@@ -200,16 +197,22 @@ internal class RegistryState
     }
 }
 
-/// <summary>Finds out who is silent, and which election has stopped. Each server does, so that any may die.</summary>
+/// <summary>
+/// Detects unresponsive servers and stalled elections. Every server runs a detector, so detection does not depend on
+/// any single server.
+/// </summary>
 internal sealed class FailureDetector
 {
-    private const int HeartbeatTimeoutSeconds = 3; // Seconds.
+    private const int HeartbeatTimeoutSeconds = 3;
     private const int ElectionTimeoutSeconds = 10;
 
     private readonly Dictionary<string, (long Heartbeats, int Seconds)> _heartbeatProgressByAddress = [];
     private (long Election, int Seconds) _electionNumberAndAge;
 
-    /// <summary>Gives what the others are to learn. It is called every second in which the cluster answers.</summary>
+    /// <summary>
+    /// Advances the detector by one second and returns the changes to submit. Call it only after a successful
+    /// heartbeat, so that a cluster outage is not mistaken for the failure of other servers.
+    /// </summary>
     public IReadOnlyList<RegistryChange> TickAndDetectTimeouts(RegistryState state)
     {
         var changes = new List<RegistryChange>();

@@ -1,4 +1,4 @@
 namespace Ordo.Olympics.Core;
 
-/// <summary>A request that is refused, with the reason that its client gets.</summary>
+/// <summary>A request has failed. The message is sent to the client.</summary>
 internal sealed class RequestFailedException(string reason) : Exception(reason);

@@ -79,7 +79,7 @@ internal sealed class FileScoreStore : IScoreStore
         }
     }
 
-    /// <summary>The caller holds the table's write lock.</summary>
+    /// <summary>Stores all pending changes in one write. The caller holds the file's write lock.</summary>
     private void FlushPendingWrites(ScoreFileState fileState)
     {
         var batch = new List<(ScoreChange Change, TaskCompletionSource Stored)>();

@@ -3,7 +3,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Olympics.Scores;
 
-/// <summary>Keeps a copy of the replicated scores in the source's JSON files, and imports changed files.</summary>
+/// <summary>Keeps a copy of the replicated scores in JSON files, and imports changed files.</summary>
 /// <remarks>
 /// A file can differ from the cluster for two reasons. The cluster moves on while the database is down, and the file
 /// changes when someone edits it or runs <c>--store files</c>. Timestamps do not show which side is newer, because the

@@ -2,11 +2,11 @@ using Ordo.Client;
 
 namespace Ordo.Olympics.Scores;
 
-/// <summary>A number on the board.</summary>
-/// <param name="Time">When it last changed, in Unix seconds as the interface writes them; null for never.</param>
+/// <summary>One score or medal count.</summary>
+/// <param name="Time">The time of the last update as Unix seconds in text form, or null if there was none.</param>
 internal sealed record ScoreCell(long Value, string? Time);
 
-/// <summary>What becomes of the numbers that stand there.</summary>
+/// <summary>How a change is combined with the existing values.</summary>
 internal enum ScoreChangeKind
 {
     Set,
@@ -45,7 +45,7 @@ internal sealed class Scoreboard : IReplicatedState<ScoreChange, bool>
 {
     private const int MaxRecentUpdates = 200;
 
-    /// <summary>A row is never changed, but another one put in its place: so a reader may keep it.</summary>
+    /// <summary>The rows, by event or team. A change replaces a row, so readers can safely keep the old one.</summary>
     public Dictionary<string, IReadOnlyDictionary<string, ScoreCell>> Rows { get; init; } = [];
 
     /// <summary>The last score or medal that Cacofonix sent.</summary>

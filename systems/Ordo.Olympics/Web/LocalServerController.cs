@@ -3,19 +3,19 @@ using Ordo.Systems;
 namespace Ordo.Olympics.Web;
 
 /// <summary>
-/// How a button of the page reaches the program that started the servers: as a line that a front-end prints for it.
+/// Implements the scoreboard's Kill and Start buttons. A front end prints a command to standard output, and its parent
+/// process, <c>ordo olympics up</c>, executes it.
 /// </summary>
 /// <param name="addresses">Where each server listens, in the order in which they were started.</param>
 internal sealed class LocalServerController(IReadOnlyList<string> addresses)
 {
     private const string CommandPrefix = "Scoreboard command:";
 
-    /// <summary>What a button can say.</summary>
     public static IReadOnlyList<string> ActionNames { get; } = ["kill", "start"];
 
     public static string FormatCommand(string action, string address) => $"{CommandPrefix} {action} {address}";
 
-    /// <summary>Does what a line asks for, if it does.</summary>
+    /// <summary>Kills or restarts a server if the line contains a command. Other lines are ignored.</summary>
     public void ExecuteCommandInOutputLine(string line, ServerProcessGroup servers)
     {
         if (

@@ -7,11 +7,9 @@ using Ordo.Systems.Hosting;
 
 namespace Ordo.Olympics.Web;
 
-/// <summary>
-/// The scoreboard for a browser: its files, what there is to see, and the buttons of a set that runs on one machine.
-/// </summary>
+/// <summary>Serves the static files, the live status and the server controls of the web pages.</summary>
 /// <param name="controlServer">
-/// Ends a server or starts it again (<see cref="LocalServerController"/>); null where that is nobody's business.
+/// Kills or restarts a server (see <see cref="LocalServerController"/>). Null disables the controls.
 /// </param>
 internal sealed class ScoreboardEndpoints(
     IScoreStore store,
@@ -21,13 +19,15 @@ internal sealed class ScoreboardEndpoints(
     Action<string, string>? controlServer
 )
 {
-    /// <summary>How often it looks whether there is something new, once for all who watch.</summary>
+    /// <summary>How long the status is cached. All clients share the cached status.</summary>
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Whoever hears nothing for longer knows that this server is gone.</summary>
+    /// <summary>The longest wait for a change. A page can therefore treat a much longer wait as a failure.</summary>
     private static readonly TimeSpan LongPollTimeout = TimeSpan.FromSeconds(1);
 
-    /// <summary>A page may go on with any front-end when its own is gone.</summary>
+    /// <summary>
+    /// The content security policy allows any HTTP host, so that a page can switch to another front end.
+    /// </summary>
     private static readonly IReadOnlyDictionary<string, RequestDelegate> StaticFileHandlers =
         EmbeddedWebFiles.CreateHandlers(typeof(ScoreboardEndpoints).Assembly, prefix: "Web/", connectSources: "http:");
 
@@ -43,7 +43,7 @@ internal sealed class ScoreboardEndpoints(
     public static bool IsStaticFileRequest(HttpRequest request) =>
         request.Path.Value is "/" or "/cacofonix" || StaticFileHandlers.ContainsKey(request.Path.Value ?? "");
 
-    /// <summary>What answers a request of a browser; null where it is none.</summary>
+    /// <summary>Returns the handler for a request of the web pages, or null for any other request.</summary>
     public RequestDelegate? FindHandler(HttpRequest request) =>
         request.Path.Value! switch
         {
@@ -54,7 +54,7 @@ internal sealed class ScoreboardEndpoints(
             var path => StaticFileHandlers.GetValueOrDefault(path),
         };
 
-    /// <summary>Answers with what there is as soon as it is another version than the asker has.</summary>
+    /// <summary>Sends the status when its version differs from the client's, or when the poll times out.</summary>
     private async Task HandleLongPollAsync(HttpContext context)
     {
         var clientVersion = context.Request.Path.Value!["/watch/".Length..];
@@ -72,7 +72,7 @@ internal sealed class ScoreboardEndpoints(
             .ExecuteAsync(context);
     }
 
-    /// <summary>Somebody has pressed a button: <c>POST /server/kill/ADDRESS</c>, or <c>start</c>.</summary>
+    /// <summary>Handles <c>POST /server/kill/ADDRESS</c> and <c>POST /server/start/ADDRESS</c>.</summary>
     private async Task HandleServerControlAsync(HttpContext context)
     {
         var segments = context.Request.Path.Value!.Split('/');

@@ -54,7 +54,8 @@ internal sealed class ConnectionLimitingTransport(
 
         public override async ValueTask DisposeAsync()
         {
-            await _innerConnection.DisposeAsync(); // This waits for a peer that does not read, so the entry stays until then.
+            // Disposal can wait for a peer that does not read. The connection counts toward the limit until then.
+            await _innerConnection.DisposeAsync();
             entry.Dispose();
             await base.DisposeAsync();
         }

@@ -6,12 +6,12 @@ using Microsoft.Net.Http.Headers;
 
 namespace Ordo.Systems.Hosting;
 
-/// <summary>The files of a page that are embedded in a program.</summary>
+/// <summary>Serves static web files from the embedded resources of an assembly.</summary>
 public static class EmbeddedWebFiles
 {
-    /// <summary>What answers for each file, by its path.</summary>
-    /// <param name="prefix">What stands before their names in the program.</param>
-    /// <param name="connectSources">Whom the page may ask, as its content security policy names them.</param>
+    /// <summary>Creates a handler for each file, keyed by URL path.</summary>
+    /// <param name="prefix">The prefix of the resource names, which is omitted from the paths.</param>
+    /// <param name="connectSources">The <c>connect-src</c> value of the content security policy.</param>
     public static IReadOnlyDictionary<string, RequestDelegate> CreateHandlers(
         Assembly assembly,
         string prefix,
@@ -26,11 +26,13 @@ public static class EmbeddedWebFiles
             );
 
     /// <summary>
-    /// The page loads nothing from elsewhere, runs no other script than its own, and never takes a text for markup.
+    /// Builds a policy that allows only same-origin scripts, styles and images, and prevents scripts from inserting
+    /// strings as HTML.
     /// </summary>
     private static string BuildContentSecurityPolicy(string connectSources) =>
         $"default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src {connectSources}; "
-        + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
+        + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; "
+        + "trusted-types 'none'";
 
     private static RequestDelegate CreateHandler(Assembly assembly, string resource, string policy)
     {

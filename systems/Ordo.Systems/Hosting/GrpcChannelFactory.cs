@@ -2,14 +2,14 @@ using Grpc.Net.Client;
 
 namespace Ordo.Systems.Hosting;
 
-/// <summary>The way to a server of gRPC (cleartext HTTP/2), whoever wrote it.</summary>
+/// <summary>Creates channels to gRPC servers that use HTTP/2 without TLS.</summary>
 public static class GrpcChannelFactory
 {
     private const int DefaultMaxReceiveBytes = 4 * 1024 * 1024;
 
-    /// <summary>Prepares it; a connection is made with the first call, and again after it broke.</summary>
-    /// <param name="handler">How they are made; null for without a proxy.</param>
-    /// <param name="maxReceiveBytes">The longest message it takes.</param>
+    /// <summary>Creates a channel. It connects on the first call, and reconnects after a failure.</summary>
+    /// <param name="handler">The HTTP handler, or null for one that uses no proxy.</param>
+    /// <param name="maxReceiveBytes">The maximum size of a response message.</param>
     public static GrpcChannel Create(
         Uri server,
         SocketsHttpHandler? handler = null,
@@ -19,8 +19,8 @@ public static class GrpcChannelFactory
             server,
             new GrpcChannelOptions
             {
-                // With the handler alone the channel would refuse calls for up to two minutes after connections that
-                // failed.
+                // Passing an HttpClient disables the channel's reconnect backoff, which would reject calls for up to
+                // two minutes after failed connection attempts.
                 HttpClient = new HttpClient(handler ?? new SocketsHttpHandler { UseProxy = false })
                 {
                     Timeout = Timeout.InfiniteTimeSpan,

@@ -16,20 +16,16 @@ using Ordo.Shared;
 
 namespace Ordo.Systems.Hosting;
 
-/// <summary>
-/// The ports of a program, all on Kestrel: bare TCP, HTTP/1.1 for pages, and gRPC with server reflection.
-/// </summary>
+/// <summary>Hosts raw TCP, HTTP/1.1 and gRPC listeners on Kestrel.</summary>
 /// <remarks>
-/// They count connections and hold back whoever does not read; what a handler throws unforeseen is on standard error.
+/// The host limits connections, applies backpressure to slow readers and logs unhandled exceptions to standard error.
 /// Every HTTP request passes <see cref="BrowserPolicy"/> first.
 /// </remarks>
 public sealed class KestrelHost : IAsyncDisposable
 {
-    private const int MaxStreamsPerConnection = 1000; // A client waits with one more.
+    private const int MaxStreamsPerConnection = 1000; // Clients queue any further calls.
 
-    /// <summary>
-    /// A connection of gRPC on which nothing arrives is pinged after this long, and closed when no answer comes.
-    /// </summary>
+    /// <summary>An idle gRPC connection is pinged after this time, and closed if the peer does not respond.</summary>
     private static readonly TimeSpan KeepAlivePingDelay = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan KeepAlivePingTimeout = TimeSpan.FromSeconds(20);
@@ -41,12 +37,12 @@ public sealed class KestrelHost : IAsyncDisposable
     private readonly TimeSpan _shutdownTimeout;
     private WebApplication? _app;
 
-    /// <summary>Prepares ports; nothing listens before <see cref="StartAsync"/>.</summary>
+    /// <summary>Creates a host. No port is opened until <see cref="StartAsync"/> is called.</summary>
     /// <param name="maxConnections">
     /// How many connections may be open. <see cref="InboundConnectionLimiter"/> describes which one is closed to admit another.
     /// </param>
     /// <param name="closeTimeout">
-    /// How long calls that are under way get to end by themselves when the ports close. Default 1 s.
+    /// How long shutdown waits for calls in progress. The default is one second.
     /// </param>
     public KestrelHost(int maxConnections = 10_000, TimeSpan? closeTimeout = null)
     {
@@ -72,7 +68,7 @@ public sealed class KestrelHost : IAsyncDisposable
         ));
     }
 
-    /// <summary>Cancelled when the ports begin to close: streams without an end are to end then.</summary>
+    /// <summary>Canceled when shutdown begins. Long-lived streams must then end.</summary>
     public CancellationToken StoppingToken => _stoppingTokenSource.Token;
 
     /// <summary>The DNS name by which clients reach the ports, if it is not the name of this machine.</summary>
@@ -87,11 +83,11 @@ public sealed class KestrelHost : IAsyncDisposable
     /// <summary>Returns whether a GET request has a side effect. By default none has.</summary>
     public Func<HttpRequest, bool> IsStateChangingGet { get; init; } = _ => false;
 
-    /// <summary>The number of the first port of HTTP or gRPC once it listens.</summary>
+    /// <summary>The port of the first listener. It is available after the host has started.</summary>
     public int FirstHttpPort => new Uri(_app!.Urls.First()).Port;
 
-    /// <summary>The address behind a host name.</summary>
-    /// <exception cref="ListenException">There is none.</exception>
+    /// <summary>Parses an IP address, or resolves a host name to its first IPv4 address.</summary>
+    /// <exception cref="ListenException">The name cannot be resolved.</exception>
     public static IPEndPoint ResolveEndPoint(HostAndPort address)
     {
         if (IPAddress.TryParse(address.Host, out var ip))
@@ -105,14 +101,14 @@ public sealed class KestrelHost : IAsyncDisposable
         }
         catch (SocketException)
         {
-            throw new ListenException($"{address} cannot be listened on: no address of that name was found.");
+            throw new ListenException($"Cannot listen on {address}, because the host name cannot be resolved.");
         }
     }
 
     /// <summary>
-    /// For who starts several servers: one line says that a port is taken, where each would say its own.
+    /// Checks the ports of several servers before they start, so that a conflict is reported only once.
     /// </summary>
-    /// <exception cref="ListenException">A port is taken, or is none of this machine.</exception>
+    /// <exception cref="ListenException">A port is in use, or an address is not local.</exception>
     public static void EnsurePortsFree(IEnumerable<IPEndPoint> addresses)
     {
         if (
@@ -130,17 +126,19 @@ public sealed class KestrelHost : IAsyncDisposable
     public static void MarkConnectionActive(ConnectionContext connection) =>
         connection.Features.Get<InboundConnectionLimiter.Entry>()!.MarkActive();
 
-    /// <summary>A port on which a function serves each connection.</summary>
+    /// <summary>Adds a raw TCP listener that calls a function for each connection.</summary>
     /// <remarks>The function calls <see cref="MarkConnectionActive"/> for each valid request.</remarks>
-    /// <param name="displayName">The address as messages name it; null for the address itself.</param>
+    /// <param name="displayName">The name to use in error messages. The default is the address.</param>
     public void ListenTcp(IPEndPoint address, ConnectionDelegate handler, string? displayName = null) =>
         Listen(address, displayName, listen => listen.Use(_ => handler));
 
-    /// <summary>A port of HTTP/1.1, which answers what is given to <see cref="MapRoutes"/>.</summary>
+    /// <summary>Adds an HTTP/1.1 listener for the routes of <see cref="MapRoutes"/>.</summary>
     public void ListenHttp(IPEndPoint address, string? displayName = null) =>
         Listen(address, displayName, listen => listen.Protocols = HttpProtocols.Http1);
 
-    /// <summary>A port of gRPC (cleartext HTTP/2), on which the services of <see cref="AddGrpcService"/> answer.</summary>
+    /// <summary>
+    /// Adds a cleartext HTTP/2 listener for the services of <see cref="AddGrpcService"/> and for server reflection.
+    /// </summary>
     public void ListenGrpc(IPEndPoint address, string? displayName = null)
     {
         _builder.WebHost.ConfigureKestrel(kestrel =>
@@ -148,15 +146,16 @@ public sealed class KestrelHost : IAsyncDisposable
             kestrel.Limits.Http2.MaxStreamsPerConnection = MaxStreamsPerConnection;
             kestrel.Limits.Http2.KeepAlivePingDelay = KeepAlivePingDelay;
             kestrel.Limits.Http2.KeepAlivePingTimeout = KeepAlivePingTimeout;
-            kestrel.Limits.MinResponseDataRate = null; // A stream may stand still as long as it likes; pings find out who is gone.
+            // A stream may stall indefinitely. Keep-alive pings detect dead peers instead.
+            kestrel.Limits.MinResponseDataRate = null;
         });
         _builder.Services.AddGrpcReflection();
         _routeMappers.Add(app => app.MapGrpcReflectionService());
         Listen(address, displayName, listen => listen.Protocols = HttpProtocols.Http2);
     }
 
-    /// <summary>Adds a service of gRPC.</summary>
-    /// <param name="maxReceiveBytes">The longest message it takes.</param>
+    /// <summary>Adds a gRPC service.</summary>
+    /// <param name="maxReceiveBytes">The maximum size of a request message.</param>
     public void AddGrpcService<TService>(TService service, int maxReceiveBytes)
         where TService : class
     {
@@ -167,14 +166,13 @@ public sealed class KestrelHost : IAsyncDisposable
         _routeMappers.Add(app => app.MapGrpcService<TService>());
     }
 
-    /// <summary>Adds what answers requests over HTTP.</summary>
+    /// <summary>Registers a callback that adds HTTP routes when the host starts.</summary>
     public void MapRoutes(Action<WebApplication> map) => _routeMappers.Add(map);
 
-    /// <summary>Changes the limits of HTTP.</summary>
     public void ConfigureLimits(Action<KestrelServerLimits> configure) =>
         _builder.WebHost.ConfigureKestrel(kestrel => configure(kestrel.Limits));
 
-    /// <exception cref="ListenException">A port is taken, or is none of this machine.</exception>
+    /// <exception cref="ListenException">A port is in use, or an address is not local.</exception>
     /// <exception cref="CommandException">The allowed hosts or origins contain an invalid entry.</exception>
     public async Task StartAsync(CancellationToken cancellation = default)
     {
@@ -200,13 +198,14 @@ public sealed class KestrelHost : IAsyncDisposable
         }
         catch (Exception failure) when (failure is IOException or SocketException)
         {
-            await _app.DisposeAsync(); // It may hold some of the ports, and would look like whoever has taken them.
+            // Release the ports that were already bound. Otherwise the diagnosis would report them as in use.
+            await _app.DisposeAsync();
             _app = null;
             throw ToListenException(failure);
         }
     }
 
-    /// <summary>Takes no more calls, and gives those under way a moment to end.</summary>
+    /// <summary>Stops accepting calls, and waits up to the shutdown timeout for calls in progress.</summary>
     public async Task StopAsync()
     {
         await _stoppingTokenSource.CancelAsync();
@@ -214,7 +213,7 @@ public sealed class KestrelHost : IAsyncDisposable
         await (_app?.StopAsync(timeout.Token) ?? Task.CompletedTask);
     }
 
-    /// <summary>Stops, unless that is done, and frees the ports.</summary>
+    /// <summary>Stops the host if it is still running, and releases the ports.</summary>
     public async ValueTask DisposeAsync()
     {
         if (!_stoppingTokenSource.IsCancellationRequested)
@@ -238,12 +237,12 @@ public sealed class KestrelHost : IAsyncDisposable
             .Select(port => LocalPorts.CheckCanListen(port.Key, port.Value))
             .FirstOrDefault(error => error is not null)
             ?? new ListenException(
-                $"{failure.GetBaseException().Message.TrimEnd('.')}: try again, or choose another port."
-            ); // It is free by now.
+                $"{failure.GetBaseException().Message.TrimEnd('.')}. Try again, or choose another port."
+            ); // The port has become free since the failure.
     }
 }
 
-/// <summary>The lifetime of a host within a verb: signals are the verb's business.</summary>
+/// <summary>A host lifetime that leaves signal handling to the CLI command.</summary>
 public sealed class NoOpHostLifetime : IHostLifetime
 {
     public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;

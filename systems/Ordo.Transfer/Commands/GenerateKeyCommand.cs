@@ -3,14 +3,14 @@ using Ordo.Transfer.Keys;
 
 namespace Ordo.Transfer.Commands;
 
-/// <summary><c>ordo transfer key</c>: makes a key for <c>--key-file</c>.</summary>
+/// <summary>Implements <c>ordo transfer key</c>.</summary>
 internal static class GenerateKeyCommand
 {
     public static CliCommand Create()
     {
         var command = new CliCommand(
             "key",
-            "Prints a new key. Put it into a file that only you may read, and give both sides the same.",
+            "Prints a new encryption key. Save it in a private file, and pass that file to --key-file on both sides.",
             "(umask 077; ordo transfer key > secret.key)"
         );
         command.SetAction(_ =>

@@ -2,14 +2,15 @@ using System.CommandLine;
 
 namespace Ordo.Transfer.Commands;
 
-/// <summary><c>--key-file</c>, on both sides of a transfer.</summary>
+/// <summary>The <c>--key-file</c> option of the send and receive commands.</summary>
 internal static class KeyFileOption
 {
     public static Option<string?> Create() =>
         new("--key-file")
         {
             Description =
-                "A file with the key that both sides have: what is sent is sealed with it (AES-256-GCM), and nothing else is taken. 'ordo transfer key' makes one.",
+                "Require AES-256-GCM encryption with the key in this file. Both sides need the same key. "
+                + "Create one with 'ordo transfer key'.",
             HelpName = "FILE",
         };
 }

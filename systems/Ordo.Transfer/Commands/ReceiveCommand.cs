@@ -12,19 +12,17 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Commands;
 
-/// <summary><c>ordo transfer receive PORT</c>: takes files from many senders at once.</summary>
+/// <summary>Implements <c>ordo transfer receive PORT</c>.</summary>
 internal static class ReceiveCommand
 {
     private const string DefaultHost = "127.0.0.1";
 
     /// <summary>
-    /// Senders at most: each classic one has an open file, and a process may mostly have some thousand.
+    /// Each stop-and-wait session has an open file, and processes are often limited to a few thousand.
     /// </summary>
     private const int MaxSessionsUpperBound = 4096;
 
-    /// <summary>
-    /// For a program that wants every line of JSON: they wait for it, in some ten MB, and at the end for five seconds.
-    /// </summary>
+    /// <summary>Programs need every JSON line, so the queue is large and has time to drain during shutdown.</summary>
     private static readonly LinePrinterOptions JsonPrinterOptions = new()
     {
         MaxQueuedLines = 65_536,
@@ -33,7 +31,7 @@ internal static class ReceiveCommand
         FlushOnDisposeTimeout = TimeSpan.FromSeconds(5),
     };
 
-    /// <summary>The others are for looking at: of those that nobody reads in time the latest are kept.</summary>
+    /// <summary>Text output is informational, so the oldest lines are dropped if the reader is too slow.</summary>
     private static readonly LinePrinterOptions TextPrinterOptions = new()
     {
         FormatDropNotice = TextReceiverReporter.FormatDroppedLinesNotice,
@@ -41,51 +39,53 @@ internal static class ReceiveCommand
 
     public static CliCommand Create()
     {
-        var port = CliOptions.PortArgument("Where to listen.");
+        var port = CliOptions.PortArgument("The UDP port to listen on.");
         var directory = new Option<string>("--dir")
         {
-            Description = "Where files go; it is created when it is missing. Default: the working directory.",
+            Description = "The directory for received files, created if necessary. Default: the working directory.",
             HelpName = "DIR",
             DefaultValueFactory = _ => ".",
         };
         var host = new Option<string>("--host")
         {
-            Description = $"The address to listen on; 0.0.0.0 is every one of IPv4. Default {DefaultHost}.",
+            Description = $"The address to listen on. Use 0.0.0.0 for all IPv4 interfaces. Default: {DefaultHost}.",
             HelpName = "ADDRESS",
             DefaultValueFactory = _ => DefaultHost,
         };
         var overwrite = new Option<bool>("--overwrite")
         {
-            Description =
-                "Let a file take the place of one that bears its name; without it the new one becomes NAME.1, NAME.2, …",
+            Description = "Replace existing files. By default, the new file is stored as NAME.1, NAME.2 and so on.",
         };
         var hidden = new Option<bool>("--allow-hidden")
         {
             Description =
-                "Take names with a part that begins with a dot, such as .bashrc or .ssh/authorized_keys; without it they are refused.",
+                "Accept file and directory names that begin with a dot, such as .bashrc or .ssh/authorized_keys.",
         };
         var maxSize = CliOptions.IntegerOption(
             "--max-size",
-            "The largest file that is taken, in bytes. Default: what the disk has room for.",
+            "The maximum file size in bytes. Default: limited only by free disk space.",
             0,
             long.MaxValue
         );
         var maxSessions = CliOptions.IntegerOption(
             "--max-sessions",
-            $"How many senders are served at a time; classic ones have the room that those of the fast mode leave, for whom there is memory for {new FastReceiverOptions().MaxSessionsByMemory}. Default {StopAndWaitReceiverOptions.DefaultMaxSessions}.",
+            "The maximum number of concurrent senders. Fast-mode senders have priority, and memory limits them to "
+                + $"{new FastReceiverOptions().MaxSessionsByMemory}. "
+                + $"Default: {StopAndWaitReceiverOptions.DefaultMaxSessions}.",
             1,
             MaxSessionsUpperBound
         );
-        var fsync = new Option<bool>("--fsync") { Description = "Acknowledge a file once it is on the disk itself." };
+        var fsync = new Option<bool>("--fsync") { Description = "Flush each file to disk before acknowledging it." };
         var stopAndWait = new Option<bool>("--classic")
         {
-            Description = "Speak only the classic protocol, with other receivers of Ordo too.",
+            Description = "Use only the stop-and-wait protocol, even if the sender supports fast mode.",
         };
         var keyFile = KeyFileOption.Create();
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "receive",
-            "Receives files over UDP from 'ordo transfer send' and from clients of the classic protocol, until Ctrl-C. A file appears in the directory once it is whole.",
+            "Receives files over UDP from 'ordo transfer send' or any stop-and-wait client until you press Ctrl-C. "
+                + "A file appears in the directory when it is complete.",
             "ordo transfer receive 7600",
             "ordo transfer receive 7600 --host 0.0.0.0 --dir inbox --max-size 1000000000",
             "ordo transfer receive 7600 --dir inbox --json"
@@ -108,7 +108,7 @@ internal static class ReceiveCommand
             {
                 if (parseResult.GetRequiredValue(directory).Length == 0)
                 {
-                    throw new CommandException("--dir must name a folder, not ''.", CommandException.UsageExitCode);
+                    throw new CommandException("--dir must not be empty.", CommandException.UsageExitCode);
                 }
 
                 var local = ParseEndPoint(parseResult.GetRequiredValue(host), parseResult.GetRequiredValue(port));
@@ -116,7 +116,7 @@ internal static class ReceiveCommand
                 if (key is not null && parseResult.GetValue(stopAndWait))
                 {
                     throw new CommandException(
-                        "the classic protocol has no keys: leave out --classic or --key-file.",
+                        "The stop-and-wait protocol does not support encryption. Remove --classic or --key-file.",
                         CommandException.UsageExitCode
                     );
                 }
@@ -173,7 +173,7 @@ internal static class ReceiveCommand
             options.SupportsFastMode ? new FastReceiver(port, inbox, reporter, fastOptions) : null
         );
         using var signals = new ShutdownSignals(receiver.Stop);
-        warn($"files from {port.LocalEndPoint} go to '{inbox.Directory}'; Ctrl-C ends it.");
+        warn($"Listening on {port.LocalEndPoint} and storing files in '{inbox.Directory}'. Press Ctrl-C to stop.");
         await Task.Run(receiver.Run);
         return 0;
     }
@@ -187,7 +187,7 @@ internal static class ReceiveCommand
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             throw new CommandException(
-                $"there can be no directory '{inboxOptions.Directory}' for files: {exception.Message}"
+                $"Cannot create or open the directory '{inboxOptions.Directory}': {exception.Message}"
             );
         }
     }

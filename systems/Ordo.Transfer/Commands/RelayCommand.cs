@@ -6,37 +6,37 @@ using Ordo.Transfer.Relay;
 
 namespace Ordo.Transfer.Commands;
 
-/// <summary>
-/// <c>ordo transfer relay PORT HOST:PORT</c>: a bad network between a client and a server, to try what they do in one.
-/// </summary>
+/// <summary>Implements <c>ordo transfer relay PORT HOST:PORT</c>, which simulates an unreliable network.</summary>
 internal static class RelayCommand
 {
     private const double PercentScale = 100;
 
     public static CliCommand Create()
     {
-        var port = CliOptions.PortArgument("Where to listen, on this machine only.");
-        var server = CliOptions.AddressArgument("server", "Where datagrams go on to; any server that speaks UDP.");
-        var loss = CreatePercentOption("--loss", "How many of 100 datagrams are lost, each way. Default 0.");
+        var port = CliOptions.PortArgument("The UDP port to listen on. The relay uses only the loopback address.");
+        var server = CliOptions.AddressArgument("server", "The UDP server to forward datagrams to.");
+        var loss = CreatePercentOption("--loss", "The percentage of datagrams to drop in each direction. Default: 0.");
         var reorder = CreatePercentOption(
             "--reorder",
-            "How many of 100 are held back by 5 ms, so that later ones overtake them. Default 0."
+            "The percentage of datagrams to delay by 5 ms, so that they arrive out of order. Default: 0."
         );
         var roundTrip = CliOptions.IntegerOption(
             "--rtt",
-            "The round trip it adds, in milliseconds. Default 0.",
+            "The round-trip time to add, in milliseconds. Default: 0.",
             0,
             60_000
         );
         var rate = CliOptions.IntegerOption(
             "--rate",
-            "How many bytes a second pass each way; more wait 100 ms at most, and are lost then. Default: no limit.",
+            "The rate limit in bytes per second for each direction. Datagrams that would wait more than 100 ms "
+                + "are dropped. Default: no limit.",
             1_000,
             long.MaxValue
         );
         var command = new CliCommand(
             "relay",
-            "Passes datagrams on and does to them what a bad network does: loses, delays and reorders. For trying a transfer, also of other programs, until Ctrl-C.",
+            "Runs a UDP proxy that drops, delays and reorders datagrams until you press Ctrl-C. "
+                + "Use it to test any UDP program on an unreliable network.",
             "ordo transfer relay 7601 127.0.0.1:7600 --loss 5 --rtt 20",
             "ordo transfer relay 7601 127.0.0.1:7600 --rate 10000000 --reorder 2"
         )
@@ -71,19 +71,19 @@ internal static class RelayCommand
         if (options.ListenEndPoint.Equals(options.ServerEndPoint))
         {
             throw new CommandException(
-                $"the relay at {options.ListenEndPoint} would send to itself: name the server's port.",
+                $"The relay at {options.ListenEndPoint} would send to itself. Use a different port than the server.",
                 CommandException.UsageExitCode
             );
         }
 
         using var relay = SocketHelpers.OpenListener(() => new LossyUdpRelay(options), options.ListenEndPoint);
         using var signals = new ShutdownSignals(relay.Stop);
-        StandardError.WriteLine($"datagrams to {relay.LocalEndPoint} go to {options.ServerEndPoint}; Ctrl-C ends it.");
+        StandardError.WriteLine($"Forwarding {relay.LocalEndPoint} to {options.ServerEndPoint}. Press Ctrl-C to stop.");
         await Task.Run(relay.Run);
         StandardError.WriteLine(
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"{relay.ForwardedCount} datagrams passed, {relay.DroppedCount} did not."
+                $"Forwarded {relay.ForwardedCount} datagrams and dropped {relay.DroppedCount}."
             )
         );
         return 0;

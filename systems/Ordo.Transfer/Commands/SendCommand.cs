@@ -9,38 +9,40 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Commands;
 
-/// <summary><c>ordo transfer send HOST:PORT FILE [NAME]</c>: sends files and folders.</summary>
+/// <summary>Implements <c>ordo transfer send HOST:PORT FILE [NAME]</c>.</summary>
 internal static class SendCommand
 {
     public static CliCommand Create()
     {
-        var server = CliOptions.AddressArgument("server", "Who gets the file.");
+        var server = CliOptions.AddressArgument("server", "The address of the receiver.");
         var paths = new Argument<string[]>("file")
         {
             Description =
-                "The file, and what to call it there; without a NAME it keeps its own. With --all every word is a file or a folder. Of a folder its files are sent; links, pipes and devices in it are left out.",
+                "The file or directory to send, and optionally its name on the receiver. With --all, every argument "
+                + "is a path to send. Links, pipes and devices inside a directory are skipped.",
             HelpName = "FILE [NAME]",
             Arity = ArgumentArity.OneOrMore,
         };
         var all = new Option<bool>("--all", "-a")
         {
-            Description = "Send every file and folder that is named, each under its own name.",
+            Description = "Send all listed files and directories under their own names.",
         };
         var stopAndWait = new Option<bool>("--classic")
         {
-            Description = "Speak only the classic protocol, with a receiver of Ordo too.",
+            Description = "Use only the stop-and-wait protocol, even if the receiver supports fast mode.",
         };
         var keyFile = KeyFileOption.Create();
         var timeout = CliOptions.SecondsOption(
             "--timeout",
-            "How long to wait for a receiver that says nothing, in the fast mode. Default 30.",
+            "The number of seconds to wait for an unresponsive receiver in fast mode. Default: 30.",
             0.5,
             86_400
         );
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "send",
-            "Sends a file over UDP to 'ordo transfer receive', or to a server of the classic protocol. It ends with exit code 0 when the other side has all of it.",
+            "Sends files over UDP to 'ordo transfer receive' or any stop-and-wait server. "
+                + "Exits with code 0 if the receiver has every file.",
             "ordo transfer send 127.0.0.1:7600 photo.jpg",
             "ordo transfer send 127.0.0.1:7600 photo.jpg holiday.jpg",
             "ordo transfer send 127.0.0.1:7600 photo.jpg --key-file secret.key",
@@ -64,7 +66,7 @@ internal static class SendCommand
             if (key is not null && parseResult.GetValue(stopAndWait))
             {
                 throw new CommandException(
-                    "the classic protocol has no keys: leave out --classic or --key-file.",
+                    "The stop-and-wait protocol does not support encryption. Remove --classic or --key-file.",
                     CommandException.UsageExitCode
                 );
             }

@@ -4,11 +4,11 @@ using Ordo.CommandLine;
 
 namespace Ordo.Transfer.Commands;
 
-/// <summary>Addresses of the command line as sockets take them; what is wrong with one is a line.</summary>
+/// <summary>Resolves and binds addresses, and converts socket errors to command-line errors.</summary>
 internal static class SocketHelpers
 {
-    /// <summary>The address of a host: of IPv4 when it has one, as the published server listens there.</summary>
-    /// <exception cref="CommandException">There is no such host.</exception>
+    /// <summary>Resolves a host. IPv4 is preferred because the original lab's server supports only IPv4.</summary>
+    /// <exception cref="CommandException">The host cannot be resolved.</exception>
     public static IPEndPoint ResolveEndPoint(HostAndPort target)
     {
         try
@@ -20,12 +20,12 @@ internal static class SocketHelpers
         }
         catch (SocketException exception)
         {
-            throw new CommandException($"'{target.Host}' is no host that is known here: {exception.Message}.");
+            throw new CommandException($"Cannot resolve the host '{target.Host}': {exception.Message}.");
         }
     }
 
-    /// <summary>Opens what listens on a port.</summary>
-    /// <exception cref="CommandException">The port is taken, or is none of this machine.</exception>
+    /// <summary>Opens a listener with the given factory.</summary>
+    /// <exception cref="CommandException">The port is in use, or the address cannot be bound.</exception>
     public static T OpenListener<T>(Func<T> open, IPEndPoint local)
     {
         try
@@ -36,8 +36,8 @@ internal static class SocketHelpers
         {
             throw new CommandException(
                 exception.SocketErrorCode == SocketError.AddressAlreadyInUse
-                    ? $"UDP port {local} is taken: stop what listens there, or choose another port."
-                    : $"UDP port {local} cannot be had: {exception.Message}."
+                    ? $"UDP port {local} is taken. Stop the process that uses it, or choose another port."
+                    : $"Cannot listen on UDP port {local}: {exception.Message}."
             );
         }
     }

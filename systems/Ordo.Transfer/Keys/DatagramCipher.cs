@@ -5,11 +5,12 @@ using Ordo.Transfer.Core.Wire;
 namespace Ordo.Transfer.Keys;
 
 /// <summary>
-/// Seals the bodies of one direction's datagrams with AES-256-GCM (NIST SP 800-38D); without a key it does nothing.
+/// Encrypts the datagram bodies of one direction with AES-256-GCM (NIST SP 800-38D). Without a key, it leaves them
+/// unchanged.
 /// </summary>
 /// <remarks>
-/// What stands before the body is authenticated with it. The packet number is the nonce: no two datagrams under one key
-/// have the same.
+/// The bytes before the body are authenticated as associated data. The packet number is the GCM nonce, so it must never
+/// be reused with the same key.
 /// </remarks>
 internal sealed class DatagramCipher : IDisposable
 {
@@ -23,20 +24,24 @@ internal sealed class DatagramCipher : IDisposable
 
     public int OverheadBytes => _aesGcm is null ? 0 : TagSize;
 
-    /// <summary>For the greeting of a sender, whose nonce alone is known.</summary>
+    /// <summary>
+    /// Creates the cipher for handshake requests, which are sent before the receiver's nonce is known.
+    /// </summary>
     public static DatagramCipher ForHandshake(PreSharedKey? key, Nonce senderNonce) =>
         CreateWithDerivedKey(key, senderNonce, default, "ordo transfer 1 hello"u8);
 
-    /// <summary>For what the sender of a session sends.</summary>
+    /// <summary>Creates the cipher for datagrams from the sender.</summary>
     public static DatagramCipher ForSender(PreSharedKey? key, Nonce senderNonce, Nonce receiverNonce) =>
         CreateWithDerivedKey(key, senderNonce, receiverNonce, "ordo transfer 1 sender"u8);
 
-    /// <summary>For what the receiver of a session sends.</summary>
+    /// <summary>Creates the cipher for datagrams from the receiver.</summary>
     public static DatagramCipher ForReceiver(PreSharedKey? key, Nonce senderNonce, Nonce receiverNonce) =>
         CreateWithDerivedKey(key, senderNonce, receiverNonce, "ordo transfer 1 receiver"u8);
 
-    /// <summary>Seals a datagram in its place.</summary>
-    /// <param name="datagram">The whole of it, with <see cref="OverheadBytes"/> bytes of room at its end.</param>
+    /// <summary>Encrypts the body in place.</summary>
+    /// <param name="datagram">
+    /// The whole datagram, with <see cref="OverheadBytes"/> bytes reserved at the end for the tag.
+    /// </param>
     public void Encrypt(Span<byte> datagram, int bodyOffset, ulong packetNumber)
     {
         if (_aesGcm is not null)
@@ -54,9 +59,8 @@ internal sealed class DatagramCipher : IDisposable
         }
     }
 
-    /// <summary>Opens a datagram.</summary>
-    /// <param name="buffer">At least as large as the datagram; may get the body.</param>
-    /// <returns>False when it was not sealed with this key.</returns>
+    /// <summary>Decrypts the body. Returns false if authentication fails.</summary>
+    /// <param name="buffer">Space for the plaintext, at least as large as the datagram.</param>
     public bool TryDecrypt(
         ReadOnlySpan<byte> datagram,
         int bodyOffset,
@@ -119,7 +123,7 @@ internal sealed class DatagramCipher : IDisposable
         return new DatagramCipher(new AesGcm(bytes, TagSize));
     }
 
-    /// <summary>What stands before the body, but for the checksum, which is written last.</summary>
+    /// <summary>Copies the bytes before the body and zeroes the checksum, which is computed after encryption.</summary>
     private static Span<byte> GetAssociatedData(ReadOnlySpan<byte> datagram, int bodyOffset, Span<byte> buffer)
     {
         datagram[..bodyOffset].CopyTo(buffer);

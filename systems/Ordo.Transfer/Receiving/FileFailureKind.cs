@@ -3,28 +3,25 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Receiving;
 
-/// <summary>Why a file was given up.</summary>
+/// <summary>The reason why a file was not stored.</summary>
 internal enum FileFailureKind
 {
-    /// <summary>It may not be stored, or there is no room for it.</summary>
+    /// <summary>The name or size is not allowed, or the disk has too little space.</summary>
     Rejected,
 
-    /// <summary>The disk could not take it.</summary>
+    /// <summary>An I/O error occurred.</summary>
     WriteFailed,
 
-    /// <summary>It is not what the sender has.</summary>
+    /// <summary>The content does not match the sender's digest.</summary>
     DigestMismatch,
 
-    /// <summary>
-    /// Its transfer broke off: the sender says nothing, has begun anew, or is not waited for at the end of the
-    /// receiver.
-    /// </summary>
+    /// <summary>The sender stopped or restarted, or the receiver shut down.</summary>
     Interrupted,
 }
 
-/// <summary>The line for people about a file that was given up.</summary>
 internal static class FileFailureKindExtensions
 {
     public static string FormatMessage(this FileFailureKind kind, PeerEndPoint from, string name, string reason) =>
-        $"'{name}' from {from.FormatAddress()}:{from.Port} is {(kind == FileFailureKind.Rejected ? "refused" : "not stored")}: {reason}.";
+        $"{(kind == FileFailureKind.Rejected ? "Rejected" : "Failed to store")} '{name}' "
+        + $"from {from.FormatAddress()}:{from.Port}: {reason}.";
 }

@@ -7,10 +7,10 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Receiving;
 
-/// <summary>Receives files on one port, by one loop that owns the port and the machines of the protocols.</summary>
+/// <summary>The receiver's event loop, which owns the state machines of both protocols on one socket.</summary>
 internal sealed class FileReceiver : IDisposable
 {
-    /// <summary>How often to look for day-old leftovers of broken transfers, which reads the whole directory.</summary>
+    /// <summary>Cleanup is infrequent because it scans the whole directory.</summary>
     private static readonly TimeSpan PartialFileCleanupInterval = TimeSpan.FromHours(1);
 
     private readonly UdpSocket _udpSocket;
@@ -19,9 +19,9 @@ internal sealed class FileReceiver : IDisposable
     private Instant _nextCleanupAt = MonotonicClock.Now + PartialFileCleanupInterval;
     private volatile bool _isStopRequested;
 
-    /// <summary>Makes it; <see cref="Run"/> starts it.</summary>
-    /// <param name="port">The port, which remains the caller's.</param>
-    /// <param name="fast">What takes all other datagrams; without it those of the fast mode are ignored.</param>
+    /// <summary>Creates the receiver. Call <see cref="Run"/> to start it.</summary>
+    /// <param name="port">The socket. The caller must dispose of it.</param>
+    /// <param name="fast">The handler for fast-mode datagrams, or null to ignore them.</param>
     public FileReceiver(
         UdpSocket port,
         Inbox inbox,
@@ -35,7 +35,7 @@ internal sealed class FileReceiver : IDisposable
         reporter.OnReady();
     }
 
-    /// <summary>Receives until <see cref="Stop"/>. It takes the calling thread.</summary>
+    /// <summary>Runs on the calling thread until <see cref="Stop"/> is called.</summary>
     public void Run()
     {
         while (!_isStopRequested)

@@ -3,12 +3,11 @@ using Ordo.Transfer.Core.StopAndWait;
 
 namespace Ordo.Transfer.Receiving;
 
-/// <summary>Where a receiver tells what happens. It must not wait for whoever reads it.</summary>
+/// <summary>Reports the receiver's events. Implementations must not block.</summary>
 internal interface IReceiverReporter
 {
     void OnReady();
 
-    /// <summary>Something happened in a session of the classic protocol.</summary>
     void OnStopAndWaitSessionEvent(
         StopAndWaitSessionEvent sessionEvent,
         PeerEndPoint from,
@@ -16,16 +15,14 @@ internal interface IReceiverReporter
         long received
     );
 
-    /// <summary>A file stands in the directory.</summary>
-    /// <param name="isFastMode">Whether it came in the fast mode.</param>
     void OnFileStored(PeerEndPoint from, string requestedName, string name, long size, bool isFastMode);
 
     /// <summary>
-    /// A file is given up; of a classic one that was <see cref="FileFailureKind.Interrupted"/>, <see cref="OnStopAndWaitSessionEvent"/> tells.
+    /// Reports a file that was not stored. Interrupted stop-and-wait transfers are reported through
+    /// <see cref="OnStopAndWaitSessionEvent"/> instead.
     /// </summary>
-    /// <param name="reason">Why in words, as the end of a sentence without its full stop.</param>
+    /// <param name="reason">The reason, as a clause without a final period.</param>
     void OnFileFailed(FileFailureKind kind, PeerEndPoint from, string requestedName, long size, string reason);
 
-    /// <summary>Something is to be known by whoever runs the receiver, as one line.</summary>
     void Warn(string line);
 }

@@ -5,14 +5,14 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Receiving;
 
-/// <summary>Prints a line of JSON for each file that is stored or given up.</summary>
+/// <summary>Prints one JSON line for each stored or failed file.</summary>
 internal sealed class JsonReceiverReporter(Action<string> print, Action<string> warn) : IReceiverReporter
 {
     private const string InterruptedEventName = "interrupted";
 
     public void OnReady()
     {
-        // Only files have lines.
+        // The JSON output has no event for startup.
     }
 
     public void OnStopAndWaitSessionEvent(
@@ -22,7 +22,7 @@ internal sealed class JsonReceiverReporter(Action<string> print, Action<string> 
         long received
     )
     {
-        // Whoever begins something else before a byte has come has changed his mind, which is nobody's file.
+        // A session that was replaced before any data arrived does not count as a failed file.
         if (
             sessionEvent == StopAndWaitSessionEvent.TimedOut
             || (sessionEvent == StopAndWaitSessionEvent.Replaced && received > 0)
@@ -30,8 +30,8 @@ internal sealed class JsonReceiverReporter(Action<string> print, Action<string> 
         {
             var reason =
                 sessionEvent == StopAndWaitSessionEvent.TimedOut
-                    ? "its sender says nothing any more"
-                    : "its sender has begun another";
+                    ? "the sender stopped responding"
+                    : "the sender started another transfer";
             print(
                 JsonText.Serialize(
                     new
@@ -82,7 +82,6 @@ internal sealed class JsonReceiverReporter(Action<string> print, Action<string> 
         }
     }
 
-    /// <summary>The line that stands for lines nobody has read in time.</summary>
     public static string FormatDroppedLinesNotice(long lines) =>
         JsonText.Serialize(new { @event = "lines-dropped", lines });
 

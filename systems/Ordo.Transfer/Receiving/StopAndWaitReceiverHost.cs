@@ -7,19 +7,16 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Receiving;
 
-/// <summary>
-/// Does what the machine of the classic protocol wants, on the port, in the directory and on the console.
-/// </summary>
-/// <remarks>It belongs to the loop, as the machine does.</remarks>
+/// <summary>Performs the network, disk and console I/O for a <see cref="StopAndWaitReceiver"/>.</summary>
+/// <remarks>Only the event loop may use this class.</remarks>
 internal sealed class StopAndWaitReceiverHost : IStopAndWaitReceiverEffects, IDisposable
 {
-    /// <summary>Strangers are told about at most this often: any number of datagrams may come from them.</summary>
+    /// <summary>Rate-limits warnings, so that unwanted datagrams cannot flood the output.</summary>
     private static readonly TimeSpan MinWarningInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>An empty file needs one datagram: faster than this they are no files of clients.</summary>
+    /// <summary>Rate-limits empty files, because a single forged datagram can create one.</summary>
     private static readonly TimeSpan MinEmptyFileInterval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>So much room is set aside at a time.</summary>
     private const long DiskReservationIncrement = 1 << 20;
 
     private readonly UdpSocket _udpSocket;
@@ -52,7 +49,7 @@ internal sealed class StopAndWaitReceiverHost : IStopAndWaitReceiverEffects, IDi
         {
             if (!_acceptedFilesBySessionId.Remove(result.SessionId, out var file))
             {
-                continue; // Given up meanwhile.
+                continue; // The file was discarded before its result arrived.
             }
 
             _inbox.ReleaseDiskReservation(file.ReservedDiskBytes);
@@ -76,8 +73,7 @@ internal sealed class StopAndWaitReceiverHost : IStopAndWaitReceiverEffects, IDi
     }
 
     /// <summary>
-    /// Has leftovers of broken transfers in both modes removed, by the thread that writes files, since it takes a
-    /// while.
+    /// Queues the cleanup for both protocols on the writer thread, because scanning the directory is slow.
     /// </summary>
     public void QueueStalePartialFileCleanup() => _fileWriter.QueueStalePartialFileCleanup();
 
@@ -95,7 +91,7 @@ internal sealed class StopAndWaitReceiverHost : IStopAndWaitReceiverEffects, IDi
             ) || !_inbox.TryReserveDiskSpace(start.FileSize, out error)
         )
         {
-            // A sender that goes on in the fast mode hears it there, and so does whoever reads these lines.
+            // Fast mode reports its own rejections, so skip the report if the sender is about to switch.
             if (
                 (!start.SupportsFastMode || !_supportsFastMode)
                 && _rejectionReportDeduplicator.TryAdd(MonotonicClock.Now, from, start)
@@ -107,14 +103,14 @@ internal sealed class StopAndWaitReceiverHost : IStopAndWaitReceiverEffects, IDi
             return false;
         }
 
-        // There is room now; it is set aside as bytes come, since a start costs nothing, and anybody can forge it.
+        // The reservation only checked for space. Start messages can be forged, so reserve space as data arrives.
         _inbox.ReleaseDiskReservation(start.FileSize);
         if (
             (start.FileSize == 0 && MonotonicClock.Now < _nextEmptyFileAllowedAt)
             || !_fileWriter.TryBeginFile(sessionId, name)
         )
         {
-            return false; // The client repeats its start.
+            return false; // The client will retry.
         }
 
         _nextEmptyFileAllowedAt =
@@ -132,7 +128,7 @@ internal sealed class StopAndWaitReceiverHost : IStopAndWaitReceiverEffects, IDi
                 Math.Min(DiskReservationIncrement, file.Size - file.WrittenBytes) - file.ReservedDiskBytes;
             if (!_inbox.TryReserveDiskSpace(additionalBytes, out var error))
             {
-                WarnThrottled($"'{file.Name}' from {FormatPeer(file.Peer)} stands still: {error}.");
+                WarnThrottled($"Paused receiving '{file.Name}' from {FormatPeer(file.Peer)}: {error}.");
                 return false;
             }
 
@@ -170,12 +166,10 @@ internal sealed class StopAndWaitReceiverHost : IStopAndWaitReceiverEffects, IDi
     ) => _reporter.OnStopAndWaitSessionEvent(sessionEvent, from, start, received);
 
     public void ReportSessionLimitReached(PeerEndPoint from) =>
-        WarnThrottled(
-            $"{FormatPeer(from)} begins a file while as many are taken as --max-sessions allows; it is not answered."
-        );
+        WarnThrottled($"Ignored a start message from {FormatPeer(from)} because the --max-sessions limit was reached.");
 
     public void ReportUnknownPeer(PeerEndPoint from) =>
-        WarnThrottled($"data came from {FormatPeer(from)}, who has begun no file; it is ignored.");
+        WarnThrottled($"Ignored data from {FormatPeer(from)}, which has no active session.");
 
     public void Dispose() => _fileWriter.Dispose();
 
@@ -191,10 +185,8 @@ internal sealed class StopAndWaitReceiverHost : IStopAndWaitReceiverEffects, IDi
 
     private static string FormatPeer(PeerEndPoint peer) => $"{peer.FormatAddress()}:{peer.Port}";
 
-    /// <summary>A file that was taken on.</summary>
     private sealed record AcceptedFile(PeerEndPoint Peer, string Name, long Size)
     {
-        /// <summary>How many bytes of the disk are still set aside for it.</summary>
         public long ReservedDiskBytes { get; set; }
 
         public long WrittenBytes { get; set; }

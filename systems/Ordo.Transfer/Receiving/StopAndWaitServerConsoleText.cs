@@ -6,17 +6,14 @@ using Ordo.Transfer.Udp;
 namespace Ordo.Transfer.Receiving;
 
 /// <summary>
-/// What the published server prints, letter by letter: people and scripts look for these lines.
+/// The exact output of the original lab's server, including its misspellings. Scripts depend on these lines.
 /// </summary>
 internal static class StopAndWaitServerConsoleText
 {
-    /// <summary>It listens.</summary>
     public const string ServerReadyLine = "Server is ready to recieve messages";
 
-    /// <summary>A message came again.</summary>
     public const string DuplicateReceivedLine = "Received duplicate";
 
-    /// <summary>A file is there.</summary>
     public const string DownloadCompleteLine =
         "File download complete=========================================================";
 

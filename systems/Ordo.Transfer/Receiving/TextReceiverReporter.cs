@@ -6,7 +6,9 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Receiving;
 
-/// <summary>Prints what a receiver tells, in the lines of the published server.</summary>
+/// <summary>
+/// Prints receiver events as text. Stop-and-wait events use the wording of the original lab's server.
+/// </summary>
 internal sealed class TextReceiverReporter(Action<string> print, Action<string> warn) : IReceiverReporter
 {
     public void OnReady() => print(StopAndWaitServerConsoleText.ServerReadyLine);
@@ -40,7 +42,8 @@ internal sealed class TextReceiverReporter(Action<string> print, Action<string> 
                 Warn(
                     string.Create(
                         CultureInfo.InvariantCulture,
-                        $"{from.FormatAddress()}:{from.Port} began anew after {received} of {start.FileSize} bytes of '{start.FileName}', which are dropped."
+                        $"Discarded '{start.FileName}' after {received} of {start.FileSize} bytes "
+                            + $"because {from.FormatAddress()}:{from.Port} started a new transfer."
                     )
                 );
                 break;
@@ -52,11 +55,12 @@ internal sealed class TextReceiverReporter(Action<string> print, Action<string> 
         if (isFastMode)
         {
             var conflictNote =
-                name == requestedName ? "" : $"; there is a '{LineSanitizer.Sanitize(requestedName)}' already";
+                name == requestedName ? "" : $". '{LineSanitizer.Sanitize(requestedName)}' already exists";
             print(
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"'{LineSanitizer.Sanitize(name)}' is received: {size} bytes from {from.FormatAddress()}:{from.Port}{conflictNote}."
+                    $"Received '{LineSanitizer.Sanitize(name)}' ({size} bytes) "
+                        + $"from {from.FormatAddress()}:{from.Port}{conflictNote}."
                 )
             );
         }
@@ -68,7 +72,8 @@ internal sealed class TextReceiverReporter(Action<string> print, Action<string> 
         {
             Print(
                 StopAndWaitServerConsoleText.DownloadCompleteLine,
-                $"'{LineSanitizer.Sanitize(requestedName)}' is there already: the new file is '{LineSanitizer.Sanitize(name)}'."
+                $"Stored the file as '{LineSanitizer.Sanitize(name)}' "
+                    + $"because '{LineSanitizer.Sanitize(requestedName)}' already exists."
             );
         }
     }
@@ -81,15 +86,14 @@ internal sealed class TextReceiverReporter(Action<string> print, Action<string> 
         }
     }
 
-    /// <summary>The line that stands for lines nobody has read in time.</summary>
     public static string FormatDroppedLinesNotice(long lines) =>
         string.Create(
             CultureInfo.InvariantCulture,
-            $"ordo: {lines} lines before were left out, since nobody read them in time."
+            $"ordo: Dropped {lines} lines because the output was not read fast enough."
         );
 
     public void Warn(string line) => warn(line);
 
-    /// <summary>Prints lines that belong together, between which no other thread's come.</summary>
+    /// <summary>Prints several lines in one call, so that other threads cannot interleave their output.</summary>
     private void Print(params ReadOnlySpan<string> lines) => print(string.Join(Environment.NewLine, lines));
 }

@@ -6,19 +6,17 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Relay;
 
-/// <summary>
-/// Stands between clients and a server over UDP, and does to their datagrams what a bad network does.
-/// </summary>
+/// <summary>A single-threaded UDP proxy that drops, delays, duplicates and reorders datagrams.</summary>
 /// <remarks>
-/// Each client has a port of its own towards the server; a server that answers from another port, as those of TFTP do,
-/// is followed there. One thread runs it.
+/// The relay opens one server-facing socket per client. If the server responds from another port, as TFTP servers do,
+/// later datagrams go to that port.
 /// </remarks>
 internal sealed class LossyUdpRelay : IDisposable
 {
-    /// <summary>Clients at once; the one that was silent longest makes room.</summary>
+    /// <summary>At this limit, a new client evicts the client that has been idle the longest.</summary>
     private const int MaxClients = 64;
 
-    /// <summary>Datagrams that are held at once; more are lost, as in a router.</summary>
+    /// <summary>The queue limit. Further datagrams are dropped, as in a router.</summary>
     private const int MaxDelayedDatagrams = 200_000;
 
     private static readonly TimeSpan BusyPollDuration = TimeSpan.FromSeconds(2);
@@ -56,7 +54,7 @@ internal sealed class LossyUdpRelay : IDisposable
 
     public long DroppedCount { get; private set; }
 
-    /// <summary>Relays until <see cref="Stop"/>. It takes the calling thread.</summary>
+    /// <summary>Runs on the calling thread until <see cref="Stop"/> is called.</summary>
     public void Run()
     {
         while (!_isStopRequested)
@@ -96,10 +94,10 @@ internal sealed class LossyUdpRelay : IDisposable
         }
     }
 
-    /// <summary>Waits at the front; the ports of the clients are looked at often enough while there are any.</summary>
+    /// <summary>Waits on the client-facing socket, with a timeout for polling the server-facing sockets.</summary>
     private void WaitForDatagrams()
     {
-        // As long as datagrams come, those of the server wait no longer than a wake-up takes.
+        // Poll frequently during a transfer, so that the relay adds little delay to the server's responses.
         const long BusyPollMicroseconds = 50;
         const long IdlePollMicroseconds = 5_000;
         var poll =

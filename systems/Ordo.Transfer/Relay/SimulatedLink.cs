@@ -2,22 +2,19 @@ using Ordo.Primitives;
 
 namespace Ordo.Transfer.Relay;
 
-/// <summary>
-/// One direction of a relay: decides which datagrams pass, and when; the same seed decides the same again.
-/// </summary>
+/// <summary>Simulates one direction of a relay. The same seed produces the same faults.</summary>
 internal sealed class SimulatedLink(RelayOptions options, SeededRandom random)
 {
-    /// <summary>The largest packet of Ethernet, less the headers of IPv4 and UDP.</summary>
+    /// <summary>The Ethernet MTU minus the IPv4 and UDP headers.</summary>
     private const int MaxDatagramSize = 1_500 - 28;
 
-    /// <summary>How long those are held back that are to be overtaken.</summary>
     private static readonly TimeSpan ReorderDelay = TimeSpan.FromMilliseconds(5);
 
     private Instant _busyUntil = Instant.DistantPast;
 
-    /// <summary>When the copies of a datagram leave: none when it is lost.</summary>
-    /// <param name="departures">Gets the times; it has room for two.</param>
-    /// <returns>How many there are.</returns>
+    /// <summary>Computes when to forward each copy of a datagram.</summary>
+    /// <param name="departures">Receives the times. It must have two elements.</param>
+    /// <returns>The number of copies, which is 0 if the datagram is dropped.</returns>
     public int ComputeDeliveryTimes(int size, Instant now, Span<Instant> departures)
     {
         if (
@@ -41,7 +38,7 @@ internal sealed class SimulatedLink(RelayOptions options, SeededRandom random)
         return count;
     }
 
-    /// <summary>When the link has sent it; null when too many wait before it.</summary>
+    /// <summary>Returns the time at which transmission completes, or null if the queue is full.</summary>
     private Instant? ReserveTransmitTime(int size, Instant now)
     {
         if (options.RateLimitBytesPerSecond == 0)

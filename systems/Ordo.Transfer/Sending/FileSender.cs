@@ -6,9 +6,9 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Sending;
 
-/// <summary>Sends files by the mode that the other side knows, and says what became of them.</summary>
-/// <param name="port">The port, which belongs to the calling thread.</param>
-/// <param name="json">Whether results are lines of JSON.</param>
+/// <summary>Selects a protocol, sends the files and prints the results.</summary>
+/// <param name="port">A socket that the calling thread owns.</param>
+/// <param name="json">Whether to print the results as JSON lines.</param>
 internal sealed class FileSender(
     UdpSocket port,
     PeerEndPoint server,
@@ -19,13 +19,11 @@ internal sealed class FileSender(
 {
     private readonly SendResultPrinter _resultPrinter = new(console, json);
 
-    /// <summary>Sends files. It takes the calling thread.</summary>
-    /// <param name="isStopAndWait">Whether to speak only the classic protocol.</param>
-    /// <param name="options">
-    /// How to send in the fast mode; with a key nothing is said by the classic protocol, which has none.
-    /// </param>
+    /// <summary>Sends the files, and blocks until the transfer ends.</summary>
+    /// <param name="isStopAndWait">Whether to use only the stop-and-wait protocol.</param>
+    /// <param name="options">The fast-mode options. With a key, the unencrypted negotiation is skipped.</param>
     /// <exception cref="CommandException">
-    /// Some could not be sent, or it was ended; what is sent of the others is told.
+    /// A file failed or the transfer was canceled. The other results are printed first.
     /// </exception>
     public void Run(IReadOnlyList<SendItem> items, bool isStopAndWait, FastSendOptions options, CancellationToken stop)
     {
@@ -53,7 +51,8 @@ internal sealed class FileSender(
         {
             _resultPrinter.ReportAborted(items, "stopped");
             throw new CommandException(
-                $"stopped; {_resultPrinter.StoredFileCount} of {items.Count} files are stored, send the same again to go on."
+                $"Stopped after {_resultPrinter.StoredFileCount} of {items.Count} files. "
+                    + "Send the remaining files to continue."
             );
         }
 
@@ -65,7 +64,8 @@ internal sealed class FileSender(
         if (items.FirstOrDefault(item => item.IsTooLongForStopAndWait) is { } tooLong)
         {
             throw new CommandException(
-                $"'{tooLong.RemoteName}' is too long a name for the classic protocol: give one of at most {SendItem.MaxStopAndWaitNameBytes} bytes.",
+                $"The name '{tooLong.RemoteName}' is too long for the stop-and-wait protocol. "
+                    + $"Use at most {SendItem.MaxStopAndWaitNameBytes} bytes.",
                 CommandException.UsageExitCode
             );
         }
@@ -79,7 +79,7 @@ internal sealed class FileSender(
     }
 
     /// <summary>
-    /// Begins as a classic sender that shows it could do more; if the server can, too, all files go by the fast mode.
+    /// Offers fast mode in a stop-and-wait start message, and uses it for all files if the server accepts.
     /// </summary>
     private void SendFilesWithModeNegotiation(
         IReadOnlyList<SendItem> items,

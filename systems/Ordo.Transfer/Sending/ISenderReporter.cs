@@ -1,9 +1,9 @@
 namespace Ordo.Transfer.Sending;
 
-/// <summary>Where a sender tells what happens.</summary>
+/// <summary>Reports the sender's status and progress.</summary>
 internal interface ISenderReporter
 {
-    /// <summary>A line of the published client.</summary>
+    /// <summary>Writes a status line in the format of the original lab's client.</summary>
     void WriteStopAndWaitStatusLine(string line);
 
     void ReportProgress(string name, long ackedBytes, long size);

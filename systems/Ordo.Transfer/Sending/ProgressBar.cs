@@ -3,16 +3,16 @@ using Ordo.Primitives;
 
 namespace Ordo.Transfer.Sending;
 
-/// <summary>A transfer as one line of text: a bar, what is done, the rate and the remaining time.</summary>
+/// <summary>Formats a progress bar with the transferred bytes, the rate and the remaining time.</summary>
 internal static class ProgressBar
 {
     private const int BarWidth = 24;
     private const string UnitPrefixes = " kMGTPE";
 
-    /// <summary>The line.</summary>
-    /// <param name="size">Bytes in all; 0 while that is not known.</param>
-    /// <param name="bytesPerSecond">The rate; 0 when it is not known yet.</param>
-    /// <param name="width">How many characters there is room for; the name gives way.</param>
+    /// <summary>Formats the progress as one line.</summary>
+    /// <param name="size">The file size in bytes, or 0 if unknown.</param>
+    /// <param name="bytesPerSecond">The rate, or 0 if unknown.</param>
+    /// <param name="width">The terminal width. The name is truncated to fit.</param>
     public static string Format(string name, long ackedBytes, long size, double bytesPerSecond, int width)
     {
         var statistics = size == 0 ? $" [{FormatBar(0)}] waiting" : FormatStatistics(ackedBytes, size, bytesPerSecond);
@@ -37,7 +37,7 @@ internal static class ProgressBar
         return new string('#', filled) + new string('.', BarWidth - filled);
     }
 
-    /// <summary>A number of bytes for people, in powers of 1000.</summary>
+    /// <summary>Formats a byte count with decimal units such as kB and MB.</summary>
     public static string FormatSize(long bytes)
     {
         var (value, unit) = ((double)bytes, 0);
@@ -51,7 +51,7 @@ internal static class ProgressBar
             : string.Create(CultureInfo.InvariantCulture, $"{value:G3} {UnitPrefixes[unit]}B");
     }
 
-    /// <summary>A time for people: minutes and seconds, with hours where there are any.</summary>
+    /// <summary>Formats a duration as mm:ss or h:mm:ss.</summary>
     private static string FormatDuration(double seconds)
     {
         var time = TimeSpan.FromSeconds(Math.Min(Math.Ceiling(seconds), TimeSpan.FromDays(99).TotalSeconds));

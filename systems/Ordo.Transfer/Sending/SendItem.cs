@@ -5,15 +5,11 @@ using Ordo.Transfer.Core.StopAndWait;
 namespace Ordo.Transfer.Sending;
 
 /// <summary>A file that is to be sent.</summary>
-/// <param name="RemoteName">
-/// What the other side is to call it: a name, or a path with <c>/</c> when it comes from a folder.
-/// </param>
-/// <param name="IsFromFolder">Whether it comes from a folder.</param>
+/// <param name="RemoteName">The requested path on the receiver, with <c>/</c> as the separator.</param>
+/// <param name="IsFromFolder">Whether the file was found by scanning a directory.</param>
 internal sealed record SendItem(string LocalPath, string RemoteName, bool IsFromFolder = false)
 {
-    /// <summary>
-    /// The longest name of the classic protocol, in bytes: two of the longest numbers leave so much room in a start.
-    /// </summary>
+    /// <summary>The space that remains for the name in a start message with the longest numbers.</summary>
     public const int MaxStopAndWaitNameBytes = StopAndWaitCodec.MaxStartMessageSize - StopAndWaitCodec.MaxAckSize;
 
     /// <summary>Whether the name the user wrote is too long for the classic protocol.</summary>
@@ -21,7 +17,8 @@ internal sealed record SendItem(string LocalPath, string RemoteName, bool IsFrom
         !IsFromFolder && Encoding.UTF8.GetByteCount(RemoteName) > MaxStopAndWaitNameBytes;
 
     /// <summary>
-    /// Its name in the classic protocol, which knows no folders: the last component of one from a folder, or too long.
+    /// The name for the stop-and-wait protocol, which has no directories. Overlong paths and files from a directory use
+    /// only the last path component.
     /// </summary>
     public string StopAndWaitRemoteName =>
         IsFromFolder || IsTooLongForStopAndWait

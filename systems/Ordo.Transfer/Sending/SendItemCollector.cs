@@ -5,18 +5,15 @@ using Ordo.Transfer.Storage;
 
 namespace Ordo.Transfer.Sending;
 
-/// <summary>What the words of a command line send.</summary>
+/// <summary>Converts command-line arguments to a list of files to send.</summary>
 internal static class SendItemCollector
 {
-    /// <summary>Reads the words.</summary>
+    /// <summary>Expands directories and validates all names.</summary>
     /// <param name="arguments">
-    /// A file or folder, and what to call it; or, with <paramref name="all"/>, files and folders.
+    /// A path and an optional remote name, or only paths if <paramref name="all"/> is set.
     /// </param>
-    /// <param name="all">Whether every word is a file or a folder.</param>
-    /// <returns>The files, at least one, those of a folder in the order of their names.</returns>
-    /// <exception cref="CommandException">
-    /// A word stands for nothing that can be sent, or there are too many words or files.
-    /// </exception>
+    /// <returns>At least one file. The files of a directory are sorted by name.</returns>
+    /// <exception cref="CommandException">An argument is invalid, or there are too many arguments or files.</exception>
     public static IReadOnlyList<SendItem> FromArguments(
         IReadOnlyList<string> arguments,
         bool all,
@@ -26,7 +23,7 @@ internal static class SendItemCollector
         if (arguments.FirstOrDefault(argument => argument is ['-', _, ..]) is { } option)
         {
             throw new CommandException(
-                $"there is no option '{option}'; a file of that name is './{option}'.",
+                $"Unknown option '{option}'. To send a file with this name, use './{option}'.",
                 CommandException.UsageExitCode
             );
         }
@@ -34,7 +31,7 @@ internal static class SendItemCollector
         if (!all && arguments.Count > 2)
         {
             throw new CommandException(
-                "without --all there is one FILE and one NAME: put --all before several files.",
+                "Too many arguments for FILE [NAME]. Use --all to send several files.",
                 CommandException.UsageExitCode
             );
         }
@@ -45,7 +42,7 @@ internal static class SendItemCollector
         if (items.Count > maxFiles)
         {
             throw new CommandException(
-                $"these are {items.Count} files, and one session takes {maxFiles}: send them folder by folder."
+                $"Found {items.Count} files, but the limit per session is {maxFiles}. Send fewer files at a time."
             );
         }
 
@@ -84,11 +81,11 @@ internal static class SendItemCollector
                 .ToList();
             return items.Count > 0
                 ? items
-                : throw new CommandException($"there is no file in '{path}': put one there, or leave the folder out.");
+                : throw new CommandException($"The directory '{path}' contains no files to send.");
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            throw new CommandException($"the folder '{path}' cannot be read: {exception.Message}");
+            throw new CommandException($"Cannot read the directory '{path}': {exception.Message}");
         }
     }
 
@@ -96,30 +93,29 @@ internal static class SendItemCollector
     {
         if (!File.Exists(path))
         {
-            throw new CommandException($"there is no file '{path}'.");
+            throw new CommandException($"File not found: '{path}'.");
         }
 
         return IsRegularFile(path)
             ? new SendItem(path, name)
             : throw new CommandException(
-                $"'{path}' is no regular file: write what comes out of it into one, and send that."
+                $"'{path}' is not a regular file. Save its content to a file, and send that file."
             );
     }
 
-    /// <summary>Whether something in a folder is sent; what is not is named.</summary>
     private static bool IsRegularFileOrWarn(string path)
     {
         var isRegular = IsRegularFile(path);
         if (!isRegular)
         {
-            StandardError.WriteLine($"'{path}' is no regular file: it is left out.");
+            StandardError.WriteLine($"Skipped '{path}' because it is not a regular file.");
         }
 
         return isRegular;
     }
 
     /// <summary>
-    /// Whether it is no pipe, device or socket; true also where the system does not tell: who opens it learns more.
+    /// Returns false for pipes, devices and sockets. A file of unknown type is assumed to be regular.
     /// </summary>
     private static bool IsRegularFile(string path) => FileStatus.FromPath(path) is not { IsRegularFile: false };
 

@@ -4,9 +4,7 @@ using Ordo.Transfer.Sending.Fast;
 
 namespace Ordo.Transfer.Sending;
 
-/// <summary>
-/// Tells what became of files, a line for each: stored ones on standard output, the others on standard error.
-/// </summary>
+/// <summary>Prints one result per file. Successes go to standard output, and errors go to standard error.</summary>
 internal sealed class SendResultPrinter(SenderConsole console, bool json)
 {
     private readonly List<(SendItem Item, string Line)> _errors = [];
@@ -14,13 +12,15 @@ internal sealed class SendResultPrinter(SenderConsole console, bool json)
 
     public int StoredFileCount => _storedItems.Count;
 
-    /// <summary>Keeps the line about a file that is not sent, until the end.</summary>
+    /// <summary>Records an error to print when the transfer ends.</summary>
     public void AddError(SendItem item, string line) => _errors.Add((item, line));
 
-    /// <summary>Forgets the problems of files that are tried once more.</summary>
+    /// <summary>Clears the recorded errors before the files are retried.</summary>
     public void ClearErrors() => _errors.Clear();
 
-    /// <summary>A file has arrived by the classic protocol, whose lines have told people so.</summary>
+    /// <summary>
+    /// Records a stored file. Only JSON is printed here, because the send loop prints the text output.
+    /// </summary>
     public void ReportStopAndWaitFileStored(SendItem item, long size, Instant startedAt)
     {
         _storedItems.Add(item);
@@ -30,14 +30,14 @@ internal sealed class SendResultPrinter(SenderConsole console, bool json)
         }
     }
 
-    /// <summary>Tells of every file of a session of the fast mode that is settled.</summary>
+    /// <summary>Prints the stored files of a fast-mode transfer and records its errors.</summary>
     public void ReportFastModeResults(IReadOnlyList<SendItem> items, FileSendStatusTracker results, Instant startedAt)
     {
         for (var i = 0; i < items.Count; i++)
         {
             if (results.GetError(i) is { } error)
             {
-                AddError(items[i], $"'{items[i].LocalPath}' is not sent: {error}");
+                AddError(items[i], $"Failed to send '{items[i].LocalPath}': {error}");
             }
             else if (results.GetStoredName(i) is { } name)
             {
@@ -45,13 +45,13 @@ internal sealed class SendResultPrinter(SenderConsole console, bool json)
             }
             else if (results.HasSessionEnded)
             {
-                AddError(items[i], $"the receiver does not say what became of '{items[i].LocalPath}': send it again.");
+                AddError(items[i], $"The receiver reported no result for '{items[i].LocalPath}'. Send it again.");
             }
         }
     }
 
     /// <summary>
-    /// Tells the problems before the error that ends everything; for programs, that is the problem of all other files.
+    /// Prints the recorded errors after a fatal error. JSON output also reports every remaining file as failed.
     /// </summary>
     public void ReportAborted(IReadOnlyList<SendItem> items, string reason)
     {
@@ -67,10 +67,8 @@ internal sealed class SendResultPrinter(SenderConsole console, bool json)
         }
     }
 
-    /// <summary>Ends it.</summary>
-    /// <exception cref="CommandException">
-    /// There are problems: the last of them is its line, those before it are told.
-    /// </exception>
+    /// <summary>Prints the recorded errors, and throws the last one for the CLI to print.</summary>
+    /// <exception cref="CommandException">At least one file failed.</exception>
     public void ReportErrorsAndThrowIfAny()
     {
         if (_errors.Count > 0)
@@ -94,12 +92,12 @@ internal sealed class SendResultPrinter(SenderConsole console, bool json)
         if (name != NormalizeSeparators(item.RemoteName))
         {
             StandardError.WriteLine(
-                $"'{item.RemoteName}' was there already: '{item.LocalPath}' is stored as '{name}'."
+                $"Stored '{item.LocalPath}' as '{name}' because '{item.RemoteName}' already exists."
             );
         }
     }
 
-    /// <summary>A name as a receiver understands it, to whom a backslash, too, stands between folders.</summary>
+    /// <summary>Converts backslashes to slashes, because the receiver treats both as separators.</summary>
     private static string NormalizeSeparators(string name) => name.Replace('\\', '/');
 
     private void PrintJsonErrors()

@@ -4,10 +4,10 @@ using Ordo.Primitives;
 namespace Ordo.Transfer.Sending;
 
 /// <summary>
-/// Prints the published client's lines and the results on standard output, and progress on a terminal's standard error.
+/// Prints status lines and results to standard output. Shows progress on standard error if it is a terminal.
 /// </summary>
-/// <param name="showStopAndWaitOutput">Whether those lines are printed.</param>
-/// <param name="output">Stands for standard output when there is one.</param>
+/// <param name="showStopAndWaitOutput">Whether to print the status lines of the original lab's client.</param>
+/// <param name="output">An optional replacement for standard output.</param>
 internal sealed class SenderConsole(bool showStopAndWaitOutput, TextWriter? output = null)
     : ISenderReporter,
         IDisposable

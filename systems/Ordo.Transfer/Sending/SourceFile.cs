@@ -3,10 +3,10 @@ using Ordo.CommandLine;
 
 namespace Ordo.Transfer.Sending;
 
-/// <summary>A file cannot be read, or not any further: others perhaps can.</summary>
+/// <summary>An error that affects only one source file. The other files can still be sent.</summary>
 internal sealed class SourceFileException(string message) : CommandException(message);
 
-/// <summary>A file that is sent: as long as it is when it is opened.</summary>
+/// <summary>An open file to send. Its size and modification time are captured when it is opened.</summary>
 internal sealed class SourceFile : IDisposable
 {
     private readonly SafeFileHandle _handle;
@@ -17,23 +17,19 @@ internal sealed class SourceFile : IDisposable
     {
         (FullPath, _handle) = (path, handle);
 
-        // The time comes first: a change between the two shows later.
+        // Read the time before the length, so that IsUnchanged detects a write between the two calls.
         _modifiedAt = File.GetLastWriteTimeUtc(handle);
         Length = RandomAccess.GetLength(handle);
     }
 
     public string FullPath { get; }
 
-    /// <summary>Its size in bytes when it was opened: what is sent.</summary>
     public long Length { get; }
 
-    /// <summary>When it had been changed last when it was opened, in milliseconds since 1970.</summary>
     public long ModifiedAtUnixMs => new DateTimeOffset(_modifiedAt).ToUnixTimeMilliseconds();
 
-    /// <summary>
-    /// Whether its size and time are as when it was opened, so that what was read is the file as it was then.
-    /// </summary>
-    /// <exception cref="SourceFileException">The system does not say it any more.</exception>
+    /// <summary>Whether the size and modification time are the same as when the file was opened.</summary>
+    /// <exception cref="SourceFileException">The file can no longer be read.</exception>
     public bool IsUnchanged
     {
         get
@@ -46,17 +42,17 @@ internal sealed class SourceFile : IDisposable
             }
             catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
             {
-                throw new SourceFileException($"'{FullPath}' cannot be read any further: {exception.Message}");
+                throw new SourceFileException($"Cannot read '{FullPath}': {exception.Message}");
             }
         }
     }
 
-    /// <summary>Whether somebody has written more to its end meanwhile.</summary>
+    /// <summary>Whether the file is longer than when it was opened.</summary>
     public bool HasGrown => RandomAccess.GetLength(_handle) > Length;
 
     /// <summary>Opens a file.</summary>
     /// <exception cref="SourceFileException">
-    /// It is not there, may not be read, or the system does not tell its size.
+    /// The file is missing, is unreadable, or has an unknown size, as files in /proc do.
     /// </exception>
     public static SourceFile Open(string path)
     {
@@ -74,7 +70,7 @@ internal sealed class SourceFile : IDisposable
             if (file.Length == 0 && file.HasDataAt(0) && !file.HasGrown)
             {
                 throw new SourceFileException(
-                    $"the system does not tell the size of '{path}': copy it, and send the copy."
+                    $"Cannot determine the size of '{path}'. Copy the file, and send the copy."
                 );
             }
 
@@ -83,12 +79,12 @@ internal sealed class SourceFile : IDisposable
         }
         catch (Exception exception) when (exception is FileNotFoundException or DirectoryNotFoundException)
         {
-            throw new SourceFileException($"there is no file '{path}'.");
+            throw new SourceFileException($"File not found: '{path}'.");
         }
         catch (Exception exception)
             when (exception is IOException or UnauthorizedAccessException or NotSupportedException)
         {
-            throw new SourceFileException($"'{path}' cannot be read: {exception.Message}");
+            throw new SourceFileException($"Cannot read '{path}': {exception.Message}");
         }
         finally
         {
@@ -96,21 +92,18 @@ internal sealed class SourceFile : IDisposable
         }
     }
 
-    /// <summary>Reads the bytes at a place.</summary>
-    /// <exception cref="SourceFileException">They are not there any more, or cannot be read.</exception>
+    /// <summary>Fills the destination with the bytes at an offset.</summary>
+    /// <exception cref="SourceFileException">The file was truncated or cannot be read.</exception>
     public void Read(long offset, Span<byte> destination)
     {
         if (!TryRead(offset, destination))
         {
-            throw new SourceFileException(
-                $"'{FullPath}' became shorter while it was sent: what the other side has of it is no whole file; send it again."
-            );
+            throw new SourceFileException($"'{FullPath}' was truncated during the transfer. Send it again.");
         }
     }
 
-    /// <summary>Reads the bytes at a place.</summary>
-    /// <returns>False when they are not there any more.</returns>
-    /// <exception cref="SourceFileException">They cannot be read.</exception>
+    /// <summary>Fills the destination with the bytes at an offset. Returns false if the file is too short.</summary>
+    /// <exception cref="SourceFileException">The file cannot be read.</exception>
     public bool TryRead(long offset, Span<byte> destination)
     {
         try
@@ -131,7 +124,7 @@ internal sealed class SourceFile : IDisposable
         }
         catch (IOException exception)
         {
-            throw new SourceFileException($"'{FullPath}' cannot be read any further: {exception.Message}");
+            throw new SourceFileException($"Cannot read '{FullPath}': {exception.Message}");
         }
     }
 

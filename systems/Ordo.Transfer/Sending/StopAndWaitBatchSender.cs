@@ -7,9 +7,9 @@ using Ordo.Transfer.Udp;
 namespace Ordo.Transfer.Sending;
 
 /// <summary>
-/// Sends files one after the other by the classic protocol; one that cannot be read does not stop the others.
+/// Sends files sequentially with the stop-and-wait protocol. An unreadable file does not stop the others.
 /// </summary>
-/// <param name="port">The port, which belongs to the calling thread.</param>
+/// <param name="port">A socket that the calling thread owns.</param>
 internal sealed class StopAndWaitBatchSender(
     UdpSocket port,
     PeerEndPoint server,
@@ -19,15 +19,15 @@ internal sealed class StopAndWaitBatchSender(
 )
 {
     /// <summary>
-    /// After so many files in a row without an answer the server is taken for gone; a refused file gets none, either.
+    /// A rejected file also causes a timeout, so the server counts as down only after this many in a row.
     /// </summary>
     private const int MaxConsecutiveFileTimeouts = 3;
 
-    /// <summary>How many more files may stay unanswered: none before the server has answered for one.</summary>
+    /// <summary>Starts at zero, so a timeout is fatal until the server has accepted one file.</summary>
     private int _remainingAllowedFileTimeouts;
 
-    /// <summary>The classic protocol has no folders: two files of one name would meet on the server.</summary>
-    /// <exception cref="CommandException">Two have one name.</exception>
+    /// <summary>Checks for name conflicts, which can occur because the protocol has no directories.</summary>
+    /// <exception cref="CommandException">Several files have the same name.</exception>
     public static void EnsureUniqueNames(IReadOnlyList<SendItem> items)
     {
         if (
@@ -38,21 +38,20 @@ internal sealed class StopAndWaitBatchSender(
         )
         {
             throw new CommandException(
-                $"the classic protocol knows no folders, and {duplicates.Count()} of the files are called '{duplicates.Key}': send them one by one with names of their own."
+                $"{duplicates.Count()} files are named '{duplicates.Key}', and the stop-and-wait protocol "
+                    + "does not support directories. Send them separately under different names."
             );
         }
     }
 
-    /// <summary>Sends one.</summary>
-    /// <param name="supportsFastMode">Whether to show that this sender can do more.</param>
+    /// <summary>Sends one file.</summary>
+    /// <param name="supportsFastMode">Whether to offer fast mode to the server.</param>
     /// <returns>
-    /// <c>UpgradeToFastMode</c>: the other side can do more, nothing is sent; <c>Done</c>: it is sent; null: it has a
-    /// problem.
+    /// <c>Done</c> on success, null if this file failed, or <c>UpgradeToFastMode</c> if the caller must send the file
+    /// in fast mode instead.
     /// </returns>
-    /// <exception cref="CommandException">
-    /// The server does not answer, so that there is no sense in trying the next.
-    /// </exception>
-    /// <exception cref="OperationCanceledException">It was ended.</exception>
+    /// <exception cref="CommandException">The server is unresponsive or its buffer is too small.</exception>
+    /// <exception cref="OperationCanceledException">The transfer was canceled.</exception>
     public StopAndWaitSenderAction? SendFile(SendItem item, bool supportsFastMode, CancellationToken stop)
     {
         try
@@ -87,14 +86,15 @@ internal sealed class StopAndWaitBatchSender(
         if (outcome == StopAndWaitSenderAction.ServerBufferTooSmall)
         {
             throw new CommandException(
-                $"{address} takes datagrams so small that no byte of a file fits in: '{item.LocalPath}' is not sent."
+                $"Failed to send '{item.LocalPath}'. The datagram size limit of {address} is too small for any data."
             );
         }
 
         if (outcome == StopAndWaitSenderAction.TimedOut)
         {
             var error =
-                $"{address} does not answer: is the receiver started, the port right, and the file one that it may take? '{item.LocalPath}' is not sent.";
+                $"Failed to send '{item.LocalPath}' because {address} did not respond. "
+                + "Check that the receiver is running on that port and allows the file's name and size.";
             if (--_remainingAllowedFileTimeouts < 0)
             {
                 throw new CommandException(error);
@@ -107,7 +107,7 @@ internal sealed class StopAndWaitBatchSender(
         if (file.HasGrown)
         {
             StandardError.WriteLine(
-                $"'{item.LocalPath}' grew while it was sent: the other side has its first {file.Length} bytes."
+                $"'{item.LocalPath}' grew during the transfer. Only its first {file.Length} bytes were sent."
             );
         }
 

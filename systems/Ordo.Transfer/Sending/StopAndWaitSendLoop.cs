@@ -5,17 +5,18 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Sending;
 
-/// <summary>Sends a file by the classic protocol: the machine, a port and the lines of the published client.</summary>
-/// <param name="port">The port, which belongs to the calling thread.</param>
+/// <summary>
+/// Runs a <see cref="StopAndWaitSender"/> on a socket that the calling thread owns, and prints its status.
+/// </summary>
 internal sealed class StopAndWaitSendLoop(UdpSocket port, PeerEndPoint server, ISenderReporter reporter)
 {
-    /// <summary>Sends a file. It takes the calling thread.</summary>
+    /// <summary>Sends a file, and blocks until the transfer ends.</summary>
     /// <param name="supportsFastMode">
-    /// Whether to show that this sender can do more; the result is <c>UpgradeToFastMode</c> if the server can.
+    /// Whether to offer fast mode. If the server accepts, the result is <c>UpgradeToFastMode</c>.
     /// </param>
-    /// <param name="stop">Ends it; whoever cancels it wakes the port.</param>
-    /// <returns>One of the steps that end a transfer.</returns>
-    /// <exception cref="OperationCanceledException">It was ended.</exception>
+    /// <param name="stop">Cancels the transfer. The caller must also interrupt the socket's wait.</param>
+    /// <returns>The action that ended the transfer.</returns>
+    /// <exception cref="OperationCanceledException">The transfer was canceled.</exception>
     public StopAndWaitSenderAction Run(SourceFile file, string name, bool supportsFastMode, CancellationToken stop)
     {
         var sender = new StopAndWaitSender(server, name, file.Length, supportsFastMode);
@@ -40,8 +41,8 @@ internal sealed class StopAndWaitSendLoop(UdpSocket port, PeerEndPoint server, I
         return action;
     }
 
-    /// <summary>Does what the machine wants done.</summary>
-    /// <returns><see cref="StopAndWaitSenderAction.Wait"/>, or a step that ends the transfer.</returns>
+    /// <summary>Performs the I/O that the state machine requested.</summary>
+    /// <returns><see cref="StopAndWaitSenderAction.Wait"/>, or an action that ends the transfer.</returns>
     private StopAndWaitSenderAction ExecuteAction(
         StopAndWaitSender sender,
         StopAndWaitSenderAction action,

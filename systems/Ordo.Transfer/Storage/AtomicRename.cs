@@ -2,12 +2,10 @@ using System.Runtime.InteropServices;
 
 namespace Ordo.Transfer.Storage;
 
-/// <summary>
-/// Gives a file its name in one step that nobody can come between; it never copies, so other file systems are refused.
-/// </summary>
+/// <summary>Renames files atomically. On Linux, a move across file systems fails instead of copying the file.</summary>
 internal static partial class AtomicRename
 {
-    /// <summary>AT_FDCWD: paths count from the working directory.</summary>
+    /// <summary>AT_FDCWD, which resolves relative paths against the working directory.</summary>
     private const int AtFdCwd = -100;
 
     /// <summary>RENAME_NOREPLACE.</summary>
@@ -19,9 +17,8 @@ internal static partial class AtomicRename
     /// <summary>EXDEV.</summary>
     private const int CrossDeviceErrno = 18;
 
-    /// <summary>Renames a file unless the new name is taken, by whatever it may be.</summary>
-    /// <returns>False when it is taken.</returns>
-    /// <exception cref="IOException">It cannot be renamed.</exception>
+    /// <summary>Renames a file. Returns false if the destination already exists.</summary>
+    /// <exception cref="IOException">The file cannot be renamed.</exception>
     public static bool TryMoveWithoutOverwrite(string from, string to)
     {
         if (!OperatingSystem.IsLinux())
@@ -43,11 +40,11 @@ internal static partial class AtomicRename
         }
         catch (EntryPointNotFoundException)
         {
-            // The C library is older than the call (glibc 2.28).
+            // renameat2 requires glibc 2.28 or later.
         }
 
-        // A file system that does not know this flag mostly knows a second name for one file, and a very old one
-        // neither.
+        // Without RENAME_NOREPLACE, use a hard link, which also fails atomically if the destination exists. The last
+        // resort is a check followed by a rename, which is not atomic.
         if (CreateHardLink(from, to) == 0)
         {
             File.Delete(from);
@@ -63,8 +60,8 @@ internal static partial class AtomicRename
         return true;
     }
 
-    /// <summary>Renames a file; one that has the name makes room.</summary>
-    /// <exception cref="IOException">It cannot be renamed.</exception>
+    /// <summary>Renames a file and replaces any file at the destination.</summary>
+    /// <exception cref="IOException">The file cannot be renamed.</exception>
     public static void Replace(string from, string to)
     {
         if (!OperatingSystem.IsLinux())
@@ -78,12 +75,11 @@ internal static partial class AtomicRename
         }
     }
 
-    /// <summary>What is said where only copying would help.</summary>
     public static IOException CreateCrossDeviceException(string path) =>
-        new($"'{path}' is on another file system than the directory: let a receiver of its own write there.");
+        new($"'{path}' is not on the same file system as --dir. Run a separate receiver for that file system.");
 
-    /// <summary>Whether the last call failed for the name was taken.</summary>
-    /// <exception cref="IOException">It failed for the name is on another file system.</exception>
+    /// <summary>Checks whether the last system call failed because the destination exists.</summary>
+    /// <exception cref="IOException">The destination is on another file system.</exception>
     private static bool IsLastErrorFileExists(string to) =>
         Marshal.GetLastPInvokeError() switch
         {

@@ -3,25 +3,24 @@ using System.Collections.Concurrent;
 
 namespace Ordo.Transfer.Storage;
 
-/// <summary>What became of a file.</summary>
-/// <param name="StoredName">The name it got; null when the disk could not take it.</param>
+/// <summary>The result of storing a file.</summary>
+/// <param name="StoredName">The final name, or null if the write failed.</param>
 internal readonly record struct FileWriteResult(long SessionId, string? StoredName, string? Error);
 
-/// <summary>Writes received files by a thread of its own, so that a slow disk holds up no datagrams.</summary>
+/// <summary>
+/// Writes stop-and-wait files on a separate thread, so that a slow disk does not block the event loop.
+/// </summary>
 /// <remarks>
-/// One thread tells it what to do, and takes its answers. What waits for the disk is bounded: no file is begun and no
-/// bytes are taken beyond <see cref="MaxQueuedBytes"/>, and a file that was begun can always be finished or dropped. A file
-/// is created with its first bytes, or when it is finished without any: whoever only says that he will send something
-/// costs the disk nothing.
+/// One thread submits requests and reads the results. New files and data are rejected above
+/// <see cref="MaxQueuedBytes"/>, but requests to finish or discard a file are always accepted. A file is created only
+/// on its first write or when it is finished, so announcing a file causes no disk I/O.
 /// </remarks>
 internal sealed class BackgroundFileWriter : IDisposable
 {
-    /// <summary>
-    /// Bytes that may wait for the disk, orders included: some milliseconds at 1 GB/s, and little memory for a process.
-    /// </summary>
+    /// <summary>The queue limit, including request overhead. It holds about 8 ms of data at 1 GB/s.</summary>
     public const int MaxQueuedBytes = 8 << 20;
 
-    /// <summary>What an order takes beside its bytes or its name.</summary>
+    /// <summary>The estimated size of a request, excluding its data and file name.</summary>
     public const int RequestOverheadBytes = 64;
 
     private readonly Inbox _inbox;
@@ -33,7 +32,7 @@ internal sealed class BackgroundFileWriter : IDisposable
     private long _queuedBytes;
 
     /// <summary>Starts the thread.</summary>
-    /// <param name="wake">Tells the other thread that there is an answer.</param>
+    /// <param name="wake">Called on the writer thread when a result is available.</param>
     public BackgroundFileWriter(Inbox inbox, Action wake)
     {
         (_inbox, _onResultAvailable) = (inbox, wake);
@@ -51,7 +50,7 @@ internal sealed class BackgroundFileWriter : IDisposable
     }
 
     /// <summary>Begins a file.</summary>
-    /// <returns>False when too much waits for the disk.</returns>
+    /// <returns>False if the queue is full.</returns>
     public bool TryBeginFile(long sessionId, string name)
     {
         var request = new WriteRequest(RequestKind.Begin, sessionId, name, null, 0);
@@ -64,8 +63,7 @@ internal sealed class BackgroundFileWriter : IDisposable
         return true;
     }
 
-    /// <summary>Takes over the next bytes of a file.</summary>
-    /// <returns>False when too much waits for the disk.</returns>
+    /// <summary>Queues a copy of the next bytes of a file. Returns false if the queue is full.</summary>
     public bool TryEnqueueWrite(long sessionId, ReadOnlySpan<byte> bytes)
     {
         var request = new WriteRequest(RequestKind.Write, sessionId, null, null, bytes.Length);
@@ -80,17 +78,15 @@ internal sealed class BackgroundFileWriter : IDisposable
         return true;
     }
 
-    /// <summary>The file is whole: it gets its name, and an answer follows.</summary>
+    /// <summary>Queues the commit of a complete file. <see cref="TryDequeueResult"/> returns the outcome.</summary>
     public void FinishFile(long sessionId, string name) =>
         Enqueue(new WriteRequest(RequestKind.FinishFile, sessionId, name, null, 0));
 
-    /// <summary>The file is given up and removed. No answer follows, but for one that was on its way.</summary>
+    /// <summary>Queues the deletion of a file. This produces no result, but an earlier request still may.</summary>
     public void DiscardFile(long sessionId) =>
         Enqueue(new WriteRequest(RequestKind.DiscardFile, sessionId, null, null, 0));
 
-    /// <summary>
-    /// Removes day-old leftovers of broken transfers; when too much waits for the disk, they stay until the next time.
-    /// </summary>
+    /// <summary>Queues the removal of stale partial files, unless the queue is full.</summary>
     public void QueueStalePartialFileCleanup()
     {
         var request = new WriteRequest(RequestKind.RemoveStalePartialFiles, 0, null, null, 0);
@@ -102,7 +98,7 @@ internal sealed class BackgroundFileWriter : IDisposable
 
     public bool TryDequeueResult(out FileWriteResult result) => _results.TryDequeue(out result);
 
-    /// <summary>Does what was ordered, removes the files that are not whole, and ends the thread.</summary>
+    /// <summary>Completes the queued requests, deletes incomplete files, and waits for the thread to exit.</summary>
     public void Dispose()
     {
         _requests.CompleteAdding();
@@ -146,7 +142,7 @@ internal sealed class BackgroundFileWriter : IDisposable
         }
         else if (_pendingFilesBySessionId.TryGetValue(request.SessionId, out var file))
         {
-            // Otherwise it failed before, and was said to.
+            // A file without an entry has already failed, and that failure was reported.
             ExecuteRequest(request, file);
         }
     }
@@ -162,7 +158,9 @@ internal sealed class BackgroundFileWriter : IDisposable
                 break;
             case RequestKind.FinishFile:
                 var completed = file.GetOrCreatePartialFile(_inbox);
-                completed.CanReplaceExistingFile = file.WrittenBytes > 0; // An empty one takes a single datagram, which anybody can forge.
+
+                // One forged datagram can create an empty file, so an empty file must never overwrite another file.
+                completed.CanReplaceExistingFile = file.WrittenBytes > 0;
                 var name = _inbox.CommitPartialFile(completed, file.Name);
                 _pendingFilesBySessionId.Remove(request.SessionId);
                 PostResult(new FileWriteResult(request.SessionId, name, null));
@@ -220,7 +218,7 @@ internal sealed class BackgroundFileWriter : IDisposable
         int Length
     )
     {
-        /// <summary>What it counts against <see cref="MaxQueuedBytes"/>.</summary>
+        /// <summary>The number of bytes that count toward <see cref="MaxQueuedBytes"/>.</summary>
         public int QueueCostBytes => RequestOverheadBytes + Length + ((FileName?.Length ?? 0) * sizeof(char));
     }
 
@@ -243,7 +241,7 @@ internal sealed class BackgroundFileWriter : IDisposable
             }
             catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
             {
-                // The directory itself is out of order; a later start removes what is left.
+                // The cleanup of stale partial files tries again later.
             }
         }
     }

@@ -1,16 +1,13 @@
 namespace Ordo.Transfer.Storage;
 
 /// <summary>
-/// The room for files: what the disk has free, less a reserve and what is set aside for files on their way.
+/// Reserves disk space for transfers in progress, and keeps a minimum free. This class is thread-safe.
 /// </summary>
-/// <remarks>Any thread may call it.</remarks>
-/// <param name="options">The directory, and how much of it files may take.</param>
 internal sealed class DiskSpaceTracker(InboxOptions options)
 {
     private readonly Lock _lock = new();
     private long _reservedBytes;
 
-    /// <summary>How many bytes are set aside.</summary>
     public long ReservedBytes
     {
         get
@@ -22,21 +19,21 @@ internal sealed class DiskSpaceTracker(InboxOptions options)
         }
     }
 
-    /// <summary>Sets room aside for a file, until <see cref="AdjustReservation"/> gives it back.</summary>
-    /// <param name="existingBytes">How much of it lies in the directory already; only the rest is set aside.</param>
-    /// <param name="error">Why there is none, as the end of a sentence for whoever runs the receiver.</param>
-    /// <param name="peerError">The same for the sender, who learns nothing of this machine by it.</param>
+    /// <summary>Reserves space for a file until <see cref="AdjustReservation"/> releases it.</summary>
+    /// <param name="existingBytes">The bytes that are already on disk and need no reservation.</param>
+    /// <param name="error">The reason for a failure, as a lowercase clause for the local user.</param>
+    /// <param name="peerError">The reason for the sender, without details of this machine.</param>
     public bool TryReserve(long size, long existingBytes, out string error, out string peerError)
     {
         if (size > options.MaxFileSize)
         {
-            peerError = error = $"it has {size} bytes, allowed are {options.MaxFileSize}";
+            peerError = error = $"the file has {size} bytes, but the limit is {options.MaxFileSize}";
             return false;
         }
 
         if (!TryGetFreeSpace(out var free, out error))
         {
-            peerError = "its directory is not there";
+            peerError = "the target directory is unavailable";
             return false;
         }
 
@@ -51,14 +48,14 @@ internal sealed class DiskSpaceTracker(InboxOptions options)
             }
 
             error =
-                $"the disk has no room for {requiredBytes} bytes: {Math.Max(0, free - _reservedBytes)} are free beside the {options.MinFreeSpace} that stay free";
-            peerError = $"its disk has no room for {requiredBytes} bytes";
+                $"not enough disk space for {requiredBytes} bytes ({Math.Max(0, free - _reservedBytes)} are available, "
+                + $"and another {options.MinFreeSpace} must stay free)";
+            peerError = $"not enough disk space for {requiredBytes} bytes";
             return false;
         }
     }
 
-    /// <summary>What is set aside for a file becomes more or less, as its bytes come to the disk or leave it.</summary>
-    /// <param name="oldBytes">How much was set aside for it, in bytes.</param>
+    /// <summary>Changes the reservation of a file after it is written, truncated or closed.</summary>
     public void AdjustReservation(long oldBytes, long newBytes)
     {
         lock (_lock)
@@ -76,7 +73,7 @@ internal sealed class DiskSpaceTracker(InboxOptions options)
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            (free, error) = (0, $"the directory is not there any more: {exception.Message}");
+            (free, error) = (0, $"cannot access the target directory: {exception.Message}");
             return false;
         }
     }

@@ -3,30 +3,28 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Ordo.Transfer.Storage;
 
-/// <summary>What the system knows of a file beside its size and times.</summary>
-/// <param name="IsRegularFile">Whether it is a file of bytes: no pipe, device, socket or directory.</param>
-/// <param name="Inode">Its number there: two names with one number are one file.</param>
+/// <summary>The type and identity of a file. Paths with the same device ID and inode refer to the same file.</summary>
 internal readonly partial record struct FileStatus(bool IsRegularFile, ulong DeviceId, ulong Inode)
 {
-    /// <summary>AT_FDCWD: a path that is not absolute begins at the current directory.</summary>
+    /// <summary>AT_FDCWD, which resolves relative paths against the working directory.</summary>
     private const int AtFdCwd = -100;
 
-    /// <summary>AT_EMPTY_PATH: the open file itself is meant.</summary>
+    /// <summary>AT_EMPTY_PATH, which queries the file descriptor itself.</summary>
     private const int AtEmptyPath = 0x1000;
 
     /// <summary>STATX_TYPE and STATX_INO.</summary>
     private const uint StatxTypeAndInodeMask = 0x101;
 
-    /// <summary>The bytes of struct statx (statx(2)), the same on every architecture.</summary>
+    /// <summary>The size of struct statx, which is the same on every architecture. See statx(2).</summary>
     private const int StatxStructSize = 256;
 
-    /// <summary>Where stx_mode stands in it.</summary>
+    /// <summary>The offset of stx_mode.</summary>
     private const int StatxModeOffset = 28;
 
-    /// <summary>Where stx_ino stands in it.</summary>
+    /// <summary>The offset of stx_ino.</summary>
     private const int StatxInodeOffset = 32;
 
-    /// <summary>Where stx_dev_major and stx_dev_minor stand in it.</summary>
+    /// <summary>The offset of stx_dev_major, which stx_dev_minor follows.</summary>
     private const int StatxDeviceOffset = 136;
 
     /// <summary>S_IFMT: the bits of the mode that are the type.</summary>
@@ -36,9 +34,9 @@ internal readonly partial record struct FileStatus(bool IsRegularFile, ulong Dev
     private const int RegularFileType = 0x8000;
 
     /// <summary>
-    /// Asks without opening the file, which would wait at a pipe until somebody writes into it; links are followed.
+    /// Queries a path and follows symbolic links. The file is not opened, because opening a pipe can block.
     /// </summary>
-    /// <returns>Null where the system does not tell, or there is no such file.</returns>
+    /// <returns>Null if the query fails or the platform is not Linux.</returns>
     public static FileStatus? FromPath(string path)
     {
         Span<byte> status = stackalloc byte[StatxStructSize];
@@ -47,8 +45,9 @@ internal readonly partial record struct FileStatus(bool IsRegularFile, ulong Dev
             : null;
     }
 
-    /// <summary>Whether a path leads to a file that is open, and not to another that got its name.</summary>
-    /// <returns>Where the system does not tell, whether there is anything.</returns>
+    /// <summary>
+    /// Checks whether a path still refers to an open file. Without statx, checks only that the path exists.
+    /// </summary>
     public static bool IsSameFile(string path, SafeFileHandle file)
     {
         if (!OperatingSystem.IsLinux())

@@ -6,13 +6,13 @@ namespace Ordo.Transfer.Storage;
 
 /// <summary>The directory of received files.</summary>
 /// <remarks>
-/// A file grows under a hidden name that ends in <see cref="FileNameValidator.PartialFileSuffix"/>, and gets its own once it is
-/// whole; a name that is taken stays with the file that has it, unless overwriting is asked for. No link is followed
-/// out of the directory. Any thread may call it.
+/// A file is written under a hidden name that ends in <see cref="FileNameValidator.PartialFileSuffix"/>, and is renamed
+/// when complete. Existing files are kept unless overwriting is enabled. Symbolic links inside the directory are not
+/// followed. This class is thread-safe.
 /// </remarks>
 internal sealed class Inbox
 {
-    /// <summary>How many files of one name there may be: with more, something is wrong at the sender.</summary>
+    /// <summary>The highest number that is appended to resolve a name conflict.</summary>
     public const int MaxDuplicateNameSuffix = 9999;
 
     private readonly InboxOptions _options;
@@ -25,9 +25,9 @@ internal sealed class Inbox
 
     public string Directory => _options.Directory;
 
-    /// <summary>Creates the directory when it is missing, and removes what crashes left there a while ago.</summary>
-    /// <exception cref="IOException">There can be no such directory.</exception>
-    /// <exception cref="UnauthorizedAccessException">This user may not.</exception>
+    /// <summary>Creates the directory if necessary, and deletes stale partial files.</summary>
+    /// <exception cref="IOException">The directory cannot be created.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
     public static Inbox OpenAndRemoveStaleFiles(InboxOptions options)
     {
         var inbox = new Inbox(options);
@@ -48,18 +48,16 @@ internal sealed class Inbox
 
     public DiskSpaceTracker DiskSpaceTracker { get; }
 
-    /// <summary>Sets room aside for a file, until <see cref="ReleaseDiskReservation"/>.</summary>
-    /// <param name="error">Why there is none, as the end of a sentence for whoever runs the receiver.</param>
+    /// <summary>Reserves space for a file until <see cref="ReleaseDiskReservation"/> is called.</summary>
+    /// <param name="error">The reason for a failure, as a lowercase clause for the local user.</param>
     public bool TryReserveDiskSpace(long size, out string error) =>
         DiskSpaceTracker.TryReserve(size, existingBytes: 0, out error, out _);
 
     public void ReleaseDiskReservation(long size) => DiskSpaceTracker.AdjustReservation(size, 0);
 
-    /// <summary>Where a partial file lies.</summary>
-    /// <param name="name">The name that it is to get, or its last component.</param>
-    /// <param name="identity">
-    /// What tells it from others of that name: letters and digits, the same for the same upload.
-    /// </param>
+    /// <summary>Returns the path of a partial file.</summary>
+    /// <param name="name">The last component of the final path.</param>
+    /// <param name="identity">An alphanumeric ID that distinguishes uploads with the same name.</param>
     public string GetPartialFilePath(string name, string identity)
     {
         var suffix = $".{identity}{FileNameValidator.PartialFileSuffix}";
@@ -67,13 +65,13 @@ internal sealed class Inbox
     }
 
     /// <summary>Creates a partial file.</summary>
-    /// <exception cref="IOException">It cannot be created, or there is one already.</exception>
+    /// <exception cref="IOException">The file already exists or cannot be created.</exception>
     public PartialFile CreatePartialFile(string name, string identity) =>
         PartialFile.Create(GetPartialFilePath(name, identity));
 
-    /// <summary>Opens the partial file of an upload that may go on, or creates it.</summary>
+    /// <summary>Opens or creates the partial file of a resumable upload.</summary>
     /// <returns>
-    /// Null when somebody else has it, or has put something else there: the upload needs another name.
+    /// Null if the file is locked, inaccessible or a symbolic link. The caller must then use another name.
     /// </returns>
     public PartialFile? TryOpenOrCreatePartialFile(string name, string identity)
     {
@@ -91,10 +89,9 @@ internal sealed class Inbox
         }
     }
 
-    /// <summary>Makes the folders that a file is to stand in, before its bytes come.</summary>
-    /// <param name="components">The name, and the folders before it.</param>
+    /// <summary>Creates a directory for each path component except the last.</summary>
     /// <exception cref="IOException">
-    /// One cannot be created, or a file, a link or another file system stands in its place.
+    /// A directory cannot be created, is a symbolic link, or is on another file system.
     /// </exception>
     public void CreateParentDirectories(params ReadOnlySpan<string> components)
     {
@@ -105,7 +102,7 @@ internal sealed class Inbox
             var info = System.IO.Directory.CreateDirectory(folder);
             if (info.LinkTarget is not null)
             {
-                throw new IOException($"'{folder}' is a link, which is not followed.");
+                throw new IOException($"'{folder}' is a symbolic link, which the receiver does not follow.");
             }
         }
 
@@ -115,12 +112,11 @@ internal sealed class Inbox
         }
     }
 
-    /// <summary>Gives a whole file its name, and closes it.</summary>
-    /// <param name="components">The name, and the folders before it, which are created.</param>
-    /// <returns>
-    /// The path it got below the directory, with <c>.1</c>, <c>.2</c>, … behind the name when that was taken.
-    /// </returns>
-    /// <exception cref="IOException">It cannot be renamed; the partial file is still there.</exception>
+    /// <summary>Moves a complete file to its final path and closes it. Missing directories are created.</summary>
+    /// <returns>The relative path, with a suffix such as <c>.1</c> if the requested name already existed.</returns>
+    /// <exception cref="IOException">
+    /// The file cannot be renamed, in which case the partial file remains, or a flush failed.
+    /// </exception>
     public string CommitPartialFile(PartialFile partial, params ReadOnlySpan<string> components)
     {
         if (_options.Fsync)
@@ -128,7 +124,7 @@ internal sealed class Inbox
             partial.FlushToDisk();
         }
 
-        // It is closed only then: who opens a file that nobody has takes it for his own.
+        // Rename before closing. Closing releases the lock, which would let another receiver resume the partial file.
         CreateParentDirectories(components);
         var finalPath = MoveToFinalPath(partial, Path.Combine(Directory, Path.Combine(components)));
         partial.Dispose();
@@ -162,7 +158,7 @@ internal sealed class Inbox
         );
     }
 
-    /// <summary>Whether a file takes the place of what bears its name: never that of a directory.</summary>
+    /// <summary>Checks whether a path may be overwritten. Directories are never overwritten.</summary>
     private bool ShouldOverwrite(string requestedPath) =>
         _options.Overwrite && !System.IO.Directory.Exists(requestedPath);
 
@@ -170,7 +166,8 @@ internal sealed class Inbox
         number == 0 ? requestedPath : string.Create(CultureInfo.InvariantCulture, $"{requestedPath}.{number}");
 
     /// <summary>
-    /// Brings the new names to the disk, from the directory down: a folder lost in a power cut takes its files along.
+    /// Flushes every directory on the path. A power failure would otherwise lose a file whose parent directory is not
+    /// yet durable.
     /// </summary>
     private void FlushFolders(ReadOnlySpan<string> folders)
     {
@@ -183,8 +180,8 @@ internal sealed class Inbox
         }
     }
 
-    /// <summary>Removes the unfinished files to which nobody has written for a while.</summary>
-    /// <exception cref="IOException">The directory is not there any more.</exception>
+    /// <summary>Deletes the unused partial files that were last written before the cutoff.</summary>
+    /// <exception cref="IOException">The directory no longer exists.</exception>
     public void RemoveStalePartialFiles(DateTime cutoff)
     {
         foreach (var path in System.IO.Directory.EnumerateFiles(Directory, $".*{FileNameValidator.PartialFileSuffix}"))
@@ -211,11 +208,11 @@ internal sealed class Inbox
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            // Somebody goes on with it just now; or it is another user's, who removes it with a receiver of his own.
+            // The file is in use or belongs to another user.
         }
     }
 
-    /// <summary>The beginning of a name that has at most so many bytes, cut between two letters.</summary>
+    /// <summary>Truncates a name to a number of UTF-8 bytes without splitting a code point.</summary>
     private static string TruncateUtf8(string name, int maxBytes)
     {
         var (bytes, length) = (0, 0);

@@ -2,10 +2,8 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Ordo.Transfer.Storage;
 
-/// <summary>
-/// A file that is being received, under a name of its own, and of this process alone until it is closed.
-/// </summary>
-/// <remarks>It stays when it is disposed of, unless <see cref="Delete"/> is called.</remarks>
+/// <summary>An incomplete file with a temporary name, which is locked exclusively while open.</summary>
+/// <remarks>Disposing keeps the file on disk. Call <see cref="Delete"/> to remove it.</remarks>
 internal sealed class PartialFile : IDisposable
 {
     private readonly SafeFileHandle _handle;
@@ -14,23 +12,22 @@ internal sealed class PartialFile : IDisposable
 
     public string FullPath { get; }
 
-    /// <summary>Whether it may take the place of another, where that is asked for.</summary>
+    /// <summary>Whether this file may replace an existing file when overwriting is enabled.</summary>
     public bool CanReplaceExistingFile { get; set; } = true;
 
-    /// <summary>Its length in bytes.</summary>
     public long Length => RandomAccess.GetLength(_handle);
 
     public SafeFileHandle Handle => _handle;
 
-    /// <summary>Creates it.</summary>
-    /// <exception cref="IOException">There is something already, or nothing can be created.</exception>
-    /// <exception cref="UnauthorizedAccessException">This user may not.</exception>
+    /// <summary>Creates and locks a new file.</summary>
+    /// <exception cref="IOException">The file already exists or cannot be created.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
     public static PartialFile Create(string path) =>
         new(path, File.OpenHandle(path, FileMode.CreateNew, FileAccess.ReadWrite, FileShare.None));
 
-    /// <summary>Opens one that is there.</summary>
-    /// <exception cref="IOException">It is not there, or another has it.</exception>
-    /// <exception cref="UnauthorizedAccessException">This user may not.</exception>
+    /// <summary>Opens and locks an existing file.</summary>
+    /// <exception cref="IOException">The file is missing or in use.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
     public static PartialFile Open(string path)
     {
         var handle = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.None);
@@ -39,15 +36,13 @@ internal sealed class PartialFile : IDisposable
             return new PartialFile(path, handle);
         }
 
-        // Who had it a moment ago has finished it: under its new name it is nobody's any more.
+        // The previous owner renamed or deleted the file between our open and lock calls. It must not be modified.
         handle.Dispose();
-        throw new IOException($"'{path}' was finished or removed by another.");
+        throw new IOException($"Another receiver completed or deleted '{path}'.");
     }
 
-    /// <summary>Writes bytes at a place.</summary>
-    /// <exception cref="IOException">
-    /// The disk is full, or broken, or its file system takes no file of such a size.
-    /// </exception>
+    /// <summary>Writes bytes at an offset.</summary>
+    /// <exception cref="IOException">The write failed or exceeds the file system's size limit.</exception>
     public void Write(long offset, ReadOnlySpan<byte> bytes)
     {
         try
@@ -60,8 +55,8 @@ internal sealed class PartialFile : IDisposable
         }
     }
 
-    /// <summary>Cuts it.</summary>
-    /// <exception cref="IOException">The disk is broken, or its file system takes no file of such a size.</exception>
+    /// <summary>Truncates or extends the file.</summary>
+    /// <exception cref="IOException">The operation failed or exceeds the file system's size limit.</exception>
     public void SetLength(long length)
     {
         try
@@ -74,7 +69,6 @@ internal sealed class PartialFile : IDisposable
         }
     }
 
-    /// <summary>Brings what was written to the disk itself.</summary>
     public void FlushToDisk() => RandomAccess.FlushToDisk(_handle);
 
     public void Delete()
@@ -87,9 +81,7 @@ internal sealed class PartialFile : IDisposable
 
     public void Dispose() => _handle.Dispose();
 
-    /// <summary>
-    /// The framework takes EFBIG for its caller's mistake (ArgumentOutOfRangeException); here it is the disk's limit.
-    /// </summary>
+    /// <summary>Converts EFBIG, which .NET reports as an argument exception, to an I/O error.</summary>
     private static IOException CreateTooLargeException(long size, ArgumentException innerException) =>
-        new($"no file may have more than {size} bytes there", innerException);
+        new($"the file exceeds the file system's size limit near offset {size}", innerException);
 }

@@ -9,26 +9,26 @@ using static Ordo.Transfer.Udp.LinuxSockets;
 namespace Ordo.Transfer.Udp;
 
 /// <summary>
-/// Moves many datagrams with one system call: several messages, each a run of datagrams of one size to one peer.
+/// Sends and receives several messages per system call. With segmentation offload, each message holds several datagrams
+/// of the same size and peer.
 /// </summary>
 internal sealed unsafe class LinuxBatchingUdpSocket : UdpSocket
 {
-    /// <summary>Messages of one call.</summary>
     private const int MaxMessagesPerBatch = 16;
 
-    /// <summary>Datagrams of one message: what every system that can cut messages allows (UDP_MAX_SEGMENTS).</summary>
+    /// <summary>The limit that all kernels with segmentation offload support (UDP_MAX_SEGMENTS).</summary>
     private const int MaxSegmentsPerMessage = 64;
 
-    /// <summary>Datagrams between two flushes, and those of one receive call.</summary>
     private const int MaxDatagramsPerBatch = MaxMessagesPerBatch * MaxSegmentsPerMessage;
 
-    /// <summary>Room for what one message holds.</summary>
     private const int MessageBufferSize = 1 << 16;
 
-    /// <summary>struct sockaddr_in6, and rounded up.</summary>
+    /// <summary>The size of struct sockaddr_in6, rounded up for alignment.</summary>
     private const int AddressBufferSize = 32;
 
-    /// <summary>How long to wait for room in the system's send buffer, before what is left counts as lost.</summary>
+    /// <summary>
+    /// How long to wait for space in the kernel's send buffer before dropping the remaining datagrams.
+    /// </summary>
     private const int SendBufferWaitMicroseconds = 20_000;
 
     private readonly int _socketFd;
@@ -59,7 +59,7 @@ internal sealed unsafe class LinuxBatchingUdpSocket : UdpSocket
             throw new SocketException(error);
         }
 
-        // A system that does not know it gives the datagrams one by one.
+        // A failure is harmless, because a kernel without UDP_GRO returns the datagrams individually.
         var enabled = 1;
         _ = SetSocketOption(_socketFd, SolUdp, UdpGroOption, &enabled, sizeof(int));
     }
@@ -126,7 +126,7 @@ internal sealed unsafe class LinuxBatchingUdpSocket : UdpSocket
 
     public override Span<byte> ReserveOutgoingDatagram(int size, PeerEndPoint to)
     {
-        Debug.Assert(size is > 0 and <= MaxDatagramSize, "UDP has no larger datagrams.");
+        Debug.Assert(size is > 0 and <= MaxDatagramSize, "The datagram size is out of range.");
         if (
             _queuedDatagramCount == MaxDatagramsPerBatch
             || _queuedBytes + size > MaxMessagesPerBatch * MessageBufferSize
@@ -170,9 +170,9 @@ internal sealed unsafe class LinuxBatchingUdpSocket : UdpSocket
         return LinuxSockets.Poll(entries, count, microseconds < 0 ? null : &timeout, null);
     }
 
-    /// <summary>Takes the datagrams of a message apart.</summary>
-    /// <param name="count">How many datagrams there are before it.</param>
-    /// <returns>How many there are now.</returns>
+    /// <summary>Appends the datagrams of a coalesced message to the received batch.</summary>
+    /// <param name="count">The number of datagrams already in the batch.</param>
+    /// <returns>The new number of datagrams.</returns>
     private int SplitMessageIntoDatagrams(int message, int count)
     {
         var header = _receiveBatch.MessageHeaders + message;
@@ -211,7 +211,9 @@ internal sealed unsafe class LinuxBatchingUdpSocket : UdpSocket
         return sent > 0 ? ends[sent - 1] : HandleSendError(Marshal.GetLastPInvokeError(), first, ends[0]);
     }
 
-    /// <summary>What to go on with when the first message of a batch could not be sent.</summary>
+    /// <summary>
+    /// Handles a failure of the first message in a batch, and returns the index of the next datagram to send.
+    /// </summary>
     private int HandleSendError(int error, int first, int end)
     {
         switch (error)
@@ -225,15 +227,15 @@ internal sealed unsafe class LinuxBatchingUdpSocket : UdpSocket
                 _supportsSegmentationOffload = false;
                 return first;
             default:
-                // Too large for the link, or filtered: lost here as it would be on the way.
+                // The message may be too large or blocked by a firewall. Treat it as packet loss.
                 return end;
         }
     }
 
     /// <summary>
-    /// Makes a message of the run of datagrams that go to one peer and have one size; the last one may be shorter.
+    /// Combines consecutive datagrams of the same size and peer into one message. The last may be shorter.
     /// </summary>
-    /// <returns>The first datagram behind the run.</returns>
+    /// <returns>The index of the first datagram that was not included.</returns>
     private int CoalesceDatagrams(int message, int first)
     {
         var (start, segmentSize, to) = _queuedDatagrams[first];
@@ -300,7 +302,7 @@ internal sealed unsafe class LinuxBatchingUdpSocket : UdpSocket
     }
 
     /// <summary>
-    /// The memory of one call. It lies outside the managed heap, since the headers hold its addresses.
+    /// The buffers for one system call. They use native memory because the headers contain pointers to them.
     /// </summary>
     private sealed class MessageBatch
     {

@@ -3,9 +3,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Ordo.Transfer.Udp;
 
-/// <summary>
-/// The calls of Linux for many datagrams at once (sendmmsg(2), recvmmsg(2), udp(7)), laid out as on 64-bit systems.
-/// </summary>
+/// <summary>Bindings for batched UDP I/O on 64-bit Linux. See sendmmsg(2), recvmmsg(2) and udp(7).</summary>
 internal static unsafe partial class LinuxSockets
 {
     /// <summary>AF_INET.</summary>
@@ -17,12 +15,10 @@ internal static unsafe partial class LinuxSockets
     /// <summary>SOL_UDP.</summary>
     public const int SolUdp = 17;
 
-    /// <summary>
-    /// UDP_SEGMENT: a message is cut into datagrams of the given size by the system, or by the network card.
-    /// </summary>
+    /// <summary>UDP_SEGMENT, which makes the kernel or network card split a message into datagrams.</summary>
     public const int UdpSegmentOption = 103;
 
-    /// <summary>UDP_GRO: datagrams of one sender and one size come as one message, with their size.</summary>
+    /// <summary>UDP_GRO, which combines received datagrams of the same size and sender into one message.</summary>
     public const int UdpGroOption = 104;
 
     /// <summary>IPPROTO_IPV6.</summary>
@@ -31,7 +27,7 @@ internal static unsafe partial class LinuxSockets
     /// <summary>IPV6_MTU_DISCOVER.</summary>
     public const int Ipv6MtuDiscover = 23;
 
-    /// <summary>IPV6_PMTUDISC_DO: what is too large is an error, and never cut.</summary>
+    /// <summary>IPV6_PMTUDISC_DO, which rejects oversized datagrams instead of fragmenting them.</summary>
     public const int Ipv6PmtuDiscDo = 2;
 
     /// <summary>POLLIN.</summary>
@@ -43,13 +39,13 @@ internal static unsafe partial class LinuxSockets
     /// <summary>EINTR.</summary>
     public const int InterruptedErrno = 4;
 
-    /// <summary>EIO: the card cannot cut messages.</summary>
+    /// <summary>EIO, returned if the network card does not support segmentation offload.</summary>
     public const int IoErrno = 5;
 
     /// <summary>EAGAIN.</summary>
     public const int WouldBlockErrno = 11;
 
-    /// <summary>EINVAL: the system does not know the cutting of messages.</summary>
+    /// <summary>EINVAL, returned if the kernel rejects segmentation offload.</summary>
     public const int InvalidArgumentErrno = 22;
 
     /// <summary>MSG_DONTWAIT.</summary>
@@ -59,12 +55,12 @@ internal static unsafe partial class LinuxSockets
     public const int EventFdFlags = 0x80000 | 0x800;
 
     /// <summary>Sends messages.</summary>
-    /// <returns>How many, at least one; -1 when the first one failed.</returns>
+    /// <returns>The number of messages sent, or -1 if the first one failed.</returns>
     [LibraryImport("libc", EntryPoint = "sendmmsg", SetLastError = true)]
     public static partial int SendMessages(int socket, MessageHeader* messages, uint count, int flags);
 
     /// <summary>Receives messages.</summary>
-    /// <returns>How many, or -1.</returns>
+    /// <returns>The number of messages received, or -1 on error.</returns>
     [LibraryImport("libc", EntryPoint = "recvmmsg", SetLastError = true)]
     public static partial int ReceiveMessages(
         int socket,
@@ -80,15 +76,14 @@ internal static unsafe partial class LinuxSockets
     [LibraryImport("libc", EntryPoint = "setsockopt", SetLastError = true)]
     public static partial int SetSocketOption(int socket, int level, int name, int* value, uint size);
 
-    /// <summary>Makes a counter that can be waited for.</summary>
     [LibraryImport("libc", EntryPoint = "eventfd", SetLastError = true)]
     public static partial SafeFileHandle CreateEventFd(uint value, int flags);
 
-    /// <summary>Adds to such a counter.</summary>
+    /// <summary>Adds to an eventfd counter, which wakes a polling thread.</summary>
     [LibraryImport("libc", EntryPoint = "write", SetLastError = true)]
     public static partial nint WriteEventFd(SafeFileHandle descriptor, ulong* value, nuint size);
 
-    /// <summary>Takes the value of such a counter and sets it to 0.</summary>
+    /// <summary>Reads and resets an eventfd counter.</summary>
     [LibraryImport("libc", EntryPoint = "read", SetLastError = true)]
     public static partial nint ReadEventFd(SafeFileHandle descriptor, ulong* value, nuint size);
 
@@ -133,7 +128,7 @@ internal static unsafe partial class LinuxSockets
         private readonly uint _messagePadding;
     }
 
-    /// <summary>struct cmsghdr with one number behind it.</summary>
+    /// <summary>struct cmsghdr, followed by an integer payload.</summary>
     [StructLayout(LayoutKind.Sequential)]
     public struct ControlMessage
     {
@@ -143,7 +138,7 @@ internal static unsafe partial class LinuxSockets
         public int Value;
         private readonly int _padding;
 
-        /// <summary>CMSG_LEN for a number of 2 bytes, as UDP_SEGMENT has it.</summary>
+        /// <summary>CMSG_LEN for the 2-byte payload of UDP_SEGMENT.</summary>
         public static nuint LengthWithUInt16Payload => (nuint)(sizeof(nuint) + (2 * sizeof(int)) + sizeof(ushort));
     }
 }

@@ -5,14 +5,13 @@ using Ordo.Transfer.Core;
 
 namespace Ordo.Transfer.Udp;
 
-/// <summary>The address of a datagram, between the form of the machines and that of sockets.</summary>
+/// <summary>Converts between <see cref="PeerEndPoint"/> and socket addresses.</summary>
 internal static class PeerEndPointConversions
 {
-    /// <summary>How an address of IPv4 begins as one of IPv6 (RFC 4291, §2.5.5.2).</summary>
+    /// <summary>The prefix of an IPv4-mapped IPv6 address (RFC 4291, §2.5.5.2).</summary>
     private const ulong IPv4MappedPrefix = 0xFFFF_0000_0000;
 
-    /// <summary>An address of IPv4 as one of IPv6.</summary>
-    /// <param name="address">Its four bytes as a number, the first one highest.</param>
+    /// <summary>Creates an endpoint from an IPv4 address whose first octet is the most significant byte.</summary>
     public static PeerEndPoint FromIPv4(uint address, ushort port) => new(IPv4MappedPrefix | address, port);
 
     public static PeerEndPoint ToPeerEndPoint(this IPEndPoint endPoint)
@@ -23,7 +22,6 @@ internal static class PeerEndPointConversions
         return new PeerEndPoint(BinaryPrimitives.ReadUInt128BigEndian(bytes), (ushort)endPoint.Port, scope);
     }
 
-    /// <summary>The end point of a peer, for a socket of one family.</summary>
     public static IPEndPoint ToIPEndPoint(this PeerEndPoint peer, AddressFamily family)
     {
         Span<byte> bytes = stackalloc byte[16];
@@ -33,7 +31,7 @@ internal static class PeerEndPointConversions
         return new IPEndPoint(address, peer.Port);
     }
 
-    /// <summary>The address for people: IPv4 in its own form, without the port.</summary>
+    /// <summary>Formats the address without the port, using dotted notation for IPv4.</summary>
     public static string FormatAddress(this PeerEndPoint peer)
     {
         var address = peer.ToIPEndPoint(AddressFamily.InterNetworkV6).Address;

@@ -4,9 +4,7 @@ using Ordo.Transfer.Core;
 
 namespace Ordo.Transfer.Udp;
 
-/// <summary>
-/// A port by the framework's sockets alone: one call for each datagram, for platforms without batches.
-/// </summary>
+/// <summary>A fallback that uses only .NET socket APIs and makes one system call per datagram.</summary>
 internal sealed class PortableUdpSocket : UdpSocket
 {
     private readonly byte[] _receiveBuffer = GC.AllocateUninitializedArray<byte>(MaxDatagramSize);
@@ -90,7 +88,7 @@ internal sealed class PortableUdpSocket : UdpSocket
         }
         catch (SocketException)
         {
-            // A datagram may be lost here as anywhere on its way; whoever waits for its answer sends it again.
+            // Treat the error as packet loss, from which both protocols recover by retransmitting.
         }
 
         _queuedBytes = 0;

@@ -4,18 +4,17 @@ using Ordo.Transfer.Core;
 
 namespace Ordo.Transfer.Udp;
 
-/// <summary>One UDP socket for one thread, which alone sends, receives and waits.</summary>
-/// <remarks>
-/// Only <see cref="InterruptWait"/> may be called by others. Datagrams go and come in batches where the platform can
-/// (<see cref="LinuxBatchingUdpSocket"/>), one by one elsewhere (<see cref="PortableUdpSocket"/>).
-/// </remarks>
+/// <summary>
+/// A UDP socket that is owned by one thread. Other threads may call only <see cref="InterruptWait"/>.
+/// </summary>
 internal abstract class UdpSocket : IDisposable
 {
-    /// <summary>The largest datagram of UDP over IPv4: 65 535 bytes less the headers of IP and UDP.</summary>
+    /// <summary>The UDP payload limit over IPv4, which is 65,535 bytes minus the IP and UDP headers.</summary>
     public const int MaxDatagramSize = 65_507;
 
     /// <summary>
-    /// Asked of the system, which caps it (net.core.rmem_max): some ms at 1 GB/s, in which the thread may be elsewhere.
+    /// The requested kernel buffer size, which covers a 4 ms pause at 1 GB/s. Linux caps the receive buffer at
+    /// net.core.rmem_max.
     /// </summary>
     private const int SocketBufferSize = 4 << 20;
 
@@ -31,9 +30,9 @@ internal abstract class UdpSocket : IDisposable
 
     protected Socket Socket { get; }
 
-    /// <summary>Opens a socket with what the platform does best.</summary>
-    /// <param name="local">Where; port 0 takes a free one.</param>
-    /// <exception cref="SocketException">The port is taken, or the address is none of this machine.</exception>
+    /// <summary>Opens a socket that uses batching if the platform supports it.</summary>
+    /// <param name="local">The endpoint to bind. Port 0 selects a free port.</param>
+    /// <exception cref="SocketException">The port is in use, or the address is not local.</exception>
     public static UdpSocket Open(IPEndPoint local)
     {
         var socket = CreateBoundSocket(local);
@@ -42,8 +41,8 @@ internal abstract class UdpSocket : IDisposable
             : new PortableUdpSocket(socket);
     }
 
-    /// <summary>A bound socket that does not block.</summary>
-    /// <exception cref="SocketException">The port is taken, or the address is none of this machine.</exception>
+    /// <summary>Creates a bound, nonblocking socket.</summary>
+    /// <exception cref="SocketException">The port is in use, or the address is not local.</exception>
     public static Socket CreateBoundSocket(IPEndPoint local)
     {
         var socket = new Socket(local.AddressFamily, SocketType.Dgram, ProtocolType.Udp)
@@ -64,9 +63,7 @@ internal abstract class UdpSocket : IDisposable
         }
     }
 
-    /// <summary>
-    /// Has too large datagrams dropped, not cut in pieces, so that the sender finds the size that passes (RFC 8899).
-    /// </summary>
+    /// <summary>Disables IP fragmentation, so that the sender can discover the path MTU (RFC 8899).</summary>
     public virtual void DisableFragmentation()
     {
         if (LocalEndPoint.AddressFamily == AddressFamily.InterNetwork)
@@ -75,28 +72,30 @@ internal abstract class UdpSocket : IDisposable
         }
     }
 
-    /// <summary>Waits until something has arrived, somebody calls <see cref="InterruptWait"/>, or the time is over.</summary>
-    /// <param name="microseconds">At most this long; 0 does not wait, -1 waits without end.</param>
+    /// <summary>Waits for a datagram, a call to <see cref="InterruptWait"/>, or the timeout.</summary>
+    /// <param name="microseconds">The timeout. Use 0 to return immediately, or -1 to wait indefinitely.</param>
     public abstract void WaitForDatagrams(long microseconds);
 
-    /// <summary>Ends the wait of the thread that owns this port, or its next one. Any thread may call it.</summary>
+    /// <summary>Interrupts the current or next wait. Any thread may call this.</summary>
     public abstract void InterruptWait();
 
-    /// <summary>Takes what has arrived, without waiting.</summary>
-    /// <returns>How many datagrams <see cref="GetReceivedDatagram"/> holds now; 0 when there are none.</returns>
+    /// <summary>Receives pending datagrams without blocking.</summary>
+    /// <returns>The number of datagrams available through <see cref="GetReceivedDatagram"/>.</returns>
     public abstract int ReceiveBatch();
 
-    /// <summary>A datagram of the last <see cref="ReceiveBatch"/>, valid until the next.</summary>
-    /// <param name="index">0 to what it returned, less one.</param>
+    /// <summary>
+    /// Returns a datagram of the current batch. It is valid until the next <see cref="ReceiveBatch"/>.
+    /// </summary>
     public abstract ReadOnlySpan<byte> GetReceivedDatagram(int index, out PeerEndPoint from);
 
     /// <summary>
-    /// Room for the next datagram, valid until the next call; <see cref="Flush"/> sends it, or a full batch does.
+    /// Queues a datagram and returns its buffer, which the caller must fill before using the socket again. It is sent
+    /// by <see cref="Flush"/> or when the batch is full.
     /// </summary>
-    /// <param name="size">At most <see cref="MaxDatagramSize"/> bytes; all of them are sent.</param>
+    /// <param name="size">The exact size in bytes, at most <see cref="MaxDatagramSize"/>.</param>
     public abstract Span<byte> ReserveOutgoingDatagram(int size, PeerEndPoint to);
 
-    /// <summary>Sends what was taken. What the system has no room for is lost, as on the way.</summary>
+    /// <summary>Sends the queued datagrams, and drops those that the kernel does not accept.</summary>
     public abstract void Flush();
 
     public void Dispose()

@@ -8,10 +8,11 @@ internal static class GrpcClientCommand
 {
     public static CliCommand Create()
     {
-        var server = CliOptions.AddressArgument("server", "The server that is asked.");
+        var server = CliOptions.AddressArgument("server", "The address of the server.");
         var command = new CliCommand(
             "grpc-client",
-            "Reads lines and asks the server: reverse <text>, split <text>, isprime <number> …, exit. It talks to servers of other implementations too. Exit code 1 when the input ended, other than by exit, and a line of it has no answer.",
+            "Send commands from standard input to a gRPC text server: reverse <text>, split <text>, "
+                + "isprime <number> … or exit. The exit code is 1 if a command failed and the input ends without exit.",
             "ordo work grpc-client 127.0.0.1:7720",
             "echo 'isprime 2 10 5555 14567' | ordo work grpc-client 127.0.0.1:7720"
         )

@@ -9,11 +9,11 @@ internal static class GrpcServerCommand
 {
     public static CliCommand Create()
     {
-        var port = CliOptions.PortArgument("Where to listen.");
+        var port = CliOptions.PortArgument("The port to listen on.");
         var host = ServerArguments.CreateHostOption();
         var command = new CliCommand(
             "grpc",
-            "Serves reverse, split and isprime over gRPC, to clients of any language. Ctrl-C ends it.",
+            "Serve reverse, split and isprime over gRPC. Press Ctrl-C to stop.",
             "ordo work grpc 7720",
             "ordo work grpc 7720 --host 0.0.0.0"
         )
@@ -38,7 +38,7 @@ internal static class GrpcServerCommand
         using var signals = new ShutdownSignals(() => stopped.TrySetResult());
         await using var stopRegistration = stop.Register(() => stopped.TrySetResult());
         await using var server = await GrpcServer.StartAsync(address, stop);
-        StandardError.WriteLine($"gRPC is served on {address}: ask with 'ordo work grpc-client {address}'.");
+        StandardError.WriteLine($"gRPC is served on {address}. Connect with 'ordo work grpc-client {address}'.");
         await stopped.Task;
         output.WriteLine("Shutting down");
         output.Flush();

@@ -4,21 +4,19 @@ using System.Net;
 
 namespace Ordo.Workers.Commands;
 
-/// <summary>
-/// Where a server listens and where a client asks, each with its limits in the line that refuses a wrong value.
-/// </summary>
+/// <summary>The command-line options that the servers share.</summary>
 internal static class ServerArguments
 {
-    /// <summary>This machine, as it calls itself.</summary>
     public const string Localhost = "localhost";
 
     /// <summary>
-    /// Where a server listens. No name is looked up: what one stands for is not the server's to choose.
+    /// Creates <c>--host</c>. It accepts only an IP address or <c>localhost</c>, so that DNS cannot change which
+    /// interface the server exposes.
     /// </summary>
     public static Option<IPAddress> CreateHostOption() =>
         new("--host")
         {
-            Description = $"The address to listen on; 0.0.0.0 is all of the machine. Default {IPAddress.Loopback}.",
+            Description = $"The IP address to listen on. Use 0.0.0.0 for all interfaces. Default {IPAddress.Loopback}.",
             HelpName = "IP",
             DefaultValueFactory = _ => IPAddress.Loopback,
             CustomParser = ParseHost,

@@ -11,17 +11,18 @@ internal static class TcpPrimeClientCommand
 {
     public static CliCommand Create()
     {
-        var server = CliOptions.AddressArgument("server", "The server that is asked.");
+        var server = CliOptions.AddressArgument("server", "The address of the server.");
         var numbers = new Argument<IReadOnlyList<long>>("numbers")
         {
-            Description = "What to ask about; without any, the twelve numbers of the published client.",
+            Description = "The numbers to test. The default is a list of twelve sample numbers.",
             HelpName = "N…",
             Arity = ArgumentArity.ZeroOrMore,
             CustomParser = ParseNumbers,
         };
         var command = new CliCommand(
             "tcp-client",
-            "Asks a server of primes over TCP, of ours or of another implementation, about numbers one after the other. Exit code 1 when the server is not there or leaves.",
+            "Send numbers to a TCP prime server and print the results. "
+                + "The exit code is 1 if the server is unreachable or disconnects.",
             "ordo work tcp-client 127.0.0.1:7700",
             "ordo work tcp-client 127.0.0.1:7700 2 10 9223372036854775783"
         )
@@ -58,7 +59,7 @@ internal static class TcpPrimeClientCommand
             }
             else
             {
-                result.AddError($"a number must be a whole one of 64 bit, not '{token.Value}'");
+                result.AddError($"Each number must be a signed 64-bit integer, not '{token.Value}'");
             }
         }
 

@@ -13,10 +13,10 @@ internal static class TcpPrimeServerCommand
 {
     public static CliCommand Create()
     {
-        var port = CliOptions.PortArgument("Where to listen.");
+        var port = CliOptions.PortArgument("The port to listen on.");
         var workers = CliOptions.IntegerOption(
             "--workers",
-            $"How many threads, each of which serves one client at a time. Default {PrimeServerOptions.DefaultWorkerCount}.",
+            $"The number of threads, each serving one client. Default {PrimeServerOptions.DefaultWorkerCount}.",
             PrimeServerOptions.MinWorkers,
             PrimeServerOptions.MaxWorkers
         );
@@ -24,15 +24,16 @@ internal static class TcpPrimeServerCommand
         var full = new Option<bool>("--full") { Description = "Put the number in front of the answer: '7 is prime'." };
         var lines = new Option<bool>("--newline")
         {
-            Description = "End each answer with a new line, which the existing clients do not expect.",
+            Description = "End each response with a newline. The original clients do not expect one.",
         };
         var binary = new Option<bool>("--binary")
         {
-            Description = "Take each number as four bytes, the highest first, instead of text.",
+            Description = "Read each number as four big-endian bytes instead of text.",
         };
         var command = new CliCommand(
             "tcp",
-            "Tells over TCP which numbers are prime: decimal text in, 'is prime' or 'is not prime' out. Clients beyond the workers wait for their turn. Ctrl-C ends it.",
+            "Run a TCP server that responds to each decimal number with 'is prime' or 'is not prime'. "
+                + "Clients wait in a queue while all workers are busy. Press Ctrl-C to stop.",
             "ordo work tcp 7700",
             "ordo work tcp 7700 --workers 8 --full"
         )
@@ -66,7 +67,7 @@ internal static class TcpPrimeServerCommand
         await using var printer = new LinePrinter(output);
         using var server = Listen(options, printer.EnqueueLine);
         StandardError.WriteLine(
-            $"the prime server with {options.WorkerCount} workers listens on {server.LocalEndPoint}."
+            $"The prime server listens on {server.LocalEndPoint} with {options.WorkerCount} workers."
         );
         server.Run(shutdown.ShutdownToken);
         return 0;
@@ -84,12 +85,12 @@ internal static class TcpPrimeServerCommand
                 failure.SocketErrorCode switch
                 {
                     SocketError.AddressAlreadyInUse =>
-                        $"{options.ListenEndPoint} is taken: stop what listens there, or choose another port.",
+                        $"{options.ListenEndPoint} is taken. Stop the process using it, or choose another port.",
                     SocketError.AccessDenied =>
-                        $"{options.ListenEndPoint} is not for everybody: choose a port from 1024.",
+                        $"Permission to listen on {options.ListenEndPoint} was denied. Use port 1024 or higher.",
                     SocketError.AddressNotAvailable =>
-                        $"{options.ListenEndPoint.Address} is no address of this machine: choose another --host.",
-                    _ => $"{options.ListenEndPoint}: {failure.Message}.",
+                        $"{options.ListenEndPoint.Address} is not an address of this machine. Choose another --host.",
+                    _ => $"Cannot listen on {options.ListenEndPoint}: {failure.Message}.",
                 }
             );
         }

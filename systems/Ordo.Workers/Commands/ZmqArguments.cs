@@ -4,9 +4,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Workers.Commands;
 
-/// <summary>
-/// Arguments and options that the verbs of ZeroMQ share, each with its limits in the line that refuses a wrong value.
-/// </summary>
+/// <summary>The command-line options that the ZeroMQ commands share.</summary>
 internal static class ZmqArguments
 {
     public static Option<string> CreateBrokerHostOption() =>
@@ -18,7 +16,7 @@ internal static class ZmqArguments
             CustomParser = ParseHost,
         };
 
-    /// <summary>An address of IPv6 may stand in brackets; they are no part of it.</summary>
+    /// <summary>Validates a host, and removes the brackets around an IPv6 address.</summary>
     private static string? ParseHost(ArgumentResult result)
     {
         if (HostAndPort.TryCreate(result.Tokens[0].Value, "1", out var address, out var error))

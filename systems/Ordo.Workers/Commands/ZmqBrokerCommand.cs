@@ -5,22 +5,21 @@ using Ordo.Workers.ZeroMq;
 
 namespace Ordo.Workers.Commands;
 
-/// <summary>
-/// <c>ordo work zmq broker P1 P2 P3 P4</c>: takes lines of clients, and hands them to the workers or to all clients.
-/// </summary>
+/// <summary>The <c>ordo work zmq broker</c> command.</summary>
 internal static class ZmqBrokerCommand
 {
     public static CliCommand Create()
     {
-        var clientInputs = CliOptions.PortArgument("The port that takes the lines of clients.", "client_inputs");
+        var clientInputs = CliOptions.PortArgument("The port that receives lines from clients.", "client_inputs");
         var clientOutputs = CliOptions.PortArgument("The port that publishes to all clients.", "client_outputs");
-        var workerInputs = CliOptions.PortArgument("The port that gives requests to workers.", "worker_inputs");
-        var workerOutputs = CliOptions.PortArgument("The port that takes the answers of workers.", "worker_outputs");
+        var workerInputs = CliOptions.PortArgument("The port that publishes requests to workers.", "worker_inputs");
+        var workerOutputs = CliOptions.PortArgument("The port that receives results from workers.", "worker_outputs");
         var host = ServerArguments.CreateHostOption();
-        var echoAll = new Option<bool>("--echo-all") { Description = "Show all clients the requests, too." };
+        var echoAll = new Option<bool>("--echo-all") { Description = "Also publish the requests to all clients." };
         var command = new CliCommand(
             "broker",
-            "Runs a broker: a line that begins with isprime or gcd goes to the workers, every other line to all clients. Ctrl-C ends it.",
+            "Run a broker. It sends lines that start with isprime or gcd to the workers, "
+                + "and other lines to all clients. Press Ctrl-C to stop.",
             "ordo work zmq broker 5000 5001 5002 5003",
             "ordo work zmq broker 5000 5001 5002 5003 --host 0.0.0.0 --echo-all"
         )
@@ -59,7 +58,7 @@ internal static class ZmqBrokerCommand
             ]).Count < 4
         )
         {
-            throw new CommandException("the four ports must differ.", CommandException.UsageExitCode);
+            throw new CommandException("The four ports must all be different.", CommandException.UsageExitCode);
         }
 
         LibzmqLoader.EnsureLoaded();
@@ -67,7 +66,8 @@ internal static class ZmqBrokerCommand
         using var broker = new BrokerHost(ports, echoAll, printer.EnqueueLine, TimeProvider.System);
         using var shutdown = new ShutdownSignals(broker.Stop);
         StandardError.WriteLine(
-            $"the broker listens on {ports.Host}: {ports.PortFromClients} {ports.PortToClients} {ports.PortToWorkers} {ports.PortFromWorkers}."
+            $"The broker listens on {ports.Host}, ports {ports.PortFromClients}, {ports.PortToClients}, "
+                + $"{ports.PortToWorkers} and {ports.PortFromWorkers}."
         );
         broker.Run();
         return 0;

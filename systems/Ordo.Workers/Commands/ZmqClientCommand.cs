@@ -8,12 +8,14 @@ internal static class ZmqClientCommand
 {
     public static CliCommand Create()
     {
-        var inputPort = CliOptions.PortArgument("The broker's port that takes lines.", "client_inputs");
+        var inputPort = CliOptions.PortArgument("The broker's port that receives lines from clients.", "client_inputs");
         var outputPort = CliOptions.PortArgument("The broker's port that publishes to all clients.", "client_outputs");
         var host = ZmqArguments.CreateBrokerHostOption();
         var command = new CliCommand(
             "client",
-            "Reads lines and sends them to a broker; shows what the broker publishes. 'isprime N' and 'gcd A B' are requests, every other line is for all clients. Ctrl-C ends it. Exit code 1 when the input ended and something of it was not taken.",
+            "Send lines from standard input to a broker, and print what it publishes. 'isprime N' and 'gcd A B' go to "
+                + "the workers, and other lines go to all clients. Press Ctrl-C to stop. "
+                + "The exit code is 1 if the input ends and a line could not be delivered.",
             "ordo work zmq client 5000 5001",
             "echo isprime 11 | ordo work zmq client 5000 5001"
         )

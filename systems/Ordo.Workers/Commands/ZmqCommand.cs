@@ -8,7 +8,7 @@ internal static class ZmqCommand
     public static CliCommand Create() =>
         new(
             "zmq",
-            "A chat and calculating broker over ZeroMQ, its workers and its clients.",
+            "Run a ZeroMQ broker for chat and calculations, or one of its workers or clients.",
             "ordo work zmq broker 5000 5001 5002 5003"
         )
         {

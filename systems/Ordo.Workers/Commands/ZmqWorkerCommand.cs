@@ -7,20 +7,18 @@ namespace Ordo.Workers.Commands;
 /// <summary><c>ordo work zmq primer P3 P4</c> and <c>ordo work zmq gcd P3 P4</c>: the workers of a broker.</summary>
 internal static class ZmqWorkerCommand
 {
-    /// <summary>Builds the verb of the workers that know primes.</summary>
     public static CliCommand CreatePrimeCommand() => Create("primer", "isprime N", RequestKeyword.IsPrimeKeyword);
 
-    /// <summary>Builds the verb of the workers that know greatest common divisors.</summary>
     public static CliCommand CreateGcdCommand() => Create("gcd", "gcd A B", RequestKeyword.GcdKeyword);
 
     private static CliCommand Create(string name, string requestSyntax, RequestKeyword keyword)
     {
-        var inputPort = CliOptions.PortArgument("The broker's port that gives requests.", "worker_inputs");
-        var outputPort = CliOptions.PortArgument("The broker's port that takes answers.", "worker_outputs");
+        var inputPort = CliOptions.PortArgument("The broker's port that publishes requests.", "worker_inputs");
+        var outputPort = CliOptions.PortArgument("The broker's port that receives results.", "worker_outputs");
         var host = ZmqArguments.CreateBrokerHostOption();
         var command = new CliCommand(
             name,
-            $"Runs a worker that answers the requests '{requestSyntax}' of a broker. Ctrl-C ends it.",
+            $"Run a worker that handles '{requestSyntax}' requests from a broker. Press Ctrl-C to stop.",
             $"ordo work zmq {name} 5002 5003"
         )
         {

@@ -6,9 +6,7 @@ using Ordo.Workers.Grpc.Combined;
 
 namespace Ordo.Workers.Grpc;
 
-/// <summary>
-/// <c>Service</c>: the same work for clients of another implementation (combined.proto is the reference).
-/// </summary>
+/// <summary>Implements combined.proto, which offers all three operations in a single service.</summary>
 internal sealed class CombinedTextService(CancellationToken stopping) : Service.ServiceBase
 {
     public override Task<Text> reverse(Text request, ServerCallContext context) =>
@@ -33,7 +31,10 @@ internal sealed class CombinedTextService(CancellationToken stopping) : Service.
             stopping
         );
 
-    /// <summary>The answer in both forms: field 1 is a number or a text, by client; each skips the other.</summary>
+    /// <summary>
+    /// Creates a response that contains field 1 twice, as a number and as a string. Clients disagree on the type of
+    /// that field, and each skips the value with the wire type that it does not expect.
+    /// </summary>
     internal static IsPrimeResponse CreateIsPrimeResponse(int number)
     {
         var text = IsPrimeService.CreateResponse(number);

@@ -2,19 +2,17 @@ using Grpc.Core;
 
 namespace Ordo.Workers.Grpc;
 
-/// <summary>A stream of requests with an answer for each, in order.</summary>
+/// <summary>Serves a bidirectional stream that has one response for each request, in order.</summary>
 internal static class DuplexStreamHandler
 {
-    /// <summary>So many answers travel together at most: whoever reads nothing is held back by the flush.</summary>
+    /// <summary>Limits buffering. The flush applies backpressure to a client that does not read.</summary>
     private const int MaxResponsesPerFlush = 1024;
 
     private static readonly WriteOptions BufferedWriteOptions = new(WriteFlags.BufferHint);
 
-    /// <summary>
-    /// Answers until the client has sent its last request; answers travel together while further requests wait.
-    /// </summary>
-    /// <param name="createResponse">Makes an answer; it may be the same object each time.</param>
-    /// <param name="clientDisconnected">Is cancelled when the client is gone.</param>
+    /// <summary>Responds until the request stream ends. Responses are batched while more requests are ready.</summary>
+    /// <param name="createResponse">Creates a response. It may reuse the same object.</param>
+    /// <param name="clientDisconnected">Canceled when the client disconnects.</param>
     /// <param name="stopping">Ends the stream as UNAVAILABLE although the client may send more.</param>
     public static async Task RunAsync<TRequest, TResponse>(
         IAsyncStreamReader<TRequest> requests,
@@ -38,11 +36,11 @@ internal static class DuplexStreamHandler
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
-            throw new RpcException(new Status(StatusCode.Unavailable, "the server is shutting down"));
+            throw new RpcException(new Status(StatusCode.Unavailable, "The server is shutting down."));
         }
         catch (Exception exception) when (exception is IOException || clientDisconnected.IsCancellationRequested)
         {
-            throw new RpcException(new Status(StatusCode.Cancelled, "the client is gone"));
+            throw new RpcException(new Status(StatusCode.Cancelled, "The client has disconnected."));
         }
     }
 }

@@ -4,10 +4,10 @@ using Ordo.Systems.Hosting;
 
 namespace Ordo.Workers.Grpc;
 
-/// <summary>A port on which the three services and the combined service answer.</summary>
+/// <summary>Hosts the gRPC services on one port. This project's docs/TEXT.md describes the protocol.</summary>
 internal sealed class GrpcServer : IAsyncDisposable
 {
-    /// <summary>A user who ends the server waits for that; only a client that reads nothing takes so long.</summary>
+    /// <summary>Limits how long a client that does not read can delay shutdown.</summary>
     private static readonly TimeSpan DefaultShutdownTimeout = TimeSpan.FromSeconds(2);
 
     private readonly KestrelHost _host;
@@ -16,10 +16,10 @@ internal sealed class GrpcServer : IAsyncDisposable
 
     public int Port => _host.FirstHttpPort;
 
-    /// <summary>Listens.</summary>
-    /// <param name="address">Where; port 0 is any that is free.</param>
+    /// <summary>Starts a server.</summary>
+    /// <param name="address">The address to listen on. Port 0 selects a free port.</param>
     /// <param name="closeTimeout">
-    /// How long clients have at the end to take what is on its way to them. Default 2 s.
+    /// How long shutdown waits for clients to read pending responses. The default is two seconds.
     /// </param>
     /// <exception cref="ListenException">The port cannot be listened on.</exception>
     public static async Task<GrpcServer> StartAsync(

@@ -1,13 +1,13 @@
 namespace Ordo.Workers.Grpc;
 
-/// <summary>What clients of the services are held to.</summary>
 internal static class GrpcServiceLimits
 {
     /// <summary>
-    /// The most parts a text is split into: twice as many empty ones are the longest answer that clients take.
+    /// The maximum number of parts. Each part adds at least two bytes to the response, so this many use about half of
+    /// the default message size limit.
     /// </summary>
     public const int MaxSplitParts = 1_000_000;
 
-    /// <summary>The longest message: 4 MiB, what clients of gRPC take and servers allow by default.</summary>
+    /// <summary>The maximum size of a request, which equals the gRPC default.</summary>
     public const int MaxMessageBytes = 4 * 1024 * 1024;
 }

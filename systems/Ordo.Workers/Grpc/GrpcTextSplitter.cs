@@ -3,27 +3,27 @@ using Ordo.Workers.Core.Texts;
 
 namespace Ordo.Workers.Grpc;
 
-/// <summary>What is done to texts, with the refusals of gRPC.</summary>
+/// <summary>Splits text, and reports invalid requests with gRPC status codes.</summary>
 internal static class GrpcTextSplitter
 {
-    /// <summary>The parts of a text, empty ones among them.</summary>
+    /// <summary>Returns the parts of a text, including empty ones.</summary>
     /// <exception cref="RpcException">
     /// There is no delimiter, or there are more than <see cref="GrpcServiceLimits.MaxSplitParts"/> parts.
     /// </exception>
     public static string[] Split(string text, string delimiter)
     {
-        // They are counted before the first of them is made: a text of blanks alone would cost many times its own
-        // length.
+        // Count the parts before allocating them. A text that consists of delimiters would need many times its own size
+        // in memory.
         if (delimiter.Length > 0 && text.AsSpan().Count(delimiter) >= GrpcServiceLimits.MaxSplitParts)
         {
-            var message = $"the text has more than {GrpcServiceLimits.MaxSplitParts} parts: split it in pieces";
+            var message = $"The text has more than {GrpcServiceLimits.MaxSplitParts} parts. Send a shorter text.";
             throw new RpcException(new Status(StatusCode.ResourceExhausted, message));
         }
 
         return TextOperations.TrySplit(text, delimiter, out var parts)
             ? parts
             : throw new RpcException(
-                new Status(StatusCode.InvalidArgument, "the delimiter is empty: name what stands between the parts")
+                new Status(StatusCode.InvalidArgument, "The delimiter is empty. Specify at least one character.")
             );
     }
 }

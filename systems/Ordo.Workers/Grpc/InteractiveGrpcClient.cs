@@ -9,10 +9,10 @@ using Ordo.Workers.Grpc.Legacy;
 namespace Ordo.Workers.Grpc;
 
 /// <summary>
-/// The interactive client of gRPC: a prompt, a line, its answer.
-/// It outlives wrong lines and servers that are not there: they are asked again with the next line.
+/// Reads commands at a prompt, calls the gRPC server and prints the responses. The session continues after an invalid
+/// command or a failed call.
 /// </summary>
-/// <param name="reportError">Is told, in one line each, what has no answer.</param>
+/// <param name="reportError">Receives a one-line message for each failed command.</param>
 internal sealed class InteractiveGrpcClient(
     HostAndPort server,
     TextReader input,
@@ -25,16 +25,15 @@ internal sealed class InteractiveGrpcClient(
     private const string SplitDelimiter = " ";
 
     /// <summary>
-    /// How long the answer to a text may take; numbers have no limit, since some servers divide by all of them.
+    /// The timeout of reverse and split. Primality tests have no timeout, because other servers may use slow trial
+    /// division.
     /// </summary>
     private static readonly TimeSpan UnaryCallTimeout = TimeSpan.FromSeconds(30);
 
     private readonly GrpcChannel _channel = GrpcChannelFactory.Create(server.ToUri());
 
-    /// <summary>Runs until <c>exit</c>, the end of the input, or the token.</summary>
-    /// <returns>
-    /// False when the input ended and a line of it has no answer; a user who ends it knows what came.
-    /// </returns>
+    /// <summary>Runs until the user enters <c>exit</c>, the input ends or the token is canceled.</summary>
+    /// <returns>False if the client reached the end of the input and at least one command failed.</returns>
     public async Task<bool> RunAsync(CancellationToken stop)
     {
         var allSucceeded = await RunPromptLoopAsync(stop);
@@ -69,7 +68,7 @@ internal sealed class InteractiveGrpcClient(
         catch (Exception failure)
             when (failure is OperationCanceledException or RpcException && stop.IsCancellationRequested)
         {
-            // It ends as it does by `exit`; the prompt stays on a line of its own.
+            // Treat cancellation like `exit`, but end the line of the prompt first.
             output.WriteLine();
             return true;
         }
@@ -80,7 +79,7 @@ internal sealed class InteractiveGrpcClient(
         output.Write(Prompt);
         output.Flush();
 
-        // The console's reader hears of no token, and waits as long as its user does.
+        // Console reads cannot be canceled and can block indefinitely, so use a dedicated thread.
         var readTask = Task.Factory.StartNew(
             input.ReadLine,
             CancellationToken.None,
@@ -107,7 +106,7 @@ internal sealed class InteractiveGrpcClient(
                     PromptCommand.Reverse reverse => ReverseAsync(reverse.Text, stop),
                     PromptCommand.Split split => SplitAsync(split.Text, stop),
                     PromptCommand.IsPrime isPrime => CheckPrimesAsync(isPrime.Numbers, stop),
-                    _ => throw new InvalidOperationException($"No answer to {command}."),
+                    _ => throw new InvalidOperationException($"Unsupported command {command}."),
                 }
             );
         }
@@ -176,7 +175,7 @@ internal sealed class InteractiveGrpcClient(
         }
         catch (Exception failure) when (failure is RpcException or InvalidOperationException)
         {
-            // The call has ended; whoever reads the answers is told how.
+            // The call has ended. The reader of the response stream reports its status.
         }
     }
 }

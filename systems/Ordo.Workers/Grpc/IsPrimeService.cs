@@ -4,7 +4,7 @@ using Ordo.Workers.Grpc.Legacy;
 
 namespace Ordo.Workers.Grpc;
 
-/// <summary><c>Isprime</c> (text.proto is the reference).</summary>
+/// <summary>Implements the <c>Isprime</c> service of text.proto.</summary>
 internal sealed class IsPrimeService(CancellationToken stopping) : Isprime.IsprimeBase
 {
     public override Task isprime(

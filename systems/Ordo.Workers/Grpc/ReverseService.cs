@@ -4,7 +4,7 @@ using Ordo.Workers.Grpc.Legacy;
 
 namespace Ordo.Workers.Grpc;
 
-/// <summary><c>Reverse</c> (text.proto is the reference).</summary>
+/// <summary>Implements the <c>Reverse</c> service of text.proto.</summary>
 internal sealed class ReverseService : Reverse.ReverseBase
 {
     public override Task<reverse_output> reverse(reverse_input request, ServerCallContext context) =>

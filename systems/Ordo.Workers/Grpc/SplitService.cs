@@ -3,7 +3,7 @@ using Ordo.Workers.Grpc.Legacy;
 
 namespace Ordo.Workers.Grpc;
 
-/// <summary><c>Split</c> (text.proto is the reference).</summary>
+/// <summary>Implements the <c>Split</c> service of text.proto.</summary>
 internal sealed class SplitService : Split.SplitBase
 {
     public override Task<split_output> split(split_input request, ServerCallContext context)

@@ -5,12 +5,10 @@ using Ordo.Primitives;
 
 namespace Ordo.Workers.Tcp;
 
-/// <summary>
-/// Asks a server about numbers, one after the other over one connection, and prints the answers.
-/// </summary>
+/// <summary>Sends numbers to a prime server one at a time over one connection, and prints the responses.</summary>
 internal static class PrimeClient
 {
-    /// <summary>The numbers of the specification, in its order.</summary>
+    /// <summary>The numbers that the original client sends.</summary>
     public static IReadOnlyList<long> DefaultNumbers { get; } =
     [
         15492781,
@@ -28,25 +26,23 @@ internal static class PrimeClient
     ];
 
     /// <summary>
-    /// After such a silence, which a queue may cause, the system asks each second whether the other machine is there.
+    /// The idle time before TCP keep-alive probes start. They distinguish a dead server from a long wait in its queue.
     /// </summary>
     private const int KeepAliveIdleSeconds = 5;
 
-    /// <summary>
-    /// A server that listens accepts within milliseconds; where nobody answers, the system would try for minutes.
-    /// </summary>
+    /// <summary>Without this timeout, the operating system would retry an unreachable host for minutes.</summary>
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
-    private const int MaxResponseBytes = 1024; // As much as the published clients take.
+    private const int MaxResponseBytes = 1024; // The original clients have the same limit.
 
-    /// <summary>An answer that is none of the published ones is whole when nothing follows for so long.</summary>
+    /// <summary>An unrecognized response is complete when no data has arrived for this time.</summary>
     private static readonly TimeSpan ResponseIdleTimeout = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>How long to wait for the rest after the beginning of a published answer has arrived.</summary>
+    /// <summary>How long to wait for the rest after a prefix of a known response has arrived.</summary>
     private static readonly TimeSpan PartialResponseTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Asks about all numbers.</summary>
-    /// <returns>False when the server was not there, or left; that, too, is printed.</returns>
+    /// <summary>Tests all numbers and prints the results.</summary>
+    /// <returns>False if the server was unreachable or disconnected.</returns>
     public static async Task<bool> RunAsync(HostAndPort server, IReadOnlyList<long> numbers, TextWriter output)
     {
         try
@@ -67,7 +63,7 @@ internal static class PrimeClient
         catch (Exception failure)
             when (failure is SocketException or OperationCanceledException or EndOfStreamException)
         {
-            output.WriteLine("Server is unavaliable"); // Spelt as it was published.
+            output.WriteLine("Server is unavaliable"); // The misspelling matches the original client.
             return false;
         }
     }
@@ -91,7 +87,7 @@ internal static class PrimeClient
         }
     }
 
-    /// <summary>Asks about a number and gives whatever is answered, which has no end mark.</summary>
+    /// <summary>Sends a number and returns the response, which has no terminator.</summary>
     private static string QueryPrimality(Socket socket, long number)
     {
         socket.Send(Encoding.ASCII.GetBytes($"{number}"));
@@ -102,11 +98,12 @@ internal static class PrimeClient
             var bytesRead = socket.Receive(buffer.AsSpan(length));
             if (bytesRead == 0)
             {
-                throw new EndOfStreamException($"The server closed before it answered for {number}.");
+                throw new EndOfStreamException($"The server disconnected before sending the result for {number}.");
             }
 
             length += bytesRead;
-            text = Encoding.UTF8.GetString(buffer, 0, length).Trim(); // The new line of the answer before may stand first.
+            // The data may start with the newline that ended the previous response.
+            text = Encoding.UTF8.GetString(buffer, 0, length).Trim();
         } while (length < MaxResponseBytes && WaitIfResponseIncomplete(socket, number, text));
         return LineSanitizer.Sanitize(text);
     }

@@ -6,11 +6,10 @@ using Ordo.Workers.Core.Framing;
 namespace Ordo.Workers.Tcp;
 
 /// <summary>
-/// One client and the worker that serves it: one send answers everything that one piece of bytes completes.
+/// Serves one connection on a worker thread. It batches the responses to requests that arrive together.
 /// </summary>
 internal sealed class PrimeConnectionHandler(Socket client, IRequestFraming framing, PrimeResponseFormat format)
 {
-    /// <summary>What is received at once, and about what is sent at once: some thousand requests.</summary>
     private const int BufferSize = 16 * 1024;
 
     private readonly byte[] _receiveBuffer = new byte[BufferSize];
@@ -19,7 +18,8 @@ internal sealed class PrimeConnectionHandler(Socket client, IRequestFraming fram
     private static Instant Now => new(TimeProvider.System.GetElapsedTime(0).Ticks / TimeSpan.TicksPerMicrosecond);
 
     /// <summary>
-    /// Answers until the client sends no more, or until the stop, with which the socket is shut down.
+    /// Serves requests until the stream ends or the server stops. To interrupt a blocked read, the caller must also
+    /// shut down the socket.
     /// </summary>
     /// <exception cref="SocketException">The connection broke.</exception>
     public void Run(CancellationToken stop)
@@ -32,7 +32,7 @@ internal sealed class PrimeConnectionHandler(Socket client, IRequestFraming fram
         } while (isOpen && !stop.IsCancellationRequested);
     }
 
-    /// <summary>Waits for bytes, or for the moment at which their absence means something.</summary>
+    /// <summary>Waits for data, or for the idle deadline that completes a pending request.</summary>
     /// <returns>False at the end of the connection.</returns>
     private bool ReceiveRequests()
     {
@@ -54,7 +54,8 @@ internal sealed class PrimeConnectionHandler(Socket client, IRequestFraming fram
     }
 
     /// <summary>
-    /// Whether something comes until the framing's deadline, rounded up to milliseconds so that none is spent spinning.
+    /// Returns whether data arrives before the idle deadline. The timeout is rounded up to avoid spinning during the
+    /// last millisecond.
     /// </summary>
     private bool WaitForData()
     {

@@ -8,35 +8,28 @@ namespace Ordo.Workers.Tcp;
 
 /// <summary>A TCP server that tests numbers for primality.</summary>
 /// <remarks>
-/// One thread accepts and queues; worker threads take a connection each and serve it until it ends. Every other face of
-/// Ordo stands on Kestrel, where no connection has a thread; here the threads and the queue that they block on are what
-/// the specification asks for, so these are plain sockets.
+/// One thread accepts connections and queues them. Each worker thread serves one connection at a time. This threading
+/// model is the subject of the assignment (see this project's docs/PRIMES.md), so the server uses blocking sockets
+/// instead of Kestrel.
 /// </remarks>
 internal sealed class PrimeServer : IDisposable
 {
     /// <summary>
-    /// Connections that wait for a worker, each with a descriptor and buffers; others wait in the kernel's queue.
+    /// Limits the accepted connections that wait for a worker. Further ones stay in the listen backlog.
     /// </summary>
     private const int MaxQueuedConnections = 1024;
 
-    /// <summary>
-    /// Connections that the kernel holds until they are accepted: a burst of clients, not a lasting state.
-    /// </summary>
     private const int ListenBacklog = 512;
 
-    /// <summary>
-    /// How long to leave the port alone when the next connection cannot be had, as when no descriptor is free.
-    /// </summary>
+    /// <summary>The delay after a failed accept, for example when the process has no free file descriptors.</summary>
     private static readonly TimeSpan AcceptRetryDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// A client that takes less than one send of answers, some 16 KB, in this time is given up: it holds up memory.
+    /// A client that does not read one batch of responses, about 16 KB, in this time is disconnected.
     /// </summary>
     private const int SendTimeoutMs = 30_000;
 
-    /// <summary>
-    /// After such a silence the system asks whether the other machine is there: one that vanished frees its worker.
-    /// </summary>
+    /// <summary>The idle time before TCP keep-alive probes start. They free the worker of a dead client.</summary>
     private const int KeepAliveIdleSeconds = 60;
 
     private readonly PrimeServerOptions _options;
@@ -53,9 +46,9 @@ internal sealed class PrimeServer : IDisposable
 
     public IPEndPoint LocalEndPoint => (IPEndPoint)_listener.LocalEndPoint!;
 
-    /// <summary>Begins to listen; nobody is answered before <see cref="Run"/>.</summary>
-    /// <param name="print">Takes the lines of its console; must not block.</param>
-    /// <exception cref="SocketException">The address is taken, or none of this machine.</exception>
+    /// <summary>Opens the port. Clients are not served until <see cref="Run"/> is called.</summary>
+    /// <param name="print">Receives console output. It must not block.</param>
+    /// <exception cref="SocketException">The port is in use, or the address is not local.</exception>
     public static PrimeServer CreateAndListen(PrimeServerOptions options, Action<string> print)
     {
         var listener = new Socket(options.ListenEndPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
@@ -73,7 +66,8 @@ internal sealed class PrimeServer : IDisposable
     }
 
     /// <summary>
-    /// Accepts on the calling thread until told to stop; when it returns, all connections and workers have ended.
+    /// Accepts connections on the calling thread until canceled. Returns after all connections are closed and all
+    /// workers have exited.
     /// </summary>
     public void Run(CancellationToken stop)
     {
@@ -107,7 +101,7 @@ internal sealed class PrimeServer : IDisposable
     public void Dispose() => _listener.Dispose();
 
     /// <summary>
-    /// Answers once for nobody, so that the runtime has its files open before clients take the last descriptor.
+    /// Handles dummy requests, so that the runtime loads its assemblies before clients can use up the file descriptors.
     /// </summary>
     private void WarmUp()
     {
@@ -145,7 +139,7 @@ internal sealed class PrimeServer : IDisposable
     }
 
     /// <summary>Waits for the next client.</summary>
-    /// <returns>Null when there was none after all.</returns>
+    /// <returns>The connection, or null if the accept failed or the server is stopping.</returns>
     private Socket? Accept(CancellationToken stop)
     {
         try
@@ -155,7 +149,7 @@ internal sealed class PrimeServer : IDisposable
         catch (Exception failure)
             when (stop.IsCancellationRequested && failure is SocketException or ObjectDisposedException)
         {
-            // The stop closed the port.
+            // Shutdown has closed the listener.
         }
         catch (SocketException failure)
             when (failure.SocketErrorCode is SocketError.ConnectionAborted or SocketError.ConnectionReset)
@@ -164,7 +158,7 @@ internal sealed class PrimeServer : IDisposable
         }
         catch (SocketException)
         {
-            // Mostly there is no descriptor left; whatever it is, it is no reason to leave those who are being served.
+            // The usual cause is a lack of file descriptors. Keep serving the existing clients, and retry later.
             stop.WaitHandle.WaitOne(AcceptRetryDelay);
         }
 
@@ -203,7 +197,7 @@ internal sealed class PrimeServer : IDisposable
         }
     }
 
-    /// <summary>Serves one client. What goes wrong with it ends its connection, not the worker.</summary>
+    /// <summary>Serves one client. A socket error closes the connection, and the worker keeps running.</summary>
     private void ServeClient(Socket client, CancellationToken stop)
     {
         var name = PythonAddressFormatter.Format((IPEndPoint)client.RemoteEndPoint!);
@@ -221,14 +215,14 @@ internal sealed class PrimeServer : IDisposable
             }
             catch (SocketException)
             {
-                // It was reset, by the client or by the stop; or the client reads nothing.
+                // The client reset the connection, a send timed out, or the server is stopping.
             }
         }
 
         PrintUnlessStopped($"{name} disconnected", stop);
     }
 
-    /// <summary>Prints who comes and goes, but nothing behind the lines that say that the server stops.</summary>
+    /// <summary>Prints a line. The lock ensures that it cannot appear after "Shutting down".</summary>
     private void PrintUnlessStopped(string line, CancellationToken stop)
     {
         lock (_consoleLock)

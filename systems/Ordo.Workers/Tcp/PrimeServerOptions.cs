@@ -3,20 +3,20 @@ using Ordo.Workers.Core.Framing;
 
 namespace Ordo.Workers.Tcp;
 
-/// <summary>What a prime server is told at its start.</summary>
-/// <param name="ListenEndPoint">Where to listen; port 0 is a free one.</param>
+/// <summary>The settings of a prime server.</summary>
+/// <param name="ListenEndPoint">The address to listen on. Port 0 selects a free port.</param>
 internal sealed record PrimeServerOptions(IPEndPoint ListenEndPoint)
 {
-    /// <summary>The original has three.</summary>
+    /// <summary>The number of workers in the original server.</summary>
     public const int DefaultWorkerCount = 3;
 
-    /// <summary>Two clients at least are served at the same time.</summary>
+    /// <summary>The assignment requires serving at least two clients concurrently.</summary>
     public const int MinWorkers = 2;
 
-    /// <summary>A thread costs some hundred KB; whoever needs more than this needs another kind of server.</summary>
+    /// <summary>Limits memory use, because each thread needs a few hundred KB.</summary>
     public const int MaxWorkers = 1024;
 
-    /// <summary>Threads, each of which serves one connection at a time. Default 3; 2 to 1024.</summary>
+    /// <summary>The number of worker threads. Each serves one connection at a time.</summary>
     public int WorkerCount { get; init; } = DefaultWorkerCount;
 
     /// <summary>Whether numbers come as four bytes instead of text.</summary>

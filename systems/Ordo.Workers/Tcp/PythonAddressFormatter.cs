@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Ordo.Workers.Tcp;
 
-/// <summary>How the lines of the specification write an address: as Python writes the pair.</summary>
+/// <summary>Formats an address as a Python tuple, to match the output of the original programs.</summary>
 internal static class PythonAddressFormatter
 {
     /// <summary>For example <c>('127.0.0.1', 7700)</c>.</summary>

@@ -2,10 +2,10 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Ordo.Workers.ZeroMq;
 
-/// <summary>Reads lines on a thread of its own, since reading waits; the loop takes them.</summary>
+/// <summary>Reads lines on a dedicated thread, so that the event loop never blocks on input.</summary>
 internal sealed class BackgroundLineReader
 {
-    /// <summary>How many lines wait for a broker; then the input is not read any further.</summary>
+    /// <summary>Reading pauses while this many lines are queued.</summary>
     private const int MaxQueuedLines = 10_000;
 
     private readonly object _lock = new(); // A Lock cannot be waited on.
@@ -13,8 +13,8 @@ internal sealed class BackgroundLineReader
     private bool _hasInputEnded;
     private long _totalLinesRead;
 
-    /// <summary>Begins to read; the thread ends with the input, or with the process.</summary>
-    /// <param name="onLineRead">Is called by that thread after each line, and after the last.</param>
+    /// <summary>Starts a background thread that reads until the input ends.</summary>
+    /// <param name="onLineRead">Called on that thread after each line, and at the end of the input.</param>
     public BackgroundLineReader(TextReader input, Action onLineRead)
     {
         var thread = new Thread(() => ReadAndEnqueueAllLines(input, onLineRead))
@@ -25,10 +25,8 @@ internal sealed class BackgroundLineReader
         thread.Start();
     }
 
-    /// <summary>How many lines were read.</summary>
     public long TotalLinesRead => Interlocked.Read(ref _totalLinesRead);
 
-    /// <summary>Whether the last line was read.</summary>
     public bool HasInputEnded
     {
         get
@@ -40,7 +38,6 @@ internal sealed class BackgroundLineReader
         }
     }
 
-    /// <summary>Whether no line that was read waits.</summary>
     public bool IsQueueEmpty
     {
         get

@@ -4,22 +4,22 @@ using Ordo.Workers.Core.Broker;
 namespace Ordo.Workers.ZeroMq;
 
 /// <summary>
-/// A client: sends each typed line once the one before is acknowledged, and shows what comes meanwhile.
+/// Sends input lines to a broker, waiting for the acknowledgment of each, and prints what the broker publishes.
 /// </summary>
 /// <remarks>
-/// It speaks as a REQ socket does that numbers its requests (ZMQ_REQ_CORRELATE). A line whose connection broke is sent
-/// again over the next one, so it may be shown twice; one that is only slow is not.
+/// The client emulates a REQ socket with request IDs (ZMQ_REQ_CORRELATE). If the connection breaks, it resends the
+/// unacknowledged line, which may then be published twice. A slow acknowledgment does not cause a resend.
 /// </remarks>
 internal sealed class BrokerClient : IDisposable
 {
     /// <summary>How long a subscription may take to arrive. ZeroMQ does not confirm it.</summary>
     private static readonly TimeSpan SubscriptionPropagationDelay = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>How long texts may still come after the input's end and the last acknowledgement.</summary>
+    /// <summary>How long to wait for results after the input has ended and all lines are acknowledged.</summary>
     private static readonly TimeSpan BroadcastDrainTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// How long a silent broker is waited for after the input's end: a restart takes a second or two.
+    /// How long to wait for an acknowledgment after the input has ended. This allows for a broker restart.
     /// </summary>
     private static readonly TimeSpan FinalAckTimeout = TimeSpan.FromSeconds(10);
 
@@ -29,7 +29,7 @@ internal sealed class BrokerClient : IDisposable
     private readonly ZmqConnection _subscriberConnection;
     private readonly ZmqConnection _requestConnection;
     private readonly BackgroundLineReader _inputReader;
-    private byte[]? _unacknowledgedLine; // What is not acknowledged yet.
+    private byte[]? _unacknowledgedLine;
     private Instant? _connectedSinceAtLastSend;
     private long _requestNumber;
     private long _observedInputLineCount;
@@ -37,8 +37,8 @@ internal sealed class BrokerClient : IDisposable
     private bool _hasInputEnded;
 
     /// <summary>Connects to a broker, or waits for one.</summary>
-    /// <param name="inputEndpoint">The endpoint that takes lines.</param>
-    /// <param name="outputEndpoint">The endpoint that publishes texts.</param>
+    /// <param name="inputEndpoint">The broker's client_inputs endpoint.</param>
+    /// <param name="outputEndpoint">The broker's client_outputs endpoint.</param>
     public BrokerClient(
         string inputEndpoint,
         string outputEndpoint,
@@ -55,10 +55,9 @@ internal sealed class BrokerClient : IDisposable
         _inputReader = new BackgroundLineReader(input, _loop.Wake);
     }
 
-    /// <summary>Whether it was ended by <see cref="Stop"/>.</summary>
     public bool IsStopRequested { get; private set; }
 
-    /// <summary>Whether something that was typed was not sent, or not acknowledged.</summary>
+    /// <summary>Whether an input line was too long to send, or was never acknowledged.</summary>
     public bool HasUndeliveredLines { get; private set; }
 
     private Instant ExitDeadline =>
@@ -67,13 +66,17 @@ internal sealed class BrokerClient : IDisposable
                 + (_unacknowledgedLine is null && _inputReader.IsQueueEmpty ? BroadcastDrainTimeout : FinalAckTimeout)
             : Instant.DistantFuture;
 
-    /// <summary>When what waits is to be sent; never, while its socket is to say when there is room.</summary>
+    /// <summary>
+    /// The time of the next send. While the socket is full, the loop waits for it to become writable instead.
+    /// </summary>
     private Instant NextSendTime =>
         (_unacknowledgedLine is null && _inputReader.IsQueueEmpty) || _requestConnection.PollSource.IsWaitingToSend
             ? Instant.DistantFuture
             : GetEarliestSendTime() ?? Instant.DistantFuture;
 
-    /// <summary>Runs until <see cref="Stop"/>, or until the input has ended and all is said.</summary>
+    /// <summary>
+    /// Runs until <see cref="Stop"/> is called, or until the input has ended and the final wait is over.
+    /// </summary>
     public void Run()
     {
         _console.ShowPrompt();
@@ -86,7 +89,7 @@ internal sealed class BrokerClient : IDisposable
         _console.ClearPrompt();
     }
 
-    /// <summary>Ends it soon. Any thread may.</summary>
+    /// <summary>Requests that the client stop. This method is thread-safe.</summary>
     public void Stop()
     {
         IsStopRequested = true;
@@ -110,12 +113,13 @@ internal sealed class BrokerClient : IDisposable
     private ZmqSocket CreateRequestSocket()
     {
         var socket = new ZmqSocket(_loop.Context, ZmqSocketType.Dealer);
-        socket.SetOption(ZmqSocketOption.Immediate, 1); // What a broken connection took along is known, and sent again.
+        // Discard queued messages when the connection breaks. This class resends the pending line itself.
+        socket.SetOption(ZmqSocketOption.Immediate, 1);
         return socket;
     }
 
     /// <summary>
-    /// When the next line may be sent, or the last one again; null while a connection or an acknowledgement is missing.
+    /// Returns when a line may be sent or resent, or null while waiting for a connection or an acknowledgment.
     /// </summary>
     private Instant? GetEarliestSendTime() =>
         _requestConnection.ConnectedSince is { } connectedSince && connectedSince != _connectedSinceAtLastSend
@@ -136,7 +140,7 @@ internal sealed class BrokerClient : IDisposable
 
         if (GetEarliestSendTime() <= _loop.Now && (_unacknowledgedLine ??= DequeueNextLine()) is { } line)
         {
-            // What its socket does not take at once is tried again when there is room.
+            // If the socket is full, the send is retried when it becomes writable.
             var isSent = _requestConnection.PollSource.Socket.TrySend([
                 MessageText.Encode($"{_requestNumber}"),
                 [],
@@ -164,7 +168,7 @@ internal sealed class BrokerClient : IDisposable
         if (_unacknowledgedLine is not null || !_inputReader.IsQueueEmpty)
         {
             HasUndeliveredLines = true;
-            Log($"no broker took all lines within {FinalAckTimeout.TotalSeconds} s after the end of the input.");
+            Log($"Some lines were not acknowledged within {FinalAckTimeout.TotalSeconds} s. Check the broker.");
         }
     }
 
@@ -182,16 +186,14 @@ internal sealed class BrokerClient : IDisposable
             if (bytes.Length > 0)
             {
                 HasUndeliveredLines = true;
-                Log(
-                    $"the line has {bytes.Length} bytes, and at most {ZmqLimits.MaxFrameBytes} are taken; it was not sent."
-                );
+                Log($"Skipped a line of {bytes.Length} bytes. The limit is {ZmqLimits.MaxFrameBytes} bytes.");
             }
         }
 
         return null;
     }
 
-    /// <summary>The broker answered, whatever it says; an answer to an earlier line says nothing.</summary>
+    /// <summary>Treats any reply with the current request ID as an acknowledgment, and ignores older replies.</summary>
     private void HandleAcknowledgment(byte[][] message)
     {
         if (

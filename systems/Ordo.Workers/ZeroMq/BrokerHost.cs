@@ -13,7 +13,7 @@ internal sealed record BrokerEndpoints(
     int PortFromWorkers
 );
 
-/// <summary>The broker on its four ports: one loop that owns the sockets and the machine.</summary>
+/// <summary>Connects a <see cref="Broker"/> to its four sockets, on one event loop.</summary>
 internal sealed class BrokerHost : IDisposable
 {
     private readonly ZmqEventLoop _loop;
@@ -25,9 +25,9 @@ internal sealed class BrokerHost : IDisposable
     private readonly ZmqSocket _workerPublisherSocket;
 
     /// <summary>Listens on the four ports.</summary>
-    /// <param name="ports">Where; port 0 is a free one.</param>
-    /// <param name="echoAll">Whether clients are shown the requests, too.</param>
-    /// <param name="print">Takes the lines of the console; it must not wait.</param>
+    /// <param name="ports">The host and the ports to listen on. Port 0 selects a free port.</param>
+    /// <param name="echoAll">Whether requests are also published to the clients.</param>
+    /// <param name="print">Receives console output. It must not block.</param>
     /// <exception cref="CommandException">A port cannot be listened on.</exception>
     public BrokerHost(BrokerEndpoints ports, bool echoAll, Action<string> print, TimeProvider time)
     {
@@ -37,8 +37,7 @@ internal sealed class BrokerHost : IDisposable
         _broker = new Broker(echoAll);
         try
         {
-            // Like REP, this ROUTER answers one after the other; but it also hears of clients that send more than one
-            // frame.
+            // Clients see this ROUTER as a REP socket. Unlike REP, it does not require a reply to every message.
             _clientRequestSocket = CreateBoundSocket(ZmqSocketType.Router, ports.Host, ports.PortFromClients);
             ClientRequestEndpoint = _clientRequestSocket.GetBoundEndpoint();
             _clientPublisherSocket = CreateBoundSocket(ZmqSocketType.Publisher, ports.Host, ports.PortToClients);
@@ -60,7 +59,7 @@ internal sealed class BrokerHost : IDisposable
     /// <summary>Runs until <see cref="Stop"/>.</summary>
     public void Run() => _loop.Run(static () => { }, static () => Instant.DistantFuture);
 
-    /// <summary>Ends it soon. Any thread may.</summary>
+    /// <summary>Requests that the broker stop. This method is thread-safe.</summary>
     public void Stop() => _loop.Stop();
 
     public void Dispose()
@@ -81,7 +80,7 @@ internal sealed class BrokerHost : IDisposable
         catch (ZmqException failure)
         {
             throw new CommandException(
-                $"the broker cannot listen on {host}:{port}: {failure.Reason}. End what listens there, or take another port."
+                $"The broker cannot listen on {host}:{port}: {failure.Reason}. Check --host, or choose another port."
             );
         }
     }

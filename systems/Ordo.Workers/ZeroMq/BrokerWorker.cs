@@ -19,8 +19,8 @@ internal sealed class BrokerWorker : IDisposable
     private volatile bool _isStopRequested;
 
     /// <summary>Connects to a broker, or waits for one.</summary>
-    /// <param name="inputEndpoint">The endpoint that gives requests.</param>
-    /// <param name="outputEndpoint">The endpoint that takes answers.</param>
+    /// <param name="inputEndpoint">The broker's worker_inputs endpoint.</param>
+    /// <param name="outputEndpoint">The broker's worker_outputs endpoint.</param>
     public BrokerWorker(
         string inputEndpoint,
         string outputEndpoint,
@@ -45,7 +45,7 @@ internal sealed class BrokerWorker : IDisposable
     public void Run() =>
         _loop.Run(Step, () => Instant.Min(_requestConnection.NextDeadline, _responseConnection.NextDeadline));
 
-    /// <summary>Ends it soon, also in the middle of a calculation. Any thread may.</summary>
+    /// <summary>Stops the worker, even during a calculation. This method is thread-safe.</summary>
     public void Stop()
     {
         _isStopRequested = true;
@@ -69,7 +69,8 @@ internal sealed class BrokerWorker : IDisposable
     private ZmqSocket CreateResponseSocket()
     {
         var socket = new ZmqSocket(_loop.Context, ZmqSocketType.XPublisher);
-        socket.SetOption(ZmqSocketOption.Immediate, 1); // Who subscribed is forgotten with its connection, and named anew with the next.
+        // Drop the broker's subscription when the connection breaks. The broker subscribes again on the next one.
+        socket.SetOption(ZmqSocketOption.Immediate, 1);
         socket.SetOption(ZmqSocketOption.Linger, ZmqLimits.LingerMs);
         _isBrokerSubscribed = false;
         return socket;
@@ -84,7 +85,7 @@ internal sealed class BrokerWorker : IDisposable
         _isConnectedToBroker = _isBrokerSubscribed && _requestConnection.ConnectedSince is not null;
         if (_isConnectedToBroker && !wasReady)
         {
-            _log("connected to the broker.");
+            _log("Worker connected to the broker.");
         }
     }
 
@@ -98,17 +99,20 @@ internal sealed class BrokerWorker : IDisposable
             _pendingResponse = MessageText.Encode(response);
             while (_responseConnection.PollSource.Socket.TryReceive() is { } subscription)
             {
-                HandleBrokerSubscriptionChange(subscription); // It took a while: perhaps nobody hears the answer any more.
+                // The broker may have disconnected during the calculation.
+                HandleBrokerSubscriptionChange(subscription);
             }
 
             PublishPendingResponse();
         }
     }
 
-    /// <summary>What a subscriber wants begins with 1, and with 0 when it wants it no more.</summary>
+    /// <summary>Handles an XPUB notification, whose first byte is 1 for subscribe and 0 for unsubscribe.</summary>
     private void HandleBrokerSubscriptionChange(byte[][] message) => _isBrokerSubscribed = message is [[1, ..], ..];
 
-    /// <summary>Publishes the answer once somebody hears it; until then requests wait at their socket.</summary>
+    /// <summary>
+    /// Publishes the response if the broker is subscribed. Otherwise, it pauses the receipt of requests.
+    /// </summary>
     private void PublishPendingResponse()
     {
         if (_isBrokerSubscribed && _pendingResponse is not null)

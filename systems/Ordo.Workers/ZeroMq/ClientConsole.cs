@@ -1,7 +1,7 @@
 namespace Ordo.Workers.ZeroMq;
 
-/// <summary>What the user of a client sees: a prompt, and whatever comes while it stands there.</summary>
-/// <param name="isTerminal">Whether a line can be wiped, and what is typed is seen.</param>
+/// <summary>Prints the client's prompt and incoming messages without mixing them on one line.</summary>
+/// <param name="isTerminal">Whether the console echoes input and supports erasing a line.</param>
 internal sealed class ClientConsole(TextWriter output, bool isTerminal)
 {
     private const string Prompt = "> ";
@@ -9,7 +9,7 @@ internal sealed class ClientConsole(TextWriter output, bool isTerminal)
 
     private bool _isPromptVisible;
 
-    /// <summary>Shows the prompt, unless it stands there already.</summary>
+    /// <summary>Prints the prompt unless it is already visible.</summary>
     public void ShowPrompt()
     {
         if (!_isPromptVisible)
@@ -20,7 +20,7 @@ internal sealed class ClientConsole(TextWriter output, bool isTerminal)
         }
     }
 
-    /// <summary>The user ended the line; in a terminal that is seen.</summary>
+    /// <summary>Records that the user pressed Enter, which moves a terminal's cursor to a new line.</summary>
     public void OnLineEntered()
     {
         if (isTerminal)

@@ -3,13 +3,11 @@ using System.Runtime.InteropServices;
 namespace Ordo.Workers.ZeroMq;
 
 /// <summary>
-/// The functions of libzmq that are used here, as its manual has them (api.zeromq.org, 4.3).
-/// <see cref="LibzmqLoader"/> finds the library. A result of −1, or a null pointer, is a failure whose number
-/// <see cref="Marshal.GetLastPInvokeError"/> has.
+/// Imports of libzmq 4.3 (see api.zeromq.org), which <see cref="LibzmqLoader"/> loads. A function returns −1 or a null
+/// pointer on failure, and <see cref="Marshal.GetLastPInvokeError"/> then returns the error number.
 /// </summary>
 internal static partial class Libzmq
 {
-    /// <summary>What the imports are resolved by.</summary>
     internal const string LibraryName = "libzmq";
 
     [LibraryImport(LibraryName, EntryPoint = "zmq_version")]

@@ -3,12 +3,12 @@ using Ordo.CommandLine;
 
 namespace Ordo.Workers.ZeroMq;
 
-/// <summary>Finds libzmq. It is asked for before a verb does anything else.</summary>
+/// <summary>
+/// Loads libzmq. Each ZeroMQ command does this first, so that a missing library produces a clear error.
+/// </summary>
 internal static class LibzmqLoader
 {
-    /// <summary>
-    /// The fifth binary interface, which libzmq has since 4.0 (2013): on Linux, on macOS, and in Homebrew's folder.
-    /// </summary>
+    /// <summary>The file names of ABI version 5 on Linux, on macOS and in Homebrew.</summary>
     private static readonly IReadOnlyList<string> LibraryNames =
     [
         "libzmq.so.5",
@@ -17,7 +17,7 @@ internal static class LibzmqLoader
     ];
 
     /// <summary>
-    /// The first version that tells when a handshake is done (ZMQ_EVENT_HANDSHAKE_SUCCEEDED), as connecting needs.
+    /// The first version with ZMQ_EVENT_HANDSHAKE_SUCCEEDED, which is used to detect new connections.
     /// </summary>
     private static readonly Version MinVersion = new(4, 3, 0);
 
@@ -32,11 +32,10 @@ internal static class LibzmqLoader
         return library;
     });
 
-    /// <summary>Makes sure that it is there, and new enough.</summary>
-    /// <exception cref="CommandException">It is not; the line says how to get it.</exception>
+    /// <summary>Loads the library once, and checks its version.</summary>
+    /// <exception cref="CommandException">The library is missing or too old.</exception>
     public static void EnsureLoaded() => _ = LibraryHandle.Value;
 
-    /// <summary>Loads the first that is there.</summary>
     internal static nint LoadFirstAvailable(IReadOnlyList<string> names)
     {
         foreach (var name in names)
@@ -55,18 +54,19 @@ internal static class LibzmqLoader
         }
 
         throw new CommandException(
-            $"ZeroMQ's library ({names[0]}) is not installed: install the package libzmq5 (Debian, Ubuntu), zeromq (Fedora, Arch, Homebrew) or libzmq (Alpine). There is none for Windows here."
+            $"The ZeroMQ library ({names[0]}) is not installed. Install the package libzmq5 (Debian, Ubuntu), "
+                + "zeromq (Fedora, Arch, Homebrew) or libzmq (Alpine). Windows is not supported."
         );
     }
 
-    /// <summary>Refuses a version that loads and would not work.</summary>
+    /// <summary>Throws if the version is older than <see cref="MinVersion"/>.</summary>
     internal static void CheckVersion(int major, int minor, int patch)
     {
         var version = new Version(major, minor, patch);
         if (version < MinVersion)
         {
             throw new CommandException(
-                $"ZeroMQ's library is of version {version}, and {MinVersion} is needed: install a newer package libzmq5, zeromq or libzmq."
+                $"ZeroMQ {version} is too old. Upgrade the package libzmq5, zeromq or libzmq to {MinVersion} or later."
             );
         }
     }

@@ -2,19 +2,16 @@ using Ordo.Primitives;
 
 namespace Ordo.Workers.ZeroMq;
 
-/// <summary>
-/// A connection to a broker that comes back whatever happened to it. Whoever waits for it is told once.
-/// </summary>
+/// <summary>A connection to a broker that reconnects after any failure, and logs one warning per outage.</summary>
 /// <remarks>
-/// libzmq tries again when one breaks, but gives a socket's connection up for good when the peer is of the wrong kind
-/// or sends a frame that is too long; then a new socket is needed.
+/// libzmq normally reconnects by itself. It gives up permanently if the peer has an incompatible socket type or sends
+/// an oversized frame, so this class replaces a socket that stays disconnected.
 /// </remarks>
 internal sealed class ZmqConnection : IDisposable
 {
-    /// <summary>After so long without a connection, which takes milliseconds, the user is told.</summary>
     private static readonly TimeSpan DisconnectWarningDelay = TimeSpan.FromSeconds(1);
 
-    /// <summary>After so long libzmq has tried again five times, unless it gave up or nobody listens there.</summary>
+    /// <summary>Leaves libzmq time for five reconnect attempts before the socket is replaced.</summary>
     private static readonly TimeSpan RecreateSocketDelay = TimeSpan.FromMilliseconds(
         5 * ZmqLimits.MaxReconnectIntervalMs
     );
@@ -29,9 +26,11 @@ internal sealed class ZmqConnection : IDisposable
     private Instant _disconnectWarningAt;
     private bool _hasWarnedOfDisconnect;
 
-    /// <summary>Connects, or waits for somebody who listens there.</summary>
-    /// <param name="createSocket">Makes a socket with all its options; it is not connected yet.</param>
-    /// <param name="log">Gets a line for the user when nobody answers for long, and when somebody does again.</param>
+    /// <summary>Starts connecting. The broker does not have to be running yet.</summary>
+    /// <param name="createSocket">Creates a configured socket without connecting it.</param>
+    /// <param name="log">
+    /// Receives a message when the broker is unreachable, and another when it is reachable again.
+    /// </param>
     public ZmqConnection(
         ZmqEventLoop loop,
         string endpoint,
@@ -43,14 +42,17 @@ internal sealed class ZmqConnection : IDisposable
         (_loop, _endpoint, _createSocket, _log) = (loop, endpoint, createSocket, log);
         _disconnectWarningAt = loop.Now + DisconnectWarningDelay;
         var socket = CreateAndConnectSocket(out _monitor);
-        _monitorPollSource = loop.AddSocket(_monitor.EventSocket, HandleMonitorEvent); // Before the messages: an answer comes over a connection that stands.
+        // Add the monitor first, so that the loop handles a connect event before the messages of that connection.
+        _monitorPollSource = loop.AddSocket(_monitor.EventSocket, HandleMonitorEvent);
         PollSource = loop.AddSocket(socket, onMessage);
     }
 
-    /// <summary>What the loop waits for. Its socket is another one after it was renewed.</summary>
+    /// <summary>The registration with the event loop. Do not cache its socket, which can be replaced.</summary>
     public ZmqPollSource PollSource { get; }
 
-    /// <summary>Since when the connection stands, which tells it from the one before; null while it does not.</summary>
+    /// <summary>
+    /// When the connection was established, or null while disconnected. Callers use it to detect reconnects.
+    /// </summary>
     public Instant? ConnectedSince { get; private set; }
 
     /// <summary>When <see cref="Tick"/> is due.</summary>
@@ -59,7 +61,8 @@ internal sealed class ZmqConnection : IDisposable
 
     public void Tick()
     {
-        if (_loop.Now >= _recreateSocketAt && !PollSource.IsReceivePaused) // What waits at a paused socket would be lost with it.
+        // Replacing a paused socket would lose its queued messages.
+        if (_loop.Now >= _recreateSocketAt && !PollSource.IsReceivePaused)
         {
             RecreateSocket();
         }
@@ -67,7 +70,7 @@ internal sealed class ZmqConnection : IDisposable
         if (_loop.Now >= _disconnectWarningAt)
         {
             (_disconnectWarningAt, _hasWarnedOfDisconnect) = (Instant.DistantFuture, true);
-            _log($"no broker answers at {_endpoint}; it is tried again and again.");
+            _log($"Cannot reach the broker at {_endpoint}. Retrying.");
         }
     }
 
@@ -77,7 +80,7 @@ internal sealed class ZmqConnection : IDisposable
         PollSource.Socket.Dispose();
     }
 
-    /// <summary>Gives the socket up and makes another. What came over the old one is received still.</summary>
+    /// <summary>Handles the messages that are queued on the old socket, and then replaces the socket.</summary>
     private void RecreateSocket()
     {
         _recreateSocketAt = Instant.DistantFuture;
@@ -129,7 +132,7 @@ internal sealed class ZmqConnection : IDisposable
         if (isConnected && _hasWarnedOfDisconnect)
         {
             _hasWarnedOfDisconnect = false;
-            _log($"{_endpoint} answers now.");
+            _log($"Connected to {_endpoint}.");
         }
     }
 }

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace Ordo.Workers.ZeroMq;
 
 /// <summary>
-/// libzmq's threads and all that its sockets share. It ends when it and each of its sockets is disposed.
+/// A libzmq context, which owns the I/O threads. It terminates once it and all its sockets are disposed.
 /// </summary>
 internal sealed class ZmqContext : SafeHandle
 {
@@ -14,7 +14,7 @@ internal sealed class ZmqContext : SafeHandle
         SetHandle(Libzmq.CreateContext());
         if (IsInvalid)
         {
-            throw ZmqException.FromLastError("ZeroMQ does not start");
+            throw ZmqException.FromLastError("create context");
         }
     }
 

@@ -4,12 +4,12 @@ using Ordo.Primitives;
 namespace Ordo.Workers.ZeroMq;
 
 /// <summary>
-/// The one place that touches the sockets of a program: it waits for all of them, and for the next thing that is due.
-/// Nothing that it calls may wait.
+/// A single-threaded event loop that waits for sockets and deadlines. Only this loop may use the registered sockets,
+/// and its callbacks must not block.
 /// </summary>
 internal sealed class ZmqEventLoop : IDisposable
 {
-    /// <summary>How many messages of one socket are taken before the others have their turn.</summary>
+    /// <summary>Limits consecutive receives from one socket, so that it cannot starve the others.</summary>
     private const int MaxReceiveBatchSize = 100;
 
     private readonly List<ZmqPollSource> _pollSources = [];
@@ -17,7 +17,6 @@ internal sealed class ZmqEventLoop : IDisposable
     private readonly ZmqWaker _waker;
     private volatile bool _isStopRequested;
 
-    /// <summary>Makes one without sockets.</summary>
     public ZmqEventLoop(TimeProvider time)
     {
         _timeProvider = time;
@@ -28,7 +27,7 @@ internal sealed class ZmqEventLoop : IDisposable
 
     public Instant Now => new(_timeProvider.GetElapsedTime(0).Ticks / TimeSpan.TicksPerMicrosecond);
 
-    /// <summary>Waits for a socket, too.</summary>
+    /// <summary>Registers a socket and the handler of its messages.</summary>
     public ZmqPollSource AddSocket(ZmqSocket socket, Action<byte[][]> onMessage)
     {
         var source = new ZmqPollSource(socket, onMessage);
@@ -37,8 +36,8 @@ internal sealed class ZmqEventLoop : IDisposable
     }
 
     /// <summary>Runs until <see cref="Stop"/>.</summary>
-    /// <param name="step">Is called each time before it waits: ticks, and whatever other threads have left.</param>
-    /// <param name="getNextDeadline">When the next turn is due if nothing comes.</param>
+    /// <param name="step">Called before each wait, to handle timers and work from other threads.</param>
+    /// <param name="getNextDeadline">Returns when the next step is due if no message arrives.</param>
     public void Run(Action step, Func<Instant> getNextDeadline)
     {
         while (!_isStopRequested)
@@ -55,10 +54,10 @@ internal sealed class ZmqEventLoop : IDisposable
         }
     }
 
-    /// <summary>Has it turn now. Any thread may.</summary>
+    /// <summary>Makes the loop run a step immediately. This method is thread-safe.</summary>
     public void Wake() => _waker.Wake();
 
-    /// <summary>Ends it soon. Any thread may.</summary>
+    /// <summary>Requests that the loop stop. This method is thread-safe.</summary>
     public void Stop()
     {
         _isStopRequested = true;
@@ -103,12 +102,10 @@ internal sealed class ZmqEventLoop : IDisposable
         return ready;
     }
 
-    /// <summary>
-    /// Returns when a socket is ready, when the time is over, or when a signal came; null waits for ever.
-    /// </summary>
+    /// <summary>Waits for a ready socket, a signal or the timeout. A null timeout is infinite.</summary>
     private static void Poll(Span<ZmqPollItem> items, TimeSpan? timeout)
     {
-        // Rounded up: a tick that comes too early would come again and again.
+        // Round up, because waking before the deadline would make the loop spin.
         var milliseconds = timeout is { } time
             ? (nint)Math.Clamp(Math.Ceiling(time.TotalMilliseconds), 0, int.MaxValue)
             : -1;

@@ -3,28 +3,26 @@ using Ordo.CommandLine;
 
 namespace Ordo.Workers.ZeroMq;
 
-/// <summary>
-/// libzmq refused something. The line has its own words; where it does not help, whoever catches it has better ones.
-/// </summary>
-/// <param name="error">libzmq's number, an errno or one of its own.</param>
+/// <summary>A libzmq call has failed. The message includes libzmq's description of the error.</summary>
+/// <param name="error">An errno value, or an error number that is specific to libzmq.</param>
 internal sealed class ZmqException(string operation, int error)
-    : CommandException($"ZeroMQ, {operation}: {GetErrorMessage(error)}.")
+    : CommandException($"ZeroMQ operation failed ({operation}): {GetErrorMessage(error)}.")
 {
     private static readonly bool IsLinux = OperatingSystem.IsLinux();
 
-    /// <summary>What libzmq says of it, such as "Address already in use".</summary>
+    /// <summary>The description of the error, such as "Address already in use".</summary>
     public string Reason { get; } = GetErrorMessage(error);
 
-    /// <summary>A signal came in between: it is to be tried again.</summary>
+    /// <summary>EINTR. A signal interrupted the call, which should be retried.</summary>
     public static int InterruptedErrno => 4;
 
-    /// <summary>Nothing can be received, or sent, at this moment.</summary>
+    /// <summary>EAGAIN. The call would block.</summary>
     public static int TryAgainErrno => IsLinux ? 11 : 35;
 
-    /// <summary>A router knows no such peer.</summary>
+    /// <summary>EHOSTUNREACH. A ROUTER socket has no connection to the peer.</summary>
     public static int HostUnreachableErrno => IsLinux ? 113 : 65;
 
-    /// <summary>The failure of the call that was made last by this thread.</summary>
+    /// <summary>Creates an exception for the last failed call on this thread.</summary>
     public static ZmqException FromLastError(string operation) => new(operation, Marshal.GetLastPInvokeError());
 
     private static string GetErrorMessage(int error) =>

@@ -1,41 +1,33 @@
 namespace Ordo.Workers.ZeroMq;
 
-/// <summary>The limits of every socket here.</summary>
+/// <summary>The limits and timeouts of all ZeroMQ sockets.</summary>
 internal static class ZmqLimits
 {
-    /// <summary>
-    /// Holds a number of some ten thousand digits; <see cref="HighWaterMark"/> of them for a slow subscriber cost 64 MB.
-    /// </summary>
+    /// <summary>With this frame size, a full queue for one slow subscriber needs about 64 MB.</summary>
     public const int MaxFrameBytes = 64 * 1024;
 
-    /// <summary>
-    /// How many frames of a message are looked at: the longest one of ours has ten, and more make no sense.
-    /// </summary>
+    /// <summary>Further frames of a message are discarded. Valid messages have far fewer.</summary>
     public const int MaxFramesPerMessage = 32;
 
-    /// <summary>
-    /// How many messages wait for one peer, each way (libzmq's own default); a publisher drops the rest.
-    /// </summary>
+    /// <summary>The queue capacity per peer and direction, in messages. A publisher drops messages beyond it.</summary>
     public const int HighWaterMark = 1000;
 
     /// <summary>
-    /// libzmq begins with 100 ms and doubles it; this is short, so that a broker that is back is noticed at once.
+    /// Caps the reconnect backoff, which starts at 100 ms, so that peers find a restarted broker quickly.
     /// </summary>
     public const int MaxReconnectIntervalMs = 500;
 
     /// <summary>
-    /// When a silent connection is first asked: four packets a minute, and a dead one is noticed within half a minute.
+    /// The idle time before the first keep-alive probe. A dead peer is detected after 30 seconds in total.
     /// </summary>
     public const int KeepAliveIdleSeconds = 15;
 
-    /// <summary>Without an answer, which takes a round trip, it is asked again.</summary>
+    /// <summary>The interval between unanswered probes.</summary>
     public const int KeepAliveIntervalSeconds = 5;
 
-    /// <summary>So many in vain, and the connection is broken: two packets may be lost.</summary>
+    /// <summary>The number of unanswered probes after which the connection is closed.</summary>
     public const int KeepAliveProbeCount = 3;
 
-    /// <summary>
-    /// How long a worker that ends waits for its last message to go out: one round trip through a slow network.
-    /// </summary>
+    /// <summary>How long a stopping worker waits for its last response to be sent.</summary>
     public const int LingerMs = 300;
 }

@@ -2,9 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Ordo.Workers.ZeroMq;
 
-/// <summary>
-/// A socket that is waited for (<c>zmq_pollitem_t</c>, where a descriptor is an int: everywhere but on Windows).
-/// </summary>
+/// <summary>The Unix layout of <c>zmq_pollitem_t</c>. On Windows, the descriptor has a different size.</summary>
 [StructLayout(LayoutKind.Sequential)]
 internal struct ZmqPollItem
 {
@@ -16,7 +14,7 @@ internal struct ZmqPollItem
 
     public nint Socket;
 
-    /// <summary>A descriptor, of which none is used here.</summary>
+    /// <summary>Unused, but required for the native layout.</summary>
     public int FileDescriptor;
 
     public short RequestedEvents;

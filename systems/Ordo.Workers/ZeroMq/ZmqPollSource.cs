@@ -8,10 +8,10 @@ internal sealed class ZmqPollSource(ZmqSocket socket, Action<byte[][]> onMessage
 
     public Action<byte[][]> OnMessage { get; } = onMessage;
 
-    /// <summary>Whether its messages wait: they are taken when it is not any more.</summary>
+    /// <summary>Whether the loop leaves incoming messages in the socket's queue.</summary>
     public bool IsReceivePaused { get; set; }
 
-    /// <summary>Whether the loop is to turn when something can be sent.</summary>
+    /// <summary>Whether the loop wakes when the socket becomes writable.</summary>
     public bool IsWaitingToSend { get; set; }
 
     public ZmqPollItem ToPollItem() =>

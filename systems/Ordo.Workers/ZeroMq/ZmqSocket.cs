@@ -4,7 +4,7 @@ using System.Text;
 namespace Ordo.Workers.ZeroMq;
 
 /// <summary>
-/// A socket of libzmq, for one thread at a time. What it has not sent when it is disposed is lost, unless it lingers.
+/// A libzmq socket. It is not thread-safe. Disposal discards unsent messages unless a linger time is set.
 /// </summary>
 internal sealed class ZmqSocket : SafeHandle
 {
@@ -14,7 +14,7 @@ internal sealed class ZmqSocket : SafeHandle
     private readonly ZmqContext _context;
     private readonly byte[] _frameBuffer = new byte[ZmqLimits.MaxFrameBytes];
 
-    /// <summary>Makes one, with the limits of <see cref="ZmqLimits"/>.</summary>
+    /// <summary>Creates a socket with the settings of <see cref="ZmqLimits"/>.</summary>
     public ZmqSocket(ZmqContext context, ZmqSocketType type)
         : base(0, ownsHandle: true)
     {
@@ -22,10 +22,10 @@ internal sealed class ZmqSocket : SafeHandle
         SetHandle(Libzmq.CreateSocket(context, type));
         if (IsInvalid)
         {
-            throw ZmqException.FromLastError("a socket");
+            throw ZmqException.FromLastError("create socket");
         }
 
-        // A context that ended first would wait for ever for its socket.
+        // Keep the context alive, because terminating it blocks for as long as a socket is open.
         var addedRef = false;
         context.DangerousAddRef(ref addedRef);
         SetOption(ZmqSocketOption.Linger, 0);
@@ -41,14 +41,14 @@ internal sealed class ZmqSocket : SafeHandle
     public override bool IsInvalid => handle == 0;
 
     /// <summary>Listens at an endpoint such as <c>tcp://127.0.0.1:5000</c>.</summary>
-    /// <exception cref="ZmqException">The port is taken, or the host is none of this machine.</exception>
+    /// <exception cref="ZmqException">The port is in use, or the address is not local.</exception>
     public void Bind(string endpoint)
     {
         EnableIPv6IfNeeded(endpoint);
         ThrowIfFailed(Libzmq.Bind(this, endpoint), endpoint);
     }
 
-    /// <summary>Connects, now or as soon as somebody listens there, and again whenever the connection breaks.</summary>
+    /// <summary>Connects in the background. libzmq retries until it succeeds, and reconnects after a failure.</summary>
     public void Connect(string endpoint)
     {
         EnableIPv6IfNeeded(endpoint);
@@ -57,33 +57,29 @@ internal sealed class ZmqSocket : SafeHandle
 
     public void Subscribe(ReadOnlySpan<byte> prefix) => SetOptionBytes(ZmqSocketOption.Subscribe, prefix);
 
-    /// <summary>Sets an option that is a number of 32 bit.</summary>
     public void SetOption(ZmqSocketOption option, int value) => SetOptionBytes(option, BitConverter.GetBytes(value));
 
     public string GetBoundEndpoint() =>
         Encoding.UTF8.GetString(GetOption(ZmqSocketOption.LastEndpoint, stackalloc byte[512])[..^1]);
 
-    /// <summary>Has an inproc endpoint of this process told of events of the connections.</summary>
+    /// <summary>Publishes this socket's connection events to an inproc endpoint.</summary>
     public void StartMonitor(string endpoint, int events) =>
         ThrowIfFailed(Libzmq.MonitorSocket(this, endpoint, events), endpoint);
 
-    public void StopMonitor() =>
-        ThrowIfFailed(Libzmq.MonitorSocket(this, endpoint: null, events: 0), "the end of the monitor");
+    public void StopMonitor() => ThrowIfFailed(Libzmq.MonitorSocket(this, endpoint: null, events: 0), "stop monitor");
 
     public ZmqPollItem ToPollItem(short events) => new() { Socket = handle, RequestedEvents = events };
 
-    /// <summary>Sends a message of one frame, or gives up at once.</summary>
+    /// <summary>Tries to send a single-frame message without blocking.</summary>
     public bool TrySend(ReadOnlySpan<byte> message) => TrySendFrame(message, DontWaitFlag);
 
-    /// <summary>Sends a message, or gives up at once.</summary>
-    /// <returns>
-    /// False when nobody takes it: no connection, no such peer, or one that has not read what waits for it.
-    /// </returns>
+    /// <summary>Tries to send a message without blocking.</summary>
+    /// <returns>False if libzmq reports that the peer is not connected or its queue is full.</returns>
     public bool TrySend(IReadOnlyList<byte[]> frames)
     {
         for (var index = 0; index < frames.Count; index++)
         {
-            // Whoever takes the first frame takes all of them.
+            // If libzmq accepts the first frame, it also accepts the rest.
             if (!TrySendFrame(frames[index], DontWaitFlag | (index < frames.Count - 1 ? SendMoreFlag : 0)))
             {
                 return false;
@@ -93,13 +89,16 @@ internal sealed class ZmqSocket : SafeHandle
         return true;
     }
 
-    /// <summary>Sends a message of one frame; waits until there is room for it.</summary>
+    /// <summary>Sends a single-frame message, and blocks while the queue is full.</summary>
     public void Send(ReadOnlySpan<byte> message) => TrySendFrame(message, flags: 0);
 
-    /// <summary>The next message, if one is there; of its frames the first <see cref="ZmqLimits.MaxFramesPerMessage"/>.</summary>
+    /// <summary>
+    /// Returns the next message, or null if none is queued. Frames beyond <see cref="ZmqLimits.MaxFramesPerMessage"/>
+    /// are discarded.
+    /// </summary>
     public byte[][]? TryReceive() => Receive(DontWaitFlag);
 
-    /// <summary>The next message; waits for it.</summary>
+    /// <summary>Blocks until a message arrives, and returns it.</summary>
     public byte[][] Receive() => Receive(flags: 0)!;
 
     protected override bool ReleaseHandle()
@@ -119,7 +118,7 @@ internal sealed class ZmqSocket : SafeHandle
         var frames = new List<byte[]> { first };
         while (HasMoreFrames())
         {
-            var next = TryReceiveFrame(flags)!; // A message is there as a whole, or not at all.
+            var next = TryReceiveFrame(flags)!; // libzmq delivers all frames of a message atomically.
             if (frames.Count < ZmqLimits.MaxFramesPerMessage)
             {
                 frames.Add(next);
@@ -159,7 +158,10 @@ internal sealed class ZmqSocket : SafeHandle
         return true;
     }
 
-    /// <summary>Whether nothing can be done at this moment; after a signal it is to be tried again.</summary>
+    /// <summary>
+    /// Returns true if the last call could not proceed, or false if a signal interrupted it and it should be retried.
+    /// Throws for any other error.
+    /// </summary>
     private static bool LastErrorMeansWouldBlock(string operation)
     {
         var error = Marshal.GetLastPInvokeError();

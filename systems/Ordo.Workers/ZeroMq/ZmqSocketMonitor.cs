@@ -1,8 +1,6 @@
 namespace Ordo.Workers.ZeroMq;
 
-/// <summary>
-/// Tells when a socket's connection stands and when it breaks (<c>zmq_socket_monitor</c>), with every peer.
-/// </summary>
+/// <summary>Reports when a socket connects to or disconnects from a peer (<c>zmq_socket_monitor</c>).</summary>
 internal sealed class ZmqSocketMonitor : IDisposable
 {
     private const int DisconnectedEvent = 0x0200;
@@ -10,7 +8,7 @@ internal sealed class ZmqSocketMonitor : IDisposable
 
     private readonly ZmqSocket _monitoredSocket;
 
-    /// <summary>Watches a socket that has not connected yet, and that lives longer than this.</summary>
+    /// <summary>Starts monitoring. The socket must not be connected yet, and must outlive the monitor.</summary>
     public ZmqSocketMonitor(ZmqContext context, ZmqSocket monitoredSocket)
     {
         var endpoint = $"inproc://watch-{Guid.NewGuid():N}";
@@ -22,13 +20,13 @@ internal sealed class ZmqSocketMonitor : IDisposable
 
     public ZmqSocket EventSocket { get; }
 
-    /// <summary>What a message of it says: whether the connection stands from now on, or broke.</summary>
+    /// <summary>Returns true for a completed handshake, and false for a disconnect.</summary>
     public static bool IsConnectedEvent(byte[][] message) =>
-        BitConverter.ToUInt16(message[0]) == HandshakeSucceededEvent; // The number of the event, in the machine's own order of bytes, and a value.
+        BitConverter.ToUInt16(message[0]) == HandshakeSucceededEvent; // The event ID is in native byte order.
 
     public void Dispose()
     {
-        _monitoredSocket.StopMonitor(); // First, so that nothing is told to a socket that is closed.
+        _monitoredSocket.StopMonitor(); // Stop first, so that no event is sent to a closed socket.
         EventSocket.Dispose();
     }
 }

@@ -3,10 +3,10 @@ namespace Ordo.Workers.ZeroMq;
 /// <summary>The options of a socket that are used here, with libzmq's numbers.</summary>
 internal enum ZmqSocketOption
 {
-    /// <summary>A prefix of what a subscriber wants; bytes.</summary>
+    /// <summary>Subscribes to messages that start with the given bytes.</summary>
     Subscribe = 6,
 
-    /// <summary>Whether the frame that was received last has another one behind it.</summary>
+    /// <summary>Whether the current message has more frames.</summary>
     ReceiveMore = 13,
 
     /// <summary>How long unsent messages outlive the socket, in milliseconds.</summary>
@@ -15,39 +15,36 @@ internal enum ZmqSocketOption
     /// <summary>The longest pause between two attempts to connect, in milliseconds.</summary>
     MaxReconnectInterval = 21,
 
-    /// <summary>
-    /// The longest frame that is taken, in bytes, 64 bit; whoever sends a longer one loses the connection.
-    /// </summary>
+    /// <summary>The maximum frame size in bytes, as a 64-bit value. A peer that exceeds it is disconnected.</summary>
     MaxMessageSize = 22,
 
-    /// <summary>How many messages wait to be sent to one peer.</summary>
+    /// <summary>The capacity of the send queue for each peer, in messages.</summary>
     SendHighWaterMark = 23,
 
-    /// <summary>How many messages of one peer wait to be received.</summary>
+    /// <summary>The capacity of the receive queue for each peer, in messages.</summary>
     ReceiveHighWaterMark = 24,
 
-    /// <summary>Where a bound socket listens; text.</summary>
+    /// <summary>The endpoint that the socket was last bound to, as a string.</summary>
     LastEndpoint = 32,
 
-    /// <summary>
-    /// Whether the system asks over a silent connection if the other end is there; who only listens would not notice.
-    /// </summary>
+    /// <summary>Enables TCP keep-alive. Without it, a socket that only receives cannot detect a dead peer.</summary>
     KeepAlive = 34,
 
-    /// <summary>How often it asks in vain before the connection is broken.</summary>
+    /// <summary>The number of unanswered probes after which the connection is closed.</summary>
     KeepAliveCount = 35,
 
-    /// <summary>After so many seconds of silence it asks first.</summary>
+    /// <summary>The idle time before the first probe, in seconds.</summary>
     KeepAliveIdle = 36,
 
-    /// <summary>So many seconds later it asks again when there is no answer.</summary>
+    /// <summary>The interval between unanswered probes, in seconds.</summary>
     KeepAliveInterval = 37,
 
-    /// <summary>Messages are for connections that stand, and die with them; none waits for one to come.</summary>
+    /// <summary>Queues messages only for established connections, and discards them on a disconnect.</summary>
     Immediate = 39,
 
     /// <summary>
-    /// IPv6 is spoken, too; a name is then one of IPv6 first, where our broker does not listen by itself.
+    /// Enables IPv6. Host names then resolve to IPv6 first, although the broker listens on IPv4 by default. Set it only
+    /// for IPv6 addresses.
     /// </summary>
     IPv6 = 42,
 }

@@ -3,29 +3,27 @@ namespace Ordo.Workers.ZeroMq;
 /// <summary>The kinds of sockets that are used here, with libzmq's numbers.</summary>
 internal enum ZmqSocketType
 {
-    /// <summary>One to one; here only inside a process.</summary>
+    /// <summary>PAIR connects to exactly one peer.</summary>
     Pair = 0,
 
-    /// <summary>To all that subscribe.</summary>
+    /// <summary>PUB sends each message to all subscribers.</summary>
     Publisher = 1,
 
-    /// <summary>Receives what it subscribed to.</summary>
+    /// <summary>SUB receives the messages that match its subscriptions.</summary>
     Subscriber = 2,
 
-    /// <summary>Asks, and then waits for the answer.</summary>
+    /// <summary>REQ alternates between sending a request and receiving the reply.</summary>
     Request = 3,
 
-    /// <summary>Answers the one it heard last.</summary>
+    /// <summary>REP replies to the sender of the last request.</summary>
     Reply = 4,
 
-    /// <summary>
-    /// Sends and receives as it likes; speaks to <see cref="Reply"/> when it sends an empty frame first.
-    /// </summary>
+    /// <summary>DEALER sends and receives in any order. Messages to a REP peer need an empty delimiter frame.</summary>
     Dealer = 5,
 
-    /// <summary>As a dealer, with the peer's id as the first frame; speaks to <see cref="Request"/>.</summary>
+    /// <summary>ROUTER uses the first frame of each message as the ID of the peer.</summary>
     Router = 6,
 
-    /// <summary>As <see cref="Publisher"/>, and hears who subscribes.</summary>
+    /// <summary>XPUB works like PUB, and also receives subscription changes as messages.</summary>
     XPublisher = 9,
 }

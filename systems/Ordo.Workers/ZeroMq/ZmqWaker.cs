@@ -1,8 +1,6 @@
 namespace Ordo.Workers.ZeroMq;
 
-/// <summary>
-/// Wakes a loop that waits for sockets, from any thread; it holds one message at most, however often it is called.
-/// </summary>
+/// <summary>Wakes the event loop from any thread. At most one wake-up message is pending at a time.</summary>
 internal sealed class ZmqWaker : IDisposable
 {
     private readonly Lock _lock = new();
@@ -10,7 +8,6 @@ internal sealed class ZmqWaker : IDisposable
     private bool _isWakePending;
     private bool _isDisposed;
 
-    /// <summary>Makes a pair inside the process.</summary>
     public ZmqWaker(ZmqContext context)
     {
         var endpoint = $"inproc://wake-{Guid.NewGuid():N}";
@@ -20,10 +17,10 @@ internal sealed class ZmqWaker : IDisposable
         _wakeSenderSocket.Connect(endpoint);
     }
 
-    /// <summary>What the loop waits for, with its other sockets.</summary>
+    /// <summary>The socket that the event loop polls for wake-up messages.</summary>
     public ZmqSocket WakeReceiverSocket { get; }
 
-    /// <summary>Wakes the loop. Any thread may; the lock hands the socket from one to the next.</summary>
+    /// <summary>Wakes the loop. The lock serializes access to the sending socket, which is not thread-safe.</summary>
     public void Wake()
     {
         lock (_lock)
@@ -36,14 +33,14 @@ internal sealed class ZmqWaker : IDisposable
         }
     }
 
-    /// <summary>The loop is awake: whatever is told from now on wakes it again.</summary>
+    /// <summary>Consumes the pending message, so that the next call to <see cref="Wake"/> sends a new one.</summary>
     public void ClearPendingWake()
     {
         lock (_lock)
         {
             if (_isWakePending)
             {
-                // The message may still be on its way between the two sockets; then the loop is woken once for nothing.
+                // If the message has not arrived yet, it stays pending and causes one harmless extra wake-up.
                 _isWakePending = WakeReceiverSocket.TryReceive() is null;
             }
         }

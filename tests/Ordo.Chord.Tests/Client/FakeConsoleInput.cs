@@ -2,13 +2,13 @@ using System.Collections.Concurrent;
 
 namespace Ordo.Chord.Tests.Client;
 
-/// <summary>Somebody who types a line when the test says so.</summary>
+/// <summary>Console input that a test supplies one line at a time.</summary>
 internal sealed class FakeConsoleInput : TextReader, IAsyncDisposable
 {
     private readonly BlockingCollection<string> _pendingInputLines = [];
     private TaskCompletionSource _readerIdleSignal = CreateCompletionSource();
 
-    /// <summary>Types a line; the reader waits for it.</summary>
+    /// <summary>Supplies the next line to the reader.</summary>
     public void EnqueueLine(string line)
     {
         _readerIdleSignal = CreateCompletionSource();
@@ -17,7 +17,7 @@ internal sealed class FakeConsoleInput : TextReader, IAsyncDisposable
 
     public void SignalEndOfInput() => _pendingInputLines.CompleteAdding();
 
-    /// <summary>Completes when the reader waits for the next line: it has answered all before.</summary>
+    /// <summary>Completes when the reader has handled all earlier lines and is waiting for another.</summary>
     public Task WaitUntilReaderIsIdleAsync() =>
         _readerIdleSignal.Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
 

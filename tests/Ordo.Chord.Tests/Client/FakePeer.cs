@@ -8,9 +8,7 @@ using Ordo.Systems.Hosting;
 
 namespace Ordo.Chord.Tests.Client;
 
-/// <summary>
-/// Somebody who calls itself something, and answers as the test wants; what the test says nothing of it does not know.
-/// </summary>
+/// <summary>A peer whose identity and responses are set by the test. Calls without a handler fail.</summary>
 internal sealed class FakePeer : ChordServices.ChordServicesBase, IAsyncDisposable
 {
     private readonly KestrelHost _grpcServer;
@@ -29,7 +27,7 @@ internal sealed class FakePeer : ChordServices.ChordServicesBase, IAsyncDisposab
 
     public Func<remove_output>? RemoveHandler { get; init; }
 
-    /// <summary>What it tells of itself in our own protocol; gets its address.</summary>
+    /// <summary>Builds the peer's self-description in Ordo's protocol, given its address.</summary>
     public Func<string, NodeDescription>? DescribeHandler { get; init; }
 
     public async Task<FakePeer> StartAsync()

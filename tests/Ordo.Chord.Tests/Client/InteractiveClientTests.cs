@@ -8,7 +8,7 @@ using Ordo.Chord.Tests.Registry;
 
 namespace Ordo.Chord.Tests.Client;
 
-/// <summary>The interactive client: its answers to the lines of specs/s08 §7, whoever it talks to.</summary>
+/// <summary>Tests the interactive client's output against registries, nodes and misbehaving peers.</summary>
 public sealed class InteractiveClientTests : IDisposable
 {
     private readonly TemporaryFolder _tempFolder = new();
@@ -23,8 +23,8 @@ public sealed class InteractiveClientTests : IDisposable
                 "> You are not connected",
                 "> You are not connected",
                 "> You are not connected",
-                "> > There is: connect <ip>:<port>, get_info, save \"<key>\" <text>, find <key>, remove <key>, quit",
-                "> The key stands in quotes: save \"<key>\" <text>",
+                "> > Commands: connect <ip>:<port>, get_info, save \"<key>\" <text>, find <key>, remove <key>, quit",
+                "> Put the key in quotes: save \"<key>\" <text>",
                 "> Shutting down",
             ],
             await RunClientAsync(
@@ -163,7 +163,10 @@ public sealed class InteractiveClientTests : IDisposable
             },
         }.StartAsync();
         Assert.Equal(
-            ["> There is no Registry/Node on this address: it does not say what it is", "> Shutting down"],
+            [
+                "> There is no Registry/Node on this address: the server did not report its type in time",
+                "> Shutting down",
+            ],
             await RunClientAsync($"connect {unresponsivePeer.Address}")
         );
     }
@@ -195,7 +198,10 @@ public sealed class InteractiveClientTests : IDisposable
             GetConnectionTypeHandler = _ => Task.FromResult(type),
         }.StartAsync();
         Assert.Equal(
-            [$"> There is no Registry/Node on this address: it calls itself '{type}'", "> Shutting down"],
+            [
+                $"> There is no Registry/Node on this address: the server reported the unknown type '{type}'",
+                "> Shutting down",
+            ],
             await RunClientAsync($"connect {fakePeer.Address}")
         );
     }
@@ -211,7 +217,7 @@ public sealed class InteractiveClientTests : IDisposable
         // If the server closes the connection before the request is sent, .NET reports only the closed connection.
         Assert.Matches(
             "^> There is no Registry/Node on this address: "
-                + "(whoever answers does not speak gRPC$|An HTTP/2 connection could not be established"
+                + "(the server does not support gRPC$|An HTTP/2 connection could not be established"
                 + "|Broken pipe|Connection reset by peer)",
             (await RunClientAsync($"connect {address}"))[0]
         );
@@ -240,7 +246,7 @@ public sealed class InteractiveClientTests : IDisposable
                 "3: a:1",
                 "\\u001b[2J ",
                 "> False, no room True, k is saved in node 1",
-                "> False, k is not there",
+                "> False, k was not found",
                 $"> {fakePeer.Address}: Internal: a bad day",
                 "> Shutting down",
             ],

@@ -2,7 +2,7 @@ using Ordo.Chord.Client;
 
 namespace Ordo.Chord.Tests.Client;
 
-/// <summary>What lines mean: the examples of specs/s08 §7, and lines that nobody should type.</summary>
+/// <summary>Tests the parsing of valid and malformed interactive commands.</summary>
 public sealed class ReplCommandParserTests
 {
     [Theory]
@@ -52,7 +52,7 @@ public sealed class ReplCommandParserTests
     [InlineData("save \u201C")]
     public void Save_without_a_quoted_key_returns_a_usage_hint(string line) =>
         Assert.Equal(
-            new ReplCommand.Invalid("The key stands in quotes: save \"<key>\" <text>"),
+            new ReplCommand.Invalid("Put the key in quotes: save \"<key>\" <text>"),
             ReplCommandParser.Parse(line)
         );
 
@@ -80,7 +80,7 @@ public sealed class ReplCommandParserTests
     [InlineData("\0\u001b[2J")]
     public void Unknown_command_returns_the_list_of_commands(string line) =>
         Assert.StartsWith(
-            "There is: connect <ip>:<port>, get_info",
+            "Commands: connect <ip>:<port>, get_info",
             Assert.IsType<ReplCommand.Invalid>(ReplCommandParser.Parse(line)).UsageHint,
             StringComparison.Ordinal
         );

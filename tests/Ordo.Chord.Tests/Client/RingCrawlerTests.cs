@@ -8,7 +8,7 @@ using NodeRef = Ordo.Chord.V1.NodeRef;
 
 namespace Ordo.Chord.Tests.Client;
 
-/// <summary>The picture of a ring in which nodes tell what they like.</summary>
+/// <summary>Tests crawling a ring whose nodes report inconsistent or invalid state.</summary>
 public sealed class RingCrawlerTests
 {
     private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
@@ -117,7 +117,7 @@ public sealed class RingCrawlerTests
     private static Task<FakePeer> StartFakePeerAsync(Func<string, FakeNodeDescription> describe) =>
         new FakePeer { DescribeHandler = address => describe(address).ToProtobuf() }.StartAsync();
 
-    /// <summary>What a node tells of itself.</summary>
+    /// <summary>The state that a fake node reports.</summary>
     private sealed record FakeNodeDescription(
         NodeRef? Self,
         long KeyCount,

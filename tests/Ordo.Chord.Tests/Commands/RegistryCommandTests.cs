@@ -8,7 +8,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Tests.Commands;
 
-/// <summary>The verbs of registry and client as they are typed.</summary>
+/// <summary>Tests the registry and client commands through their command lines.</summary>
 public sealed class RegistryCommandTests : IDisposable
 {
     private readonly TemporaryFolder _tempFolder = new();
@@ -91,7 +91,7 @@ public sealed class RegistryCommandTests : IDisposable
                 .InvokeAsync(CreateInvocationConfiguration(new StringWriter()), TestContext.Current.CancellationToken)
         );
         Assert.Equal(
-            (1, $"{registry.Address} is taken: stop what listens there, or choose another port."),
+            (1, $"{registry.Address} is taken. Stop the process using it, or choose another port."),
             (failure.ExitCode, failure.Message)
         );
     }
@@ -104,7 +104,7 @@ public sealed class RegistryCommandTests : IDisposable
             ProcessTerminationTimeout = null,
         };
 
-    /// <summary>A pipe that is full: a line waits until the test is over.</summary>
+    /// <summary>Simulates a full pipe by blocking writes until the test ends.</summary>
     private sealed class BlockingWriter : StringWriter
     {
         private readonly ManualResetEventSlim _disposedSignal = new();

@@ -3,10 +3,7 @@ using Ordo.Chord.Core;
 
 namespace Ordo.Chord.Tests.Core;
 
-/// <summary>
-/// Places on rings of every size: arithmetic that goes round, and the places of keys as other implementations compute
-/// them.
-/// </summary>
+/// <summary>Tests modular ID arithmetic for all ring sizes, and that key hashes match other implementations.</summary>
 public sealed class IdSpaceTests
 {
     private static readonly IdSpace FiveBitSpace = new(5, KeyHashAlgorithm.Adler32);

@@ -1,9 +1,9 @@
 namespace Ordo.Chord.Tests.EndToEnd;
 
-/// <summary>The verb as a process.</summary>
+/// <summary>Runs <c>ordo chord</c> as a child process.</summary>
 internal static class ChordCliRunner
 {
-    /// <summary>What names the node to talk to, when no argument does.</summary>
+    /// <summary>Creates an environment that selects the node when no argument specifies one.</summary>
     public static Dictionary<string, string> CreateNodeAddressEnvironment(string node) =>
         new() { ["ORDO_CHORD_NODE"] = node };
 
@@ -11,11 +11,11 @@ internal static class ChordCliRunner
     public static TestChildProcess StartProcess(string directory, params IReadOnlyList<string> arguments) =>
         TestChildProcess.StartOrdo(directory, ["chord", .. arguments]);
 
-    /// <summary>Starts <c>ordo chord …</c> as the leader of a group of processes.</summary>
+    /// <summary>Starts <c>ordo chord …</c> as a process group leader.</summary>
     public static TestChildProcess StartProcessGroup(string directory, params IReadOnlyList<string> arguments) =>
         TestChildProcess.StartInNewProcessGroup(directory, Repository.OrdoExecutablePath, ["chord", .. arguments]);
 
-    /// <summary>Runs <c>ordo chord …</c> to its end, with this on its standard input.</summary>
+    /// <summary>Runs <c>ordo chord …</c> to completion with the given standard input.</summary>
     public static Task<ProcessResult> RunToExitAsync(
         string directory,
         string input,

@@ -5,7 +5,7 @@ using Ordo.Chord.Tests.Node;
 namespace Ordo.Chord.Tests.EndToEnd;
 
 /// <summary>
-/// What makes no sense, or cannot be done, is one line that says what to do, and the right exit code.
+/// Tests that an invalid or failed command prints one actionable line and returns the correct exit code.
 /// </summary>
 [Tier(TestTier.Integration)]
 public sealed class CliErrorReportingTests : IDisposable
@@ -19,7 +19,7 @@ public sealed class CliErrorReportingTests : IDisposable
     [InlineData("chord nothing", "there is no 'ordo chord nothing'")]
     [InlineData("chord node", "'ordo chord node --help'")]
     [InlineData("chord node here", "the address must be HOST:PORT")]
-    [InlineData("chord node 127.0.0.1:5000 127.0.0.1:5001 --bits 5", "a registry hands out the place")]
+    [InlineData("chord node 127.0.0.1:5000 127.0.0.1:5001 --bits 5", "cannot be used with a registry")]
     [InlineData("chord node 127.0.0.1:5001 --bits 161", "--bits must be 1 to 160, not '161'")]
     [InlineData("chord node 127.0.0.1:5001 --join x", "--join must be HOST:PORT")]
     [InlineData("chord node 127.0.0.1:5001 --replicas 0", "--replicas must be 1 to 16, not '0'")]
@@ -52,7 +52,7 @@ public sealed class CliErrorReportingTests : IDisposable
         Assert.Equal(1, exitCode);
         Assert.Empty(output);
         Assert.Equal(
-            $"ordo: no node answers at {unusedAddress}: start one with 'ordo chord up', or name another with --node.",
+            $"ordo: cannot connect to a node at {unusedAddress}. Start a ring with 'ordo chord up', or select another node with --node.",
             Assert.Single(errors)
         );
     }
@@ -64,7 +64,7 @@ public sealed class CliErrorReportingTests : IDisposable
         var (exitCode, _, errors) = await RunCliAsync(["chord", "node", $"{registry}", $"{FreeAddress.Allocate()}"]);
         Assert.Equal(1, exitCode);
         Assert.Contains(
-            $"start one with 'ordo chord registry {registry} 5'",
+            $"Start one with 'ordo chord registry {registry} 5'",
             Assert.Single(errors),
             StringComparison.Ordinal
         );
@@ -76,7 +76,7 @@ public sealed class CliErrorReportingTests : IDisposable
         await using var node = await SingleNodeRing.StartAsync();
         var portInUse = await RunCliAsync(["chord", "node", node.NodeAddress]);
         Assert.Equal(
-            (1, $"ordo: {node.NodeAddress} is taken: stop what listens there, or choose another port."),
+            (1, $"ordo: {node.NodeAddress} is taken. Stop the process using it, or choose another port."),
             (portInUse.ExitCode, Assert.Single(portInUse.ErrorLines))
         );
         var bitsMismatch = await RunCliAsync([
@@ -90,7 +90,7 @@ public sealed class CliErrorReportingTests : IDisposable
         ]);
         Assert.Equal(1, bitsMismatch.ExitCode);
         Assert.Contains(
-            "give it the same --bits",
+            "Use the same --bits",
             Assert.Single(DelayWarningFilter.RemoveDelayWarnings(bitsMismatch.ErrorLines)),
             StringComparison.Ordinal
         );
@@ -123,7 +123,7 @@ public sealed class CliErrorReportingTests : IDisposable
         );
         Assert.Equal(1, oversizedPut.ExitCode);
         Assert.Contains(
-            "the text has 1048577 bytes or more, allowed are 1048576",
+            "the value has 1048577 bytes or more, but the limit is 1048576",
             Assert.Single(oversizedPut.ErrorLines),
             StringComparison.Ordinal
         );
@@ -137,7 +137,7 @@ public sealed class CliErrorReportingTests : IDisposable
             "printf '\\377' | ./ordo chord put key -"
         );
         Assert.Equal(1, await process.WaitForExitAsync());
-        Assert.Equal("ordo: the text on the standard input is no UTF-8.", Assert.Single(process.ErrorLines));
+        Assert.Equal("ordo: standard input is not valid UTF-8.", Assert.Single(process.ErrorLines));
     }
 
     [Fact]
@@ -147,7 +147,7 @@ public sealed class CliErrorReportingTests : IDisposable
         var (exitCode, _, errors) = await RunCliAsync(["chord", "node", node.NodeAddress, $"{FreeAddress.Allocate()}"]);
         Assert.Equal(1, exitCode);
         Assert.StartsWith(
-            $"ordo: {node.NodeAddress} is a node, not a registry: ",
+            $"ordo: {node.NodeAddress} is a node, not a registry. ",
             Assert.Single(errors),
             StringComparison.Ordinal
         );

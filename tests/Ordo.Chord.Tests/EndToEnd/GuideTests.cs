@@ -1,6 +1,6 @@
 namespace Ordo.Chord.Tests.EndToEnd;
 
-/// <summary>What the guide tells a reader to type works, typed in a shell in the order of the page.</summary>
+/// <summary>Runs the guide's commands in a shell, in the order in which they appear.</summary>
 [Tier(TestTier.Integration)]
 public sealed class GuideTests : IDisposable
 {
@@ -9,7 +9,7 @@ public sealed class GuideTests : IDisposable
 
     private readonly TemporaryFolder _tempFolder = new();
 
-    /// <summary>The lines of all blocks of shell.</summary>
+    /// <summary>The lines of all shell code blocks.</summary>
     private static List<string> GuideShellCommands { get; } =
     [.. MarkdownGuide.ReadShellCommands(GuideMarkdownPath).Select(command => command.Line)];
 

@@ -36,22 +36,20 @@ internal sealed class MultiProcessRing : IAsyncDisposable
         ];
     }
 
-    /// <summary>The nodes.</summary>
     public IReadOnlyList<string> NodeAddresses { get; }
 
-    /// <summary>Their pages.</summary>
+    /// <summary>The addresses of the nodes' web pages.</summary>
     public IReadOnlyList<string> NodeWebPageUrls { get; }
 
-    /// <summary>Their processes.</summary>
     public IReadOnlyList<int> NodeProcessIds { get; }
 
     /// <summary>What <c>up</c> has printed.</summary>
     public IReadOnlyList<string> UpCommandOutputLines => _upCommandProcess.OutputLines;
 
-    /// <summary>What <c>up</c> has told on standard error.</summary>
+    /// <summary>What <c>up</c> has written to standard error.</summary>
     public IReadOnlyList<string> UpCommandErrorLines => _upCommandProcess.ErrorLines;
 
-    /// <summary>Starts a ring below a folder, on ports nobody listens on.</summary>
+    /// <summary>Starts a ring on free ports, with its files under a folder.</summary>
     public static async Task<MultiProcessRing> StartAsync(
         string directory,
         int nodeCount,
@@ -72,7 +70,7 @@ internal sealed class MultiProcessRing : IAsyncDisposable
         return await FromUpProcessAsync(ChordCliRunner.StartProcess(directory, arguments));
     }
 
-    /// <summary>Starts a ring in a group of processes of its own, as a shell does in a terminal.</summary>
+    /// <summary>Starts a ring in its own process group, as an interactive shell does.</summary>
     public static Task<MultiProcessRing> StartInOwnProcessGroupAsync(string directory, int nodeCount) =>
         FromUpProcessAsync(
             ChordCliRunner.StartProcessGroup(
@@ -86,20 +84,18 @@ internal sealed class MultiProcessRing : IAsyncDisposable
             )
         );
 
-    /// <summary>A base port with free ones above it.</summary>
+    /// <summary>Finds the base of a range of free ports.</summary>
     public static int AllocateBasePort(int nodeCount) =>
         TestPortAllocator.AllocateTcpRange(PortsPerNode * (nodeCount + 1));
 
-    /// <summary>Asks it to end, and waits.</summary>
+    /// <summary>Requests shutdown and waits for the process to exit.</summary>
     public Task<int> StopAsync() => _upCommandProcess.TerminateAndWaitAsync();
 
-    /// <summary>What it tells of the end of a process; waits for it.</summary>
+    /// <summary>Waits for the message in which <c>up</c> reports that a child process exited.</summary>
     public Task<string> WaitForRestartHintAsync() =>
-        _upCommandProcess.WaitForErrorLineAsync(line =>
-            line.Contains("this starts it again", StringComparison.Ordinal)
-        );
+        _upCommandProcess.WaitForErrorLineAsync(line => line.Contains("To restart it, run", StringComparison.Ordinal));
 
-    /// <summary>Presses Ctrl-C, and waits.</summary>
+    /// <summary>Sends Ctrl-C and waits for the process to exit.</summary>
     public Task<int> InterruptProcessGroupAsync() => _upCommandProcess.InterruptGroupAndWaitAsync();
 
     /// <inheritdoc/>

@@ -6,7 +6,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Tests.EndToEnd;
 
-/// <summary>Node processes that are told to stop.</summary>
+/// <summary>Tests the graceful shutdown of node processes.</summary>
 [Tier(TestTier.Integration)]
 public sealed class NodeProcessLeaveTests : IDisposable
 {

@@ -4,17 +4,15 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Tests.EndToEnd;
 
-/// <summary>A ring of one node in this process, for verbs that only need somebody to ask.</summary>
+/// <summary>An in-process ring of one node, for commands that need a node to connect to.</summary>
 internal sealed class SingleNodeRing : IAsyncDisposable
 {
     private readonly NodeServer _nodeServer;
 
     private SingleNodeRing(NodeServer server, string address) => (_nodeServer, NodeAddress) = (server, address);
 
-    /// <summary>Where it listens.</summary>
     public string NodeAddress { get; }
 
-    /// <summary>Starts it.</summary>
     public static Task<SingleNodeRing> StartAsync() =>
         TestSetup.RetryOnSetupFailureAsync(async () =>
         {

@@ -6,7 +6,7 @@ using Ordo.Chord.Tests.Registry;
 
 namespace Ordo.Chord.Tests.EndToEnd;
 
-/// <summary>Whole rings of real processes, as a user starts and uses them.</summary>
+/// <summary>Tests rings of real processes through the CLI.</summary>
 [Tier(TestTier.Integration)]
 public sealed class UpCommandTests : IDisposable
 {
@@ -43,11 +43,11 @@ public sealed class UpCommandTests : IDisposable
             (await RunCliExpectingSuccessAsync(["rm", "Kazan", "--node", other])).Select(line => line.Split(' ')[0])
         );
         Assert.Equal(
-            (1, "ordo: there is no text under 'Kazan'."),
+            (1, "ordo: key not found: 'Kazan'."),
             await RunCliExpectingErrorAsync(["get", "Kazan", "--node", other])
         );
         Assert.Equal(
-            (1, "ordo: there is no text under 'Kazan'."),
+            (1, "ordo: key not found: 'Kazan'."),
             await RunCliExpectingErrorAsync(["rm", "Kazan", "--node", other])
         );
         Assert.Equal(0, await ring.StopAsync());
@@ -176,7 +176,7 @@ public sealed class UpCommandTests : IDisposable
             $"{registry.Address.Port}",
         ]);
         Assert.Equal(
-            (1, $"ordo: {registry.Address} is taken: stop what listens there, or choose another port."),
+            (1, $"ordo: {registry.Address} is taken. Stop the process using it, or choose another port."),
             result
         );
         Assert.Empty(registry.CurrentRegistryTable.Nodes);
@@ -194,7 +194,7 @@ public sealed class UpCommandTests : IDisposable
         );
     }
 
-    /// <summary>Runs a verb until the ring has found out that a node is gone.</summary>
+    /// <summary>Retries a command until the ring has recovered from a node failure.</summary>
     private async Task<IReadOnlyList<string>> RetryCliUntilRingRecoversAsync(string[] arguments)
     {
         var stopwatch = Stopwatch.StartNew();
@@ -204,7 +204,7 @@ public sealed class UpCommandTests : IDisposable
             if (
                 exitCode == 0
                 || stopwatch.Elapsed > Eventually.DefaultTimeout
-                || errors.Any(line => line.Contains("there is no text", StringComparison.Ordinal))
+                || errors.Any(line => line.Contains("key not found", StringComparison.Ordinal))
             )
             {
                 Assert.True(exitCode == 0, string.Join('\n', errors));

@@ -2,9 +2,9 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Tests.Hosting;
 
-/// <summary>Addresses of this machine.</summary>
+/// <summary>Provides local addresses for tests.</summary>
 internal static class FreeAddress
 {
-    /// <summary>One on which nobody listens.</summary>
+    /// <summary>Returns an address with an unused port.</summary>
     public static HostAndPort Allocate() => new("127.0.0.1", TestPortAllocator.AllocateTcp());
 }

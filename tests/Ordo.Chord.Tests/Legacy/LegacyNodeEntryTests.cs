@@ -3,7 +3,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Tests.Legacy;
 
-/// <summary>Entries of tables as they travel, and what others may send instead of them.</summary>
+/// <summary>Tests the wire format of table entries, including malformed input.</summary>
 public sealed class LegacyNodeEntryTests
 {
     [Theory]

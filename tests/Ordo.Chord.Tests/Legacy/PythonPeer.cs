@@ -3,8 +3,8 @@ using System.Text.Json;
 namespace Ordo.Chord.Tests.Legacy;
 
 /// <summary>
-/// A process of python3-grpcio that plays a role of the teaching ring (peer.py) and writes JSON. The tests skip where
-/// it is not to be had.
+/// Runs peer.py, which implements the classic protocol and writes JSON lines. Tests are skipped if python3-grpcio is
+/// unavailable.
 /// </summary>
 internal sealed class PythonPeer : IAsyncDisposable
 {
@@ -12,7 +12,7 @@ internal sealed class PythonPeer : IAsyncDisposable
 
     private PythonPeer(TestChildProcess process) => _process = process;
 
-    /// <summary>Starts a role; skips the test where that cannot be.</summary>
+    /// <summary>Starts the peer in a role, or skips the test if its dependencies are missing.</summary>
     public static PythonPeer Start(params object[] arguments) =>
         new(
             Python.StartScript(
@@ -25,23 +25,23 @@ internal sealed class PythonPeer : IAsyncDisposable
             )
         );
 
-    /// <summary>The next line it writes.</summary>
+    /// <summary>Reads the next output line.</summary>
     public async Task<JsonElement> ReadJsonLineAsync() =>
         JsonDocument.Parse(await _process.WaitForNextOutputLineAsync(_ => true)).RootElement;
 
-    /// <summary>Waits for the line that says this.</summary>
+    /// <summary>Waits for a matching output line.</summary>
     public async Task WaitForJsonLineWithValueAsync(string name, int value)
     {
         while (!(await ReadJsonLineAsync()).TryGetProperty(name, out var property) || property.GetInt32() != value)
         {
-            // It says other things, too.
+            // Skip unrelated lines.
         }
     }
 
-    /// <summary>Asks it to end, as a user does by Ctrl-C.</summary>
+    /// <summary>Requests a graceful shutdown, like Ctrl-C.</summary>
     public void CloseInputToRequestStop() => _process.CloseInput();
 
-    /// <summary>Ends it as a crash does.</summary>
+    /// <summary>Kills the process to simulate a crash.</summary>
     public Task KillAsync() => _process.KillAndWaitAsync();
 
     /// <inheritdoc/>
@@ -49,7 +49,7 @@ internal sealed class PythonPeer : IAsyncDisposable
     {
         try
         {
-            await _process.CloseInputAndWaitAsync(); // It removes the stubs that it has made.
+            await _process.CloseInputAndWaitAsync(); // A clean exit deletes the generated stubs.
         }
         finally
         {

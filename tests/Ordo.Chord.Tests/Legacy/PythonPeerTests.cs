@@ -5,7 +5,7 @@ using Ordo.Chord.Tests.Registry;
 
 namespace Ordo.Chord.Tests.Legacy;
 
-/// <summary>Our registry with programs that others wrote against the spec.</summary>
+/// <summary>Tests Ordo's registry against Python implementations of the classic protocol.</summary>
 [Tier(TestTier.Integration)]
 public sealed class PythonPeerTests : IDisposable
 {
@@ -66,7 +66,7 @@ public sealed class PythonPeerTests : IDisposable
             GetJsonStringArray(result, "invalid_host")
         );
         Assert.Equal(
-            ["UNIMPLEMENTED", "This is the registry: save is for a node."],
+            ["UNIMPLEMENTED", "This server is a registry. Call save on a node."],
             GetJsonStringArray(result, "save")
         );
         Assert.Equal(

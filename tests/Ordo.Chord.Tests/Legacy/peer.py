@@ -1,6 +1,8 @@
-"""Registry, nodes and registry client of the teaching ring, written in Python against specs/s08 for the tests: python3 peer.py <classic.proto> <role> <arguments>.
+"""Python registry, nodes and clients of the classic Chord protocol, for interoperability tests.
 
-Each role writes lines of JSON and ends when its standard input does. The stubs are generated at the start, as users of the protocol do it.
+Usage: python3 peer.py <classic.proto> <role> <arguments>
+
+Each role writes JSON lines and exits when its standard input closes. The gRPC stubs are generated at startup.
 """
 import importlib
 import json
@@ -34,7 +36,7 @@ with tempfile.TemporaryDirectory(prefix="ordo-chord-stubs-") as stubs:
 
 
 def emit(**fields):
-    sys.stdout.write(json.dumps(fields) + "\n")  # In one piece: several threads say something.
+    sys.stdout.write(json.dumps(fields) + "\n")  # A single write keeps threads from interleaving their output.
     sys.stdout.flush()
 
 
@@ -56,7 +58,7 @@ def serve(servicer, address):
 
 
 class Registry(services.ChordServicesServicer):
-    """The registry of the spec: ids from Python's own generator, tables by walking around the ring."""
+    """A registry that draws IDs from Python's random generator and builds tables by walking the ring."""
 
     def __init__(self, bits):
         self.bits, self.size, self.nodes, self.lock = bits, 2 ** bits, {}, threading.Lock()
@@ -100,7 +102,10 @@ class Registry(services.ChordServicesServicer):
 
 
 class Node(services.ChordServicesServicer):
-    """A node of the spec: it registers before it listens, and polls the registry. Where keys are handed over as ids only, the id stands for any key of its place, as in the reference."""
+    """A node that registers before it listens and then polls the registry.
+
+    As in the reference implementation, an ID that is handed over without a key matches any key with that hash.
+    """
 
     def __init__(self, registry, address):
         self.registry, self.address, self.texts, self.table, self.probed = stub(registry), address, {}, None, False
@@ -122,11 +127,11 @@ class Node(services.ChordServicesServicer):
         return zlib.adler32(key.encode()) % 2 ** self.bits
 
     def stored_key(self, key):
-        """Under which name a key is kept here; None when it is not."""
+        """Returns the name under which a key is stored, or None if it is absent."""
         return next((name for name in (key, str(self.key_id_of(key))) if name in self.texts), None)
 
     def next_hop(self, key_id):
-        """The stub of the node to ask; None when the key belongs here."""
+        """Returns the stub of the next hop, or None if this node owns the key."""
         ring_size = 2 ** self.bits
         if (key_id - self.table.predecessor - 1) % ring_size < (self.id - self.table.predecessor - 1) % ring_size + 1:
             return None
@@ -178,7 +183,7 @@ class Node(services.ChordServicesServicer):
 
 
 def poll(nodes, stop, changed=lambda: None):
-    """Looks at the registry's table now and again; a registry that is gone is asked again."""
+    """Polls the registry's table, and keeps retrying if the registry is unreachable."""
     while not stop.wait(POLL_INTERVAL_S):
         for node in nodes:
             try:
@@ -209,7 +214,7 @@ def run_node(registry, address):
 
 
 class ReferenceNode(Node):
-    """A node as the reference has it: texts stand under the number of their place, keys that are no words are taken for such numbers."""
+    """Mimics the reference node, which stores values by ring ID and treats non-alphabetic keys as IDs."""
 
     def key_id_of(self, key):
         return super().key_id_of(key) if key.isalpha() else int(key)
@@ -262,7 +267,7 @@ class ReferenceNode(Node):
 
 
 def run_reference(registry, address):
-    """Registers, takes its range over, listens, polls each second; at the end it gives its place back, waits, and saves all it has on its successor."""
+    """Runs a node. On shutdown, it deregisters, waits, and saves all of its values on its successor."""
     node = ReferenceNode(registry, address)
     node.fetch_range()
     server = serve(node, address)
@@ -290,7 +295,7 @@ def run_reference(registry, address):
 
 
 def run_facade(registry, node):
-    """A client of the other implementation: the second word of what save answers is the node, and so is the whole of what the others do."""
+    """Mimics a client that reads the node ID from the second word of a save reply, or from a whole other reply."""
     with tempfile.TemporaryDirectory(prefix="ordo-chord-stubs-") as folder:
         fpb, fservices = generate(os.path.join(os.path.dirname(sys.argv[1]), "facade.proto"), folder)
     ring = fservices.RegistryClientServiceStub(grpc.insecure_channel(registry))
@@ -336,7 +341,7 @@ def status_of(call):
 
 
 def run_session(address, nodes, first_port):
-    """The published session, as a client of the registry sees it."""
+    """Replays the published example session as a registry client."""
     registry = stub(address)
     responses = [
         registry.register(pb.register_input(ipaddr="127.0.0.1", port=str(int(first_port) + i)), timeout=TIMEOUT_S, wait_for_ready=True) for i in range(int(nodes))
@@ -359,7 +364,7 @@ def run_session(address, nodes, first_port):
 
 
 def run_ids(count):
-    """What Python's generator draws for rings of 1 to 31 bits."""
+    """Prints the IDs that Python's generator draws for rings of 1 to 31 bits."""
     for bits in range(1, 32):
         random.seed(0)
         emit(bits=bits, ids=[random.randint(0, 2 ** bits - 1) for _ in range(int(count))])

@@ -8,8 +8,8 @@ internal static class DelayWarningFilter
         [.. lines.Where(line => !IsDelayWarning(line))];
 
     private static bool IsDelayWarning(string line) =>
-        line.Contains("not on the ring yet: ", StringComparison.Ordinal)
-        || line.Contains("nobody leads onto a ring at ", StringComparison.Ordinal)
-        || line.Contains(" does not answer (", StringComparison.Ordinal)
-        || line.EndsWith(" answers again", StringComparison.Ordinal);
+        line.Contains("could not join the ring: ", StringComparison.Ordinal)
+        || line.Contains("waiting for the seed node at ", StringComparison.Ordinal)
+        || line.Contains(" is unavailable (", StringComparison.Ordinal)
+        || line.EndsWith(" is available again", StringComparison.Ordinal);
 }

@@ -7,7 +7,7 @@ using Ordo.Systems.Hosting;
 
 namespace Ordo.Chord.Tests.Node;
 
-/// <summary>A registry that says what a test wants it to say.</summary>
+/// <summary>A registry whose responses a test can override.</summary>
 internal sealed class FakeRegistry : ChordServices.ChordServicesBase, IAsyncDisposable
 {
     private readonly List<LegacyNodeEntry> _registeredNodes = [];
@@ -20,15 +20,14 @@ internal sealed class FakeRegistry : ChordServices.ChordServicesBase, IAsyncDisp
     public HostAndPort Address { get; } = FreeAddress.Allocate();
 
     /// <summary>
-    /// The nodes that registered, with the ids 8, 16, 24, 1, 9, … of a ring of 5 bits; an address that comes again gets
-    /// the next id.
+    /// The registered nodes, with the IDs 8, 16, 24, 1, 9, … of a 5-bit ring. An address that registers again gets the
+    /// next ID.
     /// </summary>
     public IReadOnlyList<LegacyNodeEntry> RegisteredNodes => _registeredNodes;
 
-    /// <summary>How often a table was asked for.</summary>
     public int FingerTableRequestCount => Volatile.Read(ref _fingerTableRequestCount);
 
-    /// <summary>What it says instead of the truth; null for the truth.</summary>
+    /// <summary>Overrides the response, or is null to respond correctly.</summary>
     public Func<int, pft_output>? FingerTableResponseOverride { get; set; }
 
     public static async Task<FakeRegistry> StartAsync()

@@ -5,7 +5,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Tests.Node;
 
-/// <summary>Nodes in this process that stand on one ring.</summary>
+/// <summary>A ring of nodes that run in the test process.</summary>
 internal sealed class InProcessRingHarness : IAsyncDisposable
 {
     private readonly Func<HostAndPort, HostAndPort?, NodeServerOptions> _nodeOptionsFactory;
@@ -17,7 +17,7 @@ internal sealed class InProcessRingHarness : IAsyncDisposable
 
     public NodeHarness this[int index] => Nodes[index];
 
-    /// <summary>A ring without a registry; each node joins through any of those before it.</summary>
+    /// <summary>Starts a ring without a registry. Each node joins through an earlier one.</summary>
     public static Task<InProcessRingHarness> StartStandaloneAsync(
         int nodeCount,
         Random random,
@@ -37,7 +37,7 @@ internal sealed class InProcessRingHarness : IAsyncDisposable
         return ring.AddNodesAndWaitUntilStableAsync(nodeCount, random);
     }
 
-    /// <summary>A registry's ring.</summary>
+    /// <summary>Starts a ring that uses a registry.</summary>
     public static Task<InProcessRingHarness> StartWithRegistryAsync(
         HostAndPort registry,
         int nodeCount,
@@ -50,7 +50,7 @@ internal sealed class InProcessRingHarness : IAsyncDisposable
         return ring.AddNodesAndWaitUntilStableAsync(nodeCount, new Random(1));
     }
 
-    /// <summary>One more node.</summary>
+    /// <summary>Adds a node.</summary>
     public async Task<NodeHarness> AddNodeAsync(Random random)
     {
         var seedAddress = Nodes.Count == 0 ? null : Nodes[random.Next(Nodes.Count)].Address;
@@ -59,7 +59,7 @@ internal sealed class InProcessRingHarness : IAsyncDisposable
         return node;
     }
 
-    /// <summary>Waits until each node knows who stands before and behind it.</summary>
+    /// <summary>Waits until each node has the correct predecessor and successor.</summary>
     public Task WaitUntilStableAsync() =>
         RingWait.UntilAsync(
             async () =>
@@ -82,17 +82,17 @@ internal sealed class InProcessRingHarness : IAsyncDisposable
 
                 return isStable;
             },
-            () => "The ring does not become whole."
+            () => "The ring did not converge."
         );
 
-    /// <summary>Takes a node out of the list and has it leave in order.</summary>
+    /// <summary>Removes a node from the harness and makes it leave gracefully.</summary>
     public async Task RemoveNodeGracefullyAsync(NodeHarness node)
     {
         Nodes.Remove(node);
         await node.LeaveRingAndDisposeAsync();
     }
 
-    /// <summary>The node to which a key belongs, by the places of those that are there.</summary>
+    /// <summary>Computes the owner of a key from the IDs of the current nodes.</summary>
     public async Task<NodeRef> FindKeyOwnerAsync(string key)
     {
         var sortedNodes = (await Task.WhenAll(Nodes.Select(node => node.GetVirtualNodeNeighborsAsync())))
@@ -104,7 +104,7 @@ internal sealed class InProcessRingHarness : IAsyncDisposable
         return sortedNodes.FirstOrDefault(node => node.Id >= keyId) ?? sortedNodes[0];
     }
 
-    /// <summary>Saves keys, each through some node, its text <c>text of key</c>.</summary>
+    /// <summary>Saves each key through a random node, with a value derived from the key.</summary>
     public async Task SaveKeysAsync(IEnumerable<string> keys, Random random)
     {
         foreach (var key in keys)
@@ -120,7 +120,7 @@ internal sealed class InProcessRingHarness : IAsyncDisposable
         }
     }
 
-    /// <summary>Whether every key is found through every node, where it belongs, with its text.</summary>
+    /// <summary>Returns whether every node finds the correct owner and value of every key.</summary>
     public async Task<bool> AreAllKeysReadableAsync(IReadOnlyCollection<string> keys)
     {
         foreach (var key in keys)

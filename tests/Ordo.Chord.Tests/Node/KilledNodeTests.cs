@@ -6,7 +6,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Tests.Node;
 
-/// <summary>A node that is a process of its own and is killed.</summary>
+/// <summary>Tests recovery after a node's process is killed.</summary>
 public sealed class KilledNodeTests(ITestOutputHelper output) : IDisposable
 {
     private readonly TemporaryFolder _tempFolder = new();

@@ -13,7 +13,7 @@ using Wire = Ordo.Chord.V1;
 namespace Ordo.Chord.Tests.Node;
 
 /// <summary>
-/// Peers and registries that say nonsense, or nothing: the node lives, says what is wrong, and serves.
+/// Tests that a node reports the problem and keeps serving when a peer or registry is silent or sends invalid data.
 /// </summary>
 public sealed class MisbehavingPeerTests : IAsyncLifetime
 {
@@ -33,7 +33,7 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
         {
             var status = await StreamEnvelopesToFirstNodeAsync(header, []);
             Assert.Equal(
-                (StatusCode.FailedPrecondition, "this is another ring: it is 160/sha1/3"),
+                (StatusCode.FailedPrecondition, "the ring settings differ. The receiver uses 160/sha1/3"),
                 (status.StatusCode, status.Detail)
             );
         }
@@ -74,7 +74,7 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
         );
         var status = await StreamEnvelopesToFirstNodeAsync("160/sha1/3", [validEnvelope, otherSenderEnvelope]);
         Assert.Equal(
-            "a stream is of one address, 127.0.0.1:1, and this message says that it comes from 127.0.0.1:2",
+            "invalid sender: the stream belongs to 127.0.0.1:1, and the message is from 127.0.0.1:2",
             status.Detail
         );
         await AssertRingServesRequestsAsync();
@@ -108,7 +108,7 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
     [Fact]
     public async Task Message_flood_neither_starves_clients_nor_leaks_links()
     {
-        // Each asks in the name of an address where nobody is, or somebody who never reads: the answers find nobody.
+        // Each request names a sender that does not exist or never reads, so no response can be delivered.
         using var unresponsiveListener = new TcpListener(IPAddress.Loopback, TestPortAllocator.AllocateTcp());
         unresponsiveListener.Start();
         var self = (await _ring[0].GetVirtualNodeNeighborsAsync())[0].Self;
@@ -132,7 +132,10 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
         await AssertRingServesRequestsAsync();
         Assert.All(await Task.WhenAll(floods), status => Assert.Equal(StatusCode.OK, status.StatusCode));
         await AssertRingServesRequestsAsync();
-        await RingWait.UntilAsync(() => _ring[0].Server.NodeHost.OpenLinkCount == 1, "Links to nobody stay open.");
+        await RingWait.UntilAsync(
+            () => _ring[0].Server.NodeHost.OpenLinkCount == 1,
+            "Links to dead peers stayed open."
+        );
         Assert.All(_ring.Nodes, node => Assert.Empty(node.UnexpectedErrorLines));
     }
 
@@ -146,7 +149,7 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
         string[] keys = [.. Enumerable.Range(0, 32).Select(i => $"key {i}")];
         await ring.SaveKeysAsync(keys, new Random(1));
 
-        // It stands between the others from now on: its places are served by whoever stands behind it.
+        // Register an unresponsive node. Its successor must keep serving its range.
         using var client = new LegacyProtocolClient(registry.Address, RingWait.ConditionTimeout);
         await client.RegisterAsync(
             new HostAndPort("127.0.0.1", ((IPEndPoint)unresponsiveListener.LocalEndpoint).Port),
@@ -155,9 +158,9 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
         var requestCount = registry.FingerTableRequestCount;
         await RingWait.UntilAsync(
             () => registry.FingerTableRequestCount > requestCount + 12,
-            "Nobody asks for the table any more."
+            "The nodes stopped polling the registry."
         );
-        await RingWait.UntilAsync(() => AreAllKeysReadableAsync(ring, keys), () => "Keys are out of reach.");
+        await RingWait.UntilAsync(() => AreAllKeysReadableAsync(ring, keys), () => "Keys are unreadable.");
         Assert.All(ring.Nodes, node => Assert.Empty(node.UnexpectedErrorLines));
     }
 
@@ -216,7 +219,7 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
             var requestCount = registry.FingerTableRequestCount;
             await RingWait.UntilAsync(
                 () => registry.FingerTableRequestCount >= requestCount + 4,
-                "Nobody asks for the table any more."
+                "The nodes stopped polling the registry."
             );
         }
 
@@ -225,11 +228,11 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
             () =>
                 ring.Nodes.TrueForAll(node =>
                     node.ErrorLines.Length > 0
-                    && node.ErrorLines[^1].EndsWith("answers again", StringComparison.Ordinal)
+                    && node.ErrorLines[^1].EndsWith("is available again", StringComparison.Ordinal)
                 ),
-            "Not every node says that the registry is back."
+            "Some nodes did not report that the registry recovered."
         );
-        await RingWait.UntilAsync(() => AreAllKeysReadableAsync(ring, keys), () => "Keys are gone.");
+        await RingWait.UntilAsync(() => AreAllKeysReadableAsync(ring, keys), () => "Keys are unreadable.");
     }
 
     private static async Task<bool> AreAllKeysReadableAsync(InProcessRingHarness ring, string[] keys)

@@ -9,7 +9,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Tests.Node;
 
-/// <summary>A node in this process, with clients that ask it and what it wrote.</summary>
+/// <summary>An in-process node with connected clients and captured output.</summary>
 internal sealed class NodeHarness : IAsyncDisposable
 {
     private readonly StringWriter _standardOutput = new();
@@ -26,10 +26,10 @@ internal sealed class NodeHarness : IAsyncDisposable
 
     public NodeServer Server { get; private set; } = null!;
 
-    /// <summary>Speaks the classic protocol to it.</summary>
+    /// <summary>A client for the classic protocol.</summary>
     public LegacyProtocolClient LegacyClient { get; }
 
-    /// <summary>Speaks our own protocol to it.</summary>
+    /// <summary>A client for Ordo's protocol.</summary>
     public RingClient RingProtocolClient { get; }
 
     /// <summary>The lines on standard output.</summary>
@@ -50,11 +50,11 @@ internal sealed class NodeHarness : IAsyncDisposable
     /// <summary>The lines on standard error, except the warnings that a busy machine can cause.</summary>
     public string[] UnexpectedErrorLines => DelayWarningFilter.RemoveDelayWarnings(ErrorLines);
 
-    /// <summary>Its id as a classic table has it.</summary>
+    /// <summary>Returns the node's ID in the classic protocol.</summary>
     public async Task<int> GetLegacyNodeIdAsync() =>
         (await LegacyClient.GetFingerTableAsync(TestContext.Current.CancellationToken)).Id;
 
-    /// <summary>Starts one on a free port.</summary>
+    /// <summary>Starts a node on a free port.</summary>
     public static Task<NodeHarness> StartAsync(Func<HostAndPort, NodeServerOptions> createOptions) =>
         TestSetup.RetryOnSetupFailureAsync(async () =>
         {
@@ -81,7 +81,7 @@ internal sealed class NodeHarness : IAsyncDisposable
             }
         });
 
-    /// <summary>All its places with those before and behind them, as it sees them.</summary>
+    /// <summary>Returns each virtual node with its predecessor and successor.</summary>
     public Task<(NodeRef Self, NodeRef? Predecessor, NodeRef Successor)[]> GetVirtualNodeNeighborsAsync() =>
         Server.NodeHost.InvokeOnEventLoopAsync(
             (nodes, _) =>
@@ -89,7 +89,7 @@ internal sealed class NodeHarness : IAsyncDisposable
             TestContext.Current.CancellationToken
         );
 
-    /// <summary>The keys of its own ranges that have a text.</summary>
+    /// <summary>Returns the live keys that the node owns.</summary>
     public Task<string[]> GetOwnedKeysAsync() =>
         Server.NodeHost.InvokeOnEventLoopAsync(
             (nodes, _) =>
@@ -103,7 +103,7 @@ internal sealed class NodeHarness : IAsyncDisposable
             TestContext.Current.CancellationToken
         );
 
-    /// <summary>All keys that it has a text of.</summary>
+    /// <summary>Returns all live keys on the node, including replicas.</summary>
     public Task<string[]> GetStoredKeysAsync() =>
         Server.NodeHost.InvokeOnEventLoopAsync(
             (nodes, _) =>
@@ -115,7 +115,7 @@ internal sealed class NodeHarness : IAsyncDisposable
             TestContext.Current.CancellationToken
         );
 
-    /// <summary>Leaves in order.</summary>
+    /// <summary>Leaves the ring gracefully.</summary>
     public async Task LeaveRingAndDisposeAsync()
     {
         await Server.LeaveRingAndStopListeningAsync();
@@ -134,7 +134,7 @@ internal sealed class NodeHarness : IAsyncDisposable
         RingProtocolClient.Dispose();
     }
 
-    /// <summary>The node writes while a test reads.</summary>
+    /// <summary>Lets a test read the output while the node is writing it.</summary>
     private sealed class SynchronizedWriter(StringWriter output) : StringWriter
     {
         public override void WriteLine(string? value)

@@ -8,11 +8,8 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Tests.Node;
 
-/// <summary>
-/// A registry's ring in which nodes of ours and of others stand side by side, as a program sees it that speaks the
-/// teaching protocol.
-/// </summary>
-/// <param name="registry">The registry, whoever wrote it.</param>
+/// <summary>A ring of Python and Ordo nodes that share a registry, accessed through the classic protocol.</summary>
+/// <param name="registry">The registry, which may be either implementation.</param>
 internal sealed class PythonAndOrdoRingHarness(HostAndPort registry) : IAsyncDisposable
 {
     public const int IdBits = 5;
@@ -28,7 +25,7 @@ internal sealed class PythonAndOrdoRingHarness(HostAndPort registry) : IAsyncDis
     /// <summary>All nodes.</summary>
     public IReadOnlyCollection<LegacyProtocolClient> LegacyNodeClients => _legacyClientsByAddress.Values;
 
-    /// <summary>Starts a node of ours.</summary>
+    /// <summary>Starts an Ordo node.</summary>
     public async Task<NodeServer> StartOrdoNodeAsync()
     {
         var node = await NodeServer.StartAndJoinRingAsync(
@@ -42,7 +39,7 @@ internal sealed class PythonAndOrdoRingHarness(HostAndPort registry) : IAsyncDis
     }
 
     /// <summary>Waits until every node of the registry's table has the fingers of that table.</summary>
-    /// <param name="nodeCount">How many nodes there are.</param>
+    /// <param name="nodeCount">The expected number of nodes.</param>
     public async Task WaitUntilStableAsync(int nodeCount)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(CancellationToken);
@@ -57,7 +54,7 @@ internal sealed class PythonAndOrdoRingHarness(HostAndPort registry) : IAsyncDis
         }
     }
 
-    /// <summary>Where a key belongs by the registry's table.</summary>
+    /// <summary>Computes the owner of a key from the registry's table.</summary>
     public async Task<RegisteredNode> FindKeyOwnerAsync(string key)
     {
         using var client = new LegacyProtocolClient(registry, CallAndStabilizationTimeout);
@@ -139,7 +136,7 @@ internal sealed class PythonAndOrdoRingHarness(HostAndPort registry) : IAsyncDis
         }
         catch (RpcException failure) when (failure.StatusCode == StatusCode.Unavailable)
         {
-            return false; // It is about to listen.
+            return false; // The node is not listening yet.
         }
     }
 }

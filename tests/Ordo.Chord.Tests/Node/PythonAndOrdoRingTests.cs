@@ -5,7 +5,7 @@ using Ordo.Chord.Tests.Registry;
 
 namespace Ordo.Chord.Tests.Node;
 
-/// <summary>Nodes of ours and nodes that others wrote against the spec, in one ring (specs/s08 §8).</summary>
+/// <summary>Tests rings that mix Ordo nodes with Python nodes.</summary>
 [Tier(TestTier.Integration)]
 public sealed class PythonAndOrdoRingTests : IDisposable
 {
@@ -80,7 +80,9 @@ public sealed class PythonAndOrdoRingTests : IDisposable
         await AssertKeysFoundAsync(ring, keys);
     }
 
-    /// <summary>Saves keys of letters only through any node; each says that it went where it belongs.</summary>
+    /// <summary>
+    /// Saves alphabetic keys through arbitrary nodes, and checks that each response names the correct owner.
+    /// </summary>
     private static async Task<IReadOnlyList<string>> SaveKeysAsync(PythonAndOrdoRingHarness ring, int count)
     {
         var random = new Random(TestSeed.Get());

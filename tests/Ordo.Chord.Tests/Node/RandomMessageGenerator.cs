@@ -7,9 +7,7 @@ using Ordo.Chord.Core.Messages;
 
 namespace Ordo.Chord.Tests.Node;
 
-/// <summary>
-/// Messages of every kind, made of whatever their constructors take: a kind that is new is among them.
-/// </summary>
+/// <summary>Generates random messages by reflection, so that new message types are covered automatically.</summary>
 internal sealed class RandomMessageGenerator(Random random)
 {
     private static readonly NullabilityInfoContext NullabilityContext = new();
@@ -29,7 +27,6 @@ internal sealed class RandomMessageGenerator(Random random)
         new('x', 70_000),
     ];
 
-    /// <summary>Every kind of message there is.</summary>
     public static IReadOnlyList<Type> MessageTypes { get; } =
     [
         .. typeof(RingMessage)
@@ -37,7 +34,7 @@ internal sealed class RandomMessageGenerator(Random random)
             .Where(type => type.IsSubclassOf(typeof(RingMessage)) && !type.IsAbstract),
     ];
 
-    /// <summary>A message of a kind.</summary>
+    /// <summary>Creates a random message of the given type.</summary>
     public RingMessage CreateMessage(Type messageType)
     {
         var message = (RingMessage)CreateRandomInstance(messageType);
@@ -60,10 +57,10 @@ internal sealed class RandomMessageGenerator(Random random)
         };
     }
 
-    /// <summary>An envelope around it.</summary>
+    /// <summary>Creates an envelope for a message.</summary>
     public Envelope CreateEnvelope(RingMessage message) => new(CreateNodeRef(), CreateNodeRef(), message);
 
-    /// <summary>All that a message says, as text.</summary>
+    /// <summary>Formats all fields of a message for comparison.</summary>
     public static string FormatMessage(object? value) =>
         value switch
         {
@@ -77,7 +74,7 @@ internal sealed class RandomMessageGenerator(Random random)
                 $"{value.GetType().Name}({string.Join(", ", GetWritableProperties(value.GetType()).Select(property => $"{property.Name} = {FormatMessage(property.GetValue(value))}"))})",
         };
 
-    /// <summary>The properties that a message is made of: those that can be set.</summary>
+    /// <summary>Returns the settable properties, which make up a message's content.</summary>
     private static PropertyInfo[] GetWritableProperties(Type type) =>
         [.. type.GetProperties().Where(property => property.CanWrite)];
 
@@ -105,7 +102,7 @@ internal sealed class RandomMessageGenerator(Random random)
             return null;
         }
 
-        // An empty problem is none.
+        // An empty error message is equivalent to no error.
         return parameter.Name == "Error"
             ? "too late"
             : CreateRandomValue(

@@ -8,16 +8,14 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Tests.Node;
 
-/// <summary>
-/// Our nodes on one ring with nodes, registries and clients that others wrote against the spec, in Python.
-/// </summary>
+/// <summary>Tests Ordo nodes with Python nodes, registries and clients that mimic other implementations.</summary>
 [Tier(TestTier.Integration)]
 public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output) : IDisposable
 {
     private static readonly IdSpace IdSpace = new(5, KeyHashAlgorithm.Adler32);
 
     /// <summary>
-    /// A key for each place: letters only, since nodes of the reference take anything else for a place.
+    /// One key per ring ID. The keys contain only letters, because reference nodes treat any other key as an ID.
     /// </summary>
     private static readonly string[] OneKeyPerRingId =
     [
@@ -42,17 +40,18 @@ public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output
             Assert.True((await ring[0].LegacyClient.SaveAsync(key, $"text of {key}", CancellationToken)).State);
         }
 
-        // A node of the reference takes 25 and 26 from ours; then 3 to 16; ours takes 25 from one of the reference.
+        // Reference nodes take over IDs 25 and 26 from an Ordo node, and then 3 to 16. An Ordo node then takes over 25
+        // from a reference node.
         var (second, fourth) = (FreeAddress.Allocate(), FreeAddress.Allocate());
         await using var python26 = PythonPeer.Start("reference", registry.Address, second);
         await python26.WaitForJsonLineWithValueAsync("id", 26);
-        await WaitUntilKeysFoundAsync(registry, "A node of the reference came", ring[0].Address, second);
+        await WaitUntilKeysFoundAsync(registry, "A reference node joined", ring[0].Address, second);
         var ordo2 = await ring.AddNodeAsync(new Random(1));
         await using var python16 = PythonPeer.Start("reference", registry.Address, fourth);
         await python16.WaitForJsonLineWithValueAsync("id", 16);
         await WaitUntilKeysFoundAsync(
             registry,
-            "Another node of the reference came",
+            "Another reference node joined",
             ring[0].Address,
             second,
             ordo2.Address,
@@ -61,15 +60,15 @@ public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output
         var ordo31 = await ring.AddNodeAsync(new Random(1));
         var ordo25 = await ring.AddNodeAsync(new Random(1));
         HostAndPort[] all = [ring[0].Address, second, ordo2.Address, fourth, ordo31.Address, ordo25.Address];
-        await WaitUntilKeysFoundAsync(registry, "All six are there", all);
+        await WaitUntilKeysFoundAsync(registry, "All six nodes joined", all);
 
         await AssertRemoveAndResaveWorkAsync(all);
-        await WaitUntilKeysFoundAsync(registry, "All was removed and saved anew", all);
+        await WaitUntilKeysFoundAsync(registry, "All keys were removed and saved again", all);
 
         await ring.RemoveNodeGracefullyAsync(ordo25);
         await WaitUntilKeysFoundAsync(
             registry,
-            "Ours left, with the reference behind it",
+            "An Ordo node left, and its successor is a reference node",
             [.. all.Except([ordo25.Address])]
         );
         python16.CloseInputToRequestStop();
@@ -77,19 +76,19 @@ public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output
         await python16.WaitForJsonLineWithValueAsync("saved", 14);
         await WaitUntilKeysFoundAsync(
             registry,
-            "One of the reference left, with ours behind it",
+            "A reference node left, and its successor is an Ordo node",
             ring[0].Address,
             second,
             ordo2.Address,
             ordo31.Address
         );
 
-        // What only a node of the reference had is gone with it, and nothing else.
+        // Only the keys that existed solely on the killed reference node are lost.
         await python26.KillAsync();
         await registry.WaitForTableConditionAsync(table => table.Nodes.Count == 3);
         await WaitUntilKeysFoundAsync(
             registry,
-            "One of the reference was killed",
+            "A reference node was killed",
             OneKeyPerRingId.Where(key => IdSpace.ToLegacyId(IdSpace.HashKey(key)) is not (25 or 26)),
             [.. ring.Nodes.Select(node => node.Address)]
         );
@@ -108,34 +107,34 @@ public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output
         await ring.SaveKeysAsync(OneKeyPerRingId, new Random(1));
         await RingWait.UntilAsync(
             () => ring.AreAllKeysReadableAsync(OneKeyPerRingId),
-            () => "Not all keys are where they belong."
+            () => "Not all keys are on their owners."
         );
 
         await ring.RemoveNodeGracefullyAsync(ring[0]);
         await RingWait.UntilAsync(
             () => ring.AreAllKeysReadableAsync(OneKeyPerRingId),
-            () => "A node left, and keys are gone."
+            () => "A node left, and keys are unreadable."
         );
 
-        // It never learns that a node is dead: the others go on without it.
+        // This registry does not detect failures, so the remaining nodes must route around the crashed node.
         var crashed = ring[0];
         ring.Nodes.Remove(crashed);
         await crashed.DisposeAsync();
         await RingWait.UntilAsync(
             () => ring.AreAllKeysReadableAsync(OneKeyPerRingId),
-            () => "A node vanished, and keys are gone."
+            () => "A node crashed, and keys are unreadable."
         );
 
-        // It stumbles over the id of a node that it does not know: the node comes again.
+        // This registry returns an error for an unknown node ID. The deregistered node must register again.
         using var client = new LegacyProtocolClient(address, RingWait.ConditionTimeout);
         await client.DeregisterAsync(await ring[0].GetLegacyNodeIdAsync(), CancellationToken);
         await RingWait.UntilAsync(
             () => ring[0].ErrorLines.Length > 0,
-            "The node does not notice that it was taken out."
+            "The node did not detect that it was deregistered."
         );
         await RingWait.UntilAsync(
             () => ring.AreAllKeysReadableAsync(OneKeyPerRingId),
-            () => "A node came again, and keys are gone."
+            () => "A node rejoined, and keys are unreadable."
         );
     }
 
@@ -163,7 +162,7 @@ public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output
     private Task WaitUntilKeysFoundAsync(RegistryHarness registry, string stage, params HostAndPort[] nodes) =>
         WaitUntilKeysFoundAsync(registry, stage, OneKeyPerRingId, nodes);
 
-    /// <summary>Waits until each of these nodes finds each key on the node behind its place.</summary>
+    /// <summary>Waits until each given node finds every key on its owner.</summary>
     private async Task WaitUntilKeysFoundAsync(
         RegistryHarness registry,
         string stage,

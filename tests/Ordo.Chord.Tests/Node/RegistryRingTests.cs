@@ -7,7 +7,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Tests.Node;
 
-/// <summary>Nodes over real connections, in the ring of our registry (specs/s08).</summary>
+/// <summary>Tests nodes that use Ordo's registry over real connections.</summary>
 public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
 {
     private readonly TemporaryFolder _tempFolder = new();
@@ -35,7 +35,7 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
         var (first, last) = (ring[0], ring[5]);
         await RingWait.UntilAsync(
             () => first.OutputLines.Length > 0 && last.OutputLines.Length > 0,
-            "A node does not say where it stands."
+            "A node did not print its position in the ring."
         );
         Assert.Equal("predecessor = 24, my id = 24, successor = 24", first.OutputLines[0]);
         Assert.Equal("predecessor = 24, my id = 25, successor = 26", last.OutputLines[0]);
@@ -61,11 +61,11 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
 
         await RingWait.UntilAsync(
             () => first.OutputLines.Count(line => line == "Save id Kazan") == 12,
-            "The owner does not say what it is to save, once for each request."
+            "The owner did not print each save request exactly once."
         );
         await RingWait.UntilAsync(
             () => ring[2].OutputLines.Count(line => line == "Save id Kazan") == 2,
-            "A node that is asked does not say what it is to save, once for each request."
+            "A contacted node did not print each save request exactly once."
         );
     }
 
@@ -78,7 +78,7 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
             ring[0].LegacyClient.RegisterAsync(FreeAddress.Allocate(), CancellationToken)
         );
         Assert.Equal(
-            (StatusCode.Unimplemented, "This is a node: register is for the registry."),
+            (StatusCode.Unimplemented, "This server is a node. Call register on the registry."),
             (failure.StatusCode, failure.Status.Detail)
         );
         var response = await ring[0]
@@ -115,27 +115,24 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
         await using var ring = await InProcessRingHarness.StartWithRegistryAsync(registry.Address, 4);
         var keys = Enumerable.Range(0, 200).Select(i => $"{i} {random.Next():x}").ToList();
         await ring.SaveKeysAsync(keys, random);
-        await RingWait.UntilAsync(
-            () => ring.AreAllKeysReadableAsync(keys),
-            () => "Not all keys are where they belong."
-        );
+        await RingWait.UntilAsync(() => ring.AreAllKeysReadableAsync(keys), () => "Not all keys are on their owners.");
 
         await ring.AddNodeAsync(random);
         await RingWait.UntilAsync(
             () => ring.AreAllKeysReadableAsync(keys),
-            () => "A node came, and not all keys are where they belong."
+            () => "A node joined, and not all keys are on their owners."
         );
         await ring.RemoveNodeGracefullyAsync(ring[1]);
         await RingWait.UntilAsync(
             () => ring.AreAllKeysReadableAsync(keys),
-            () => "A node left, and not all keys are where they belong."
+            () => "A node left, and not all keys are on their owners."
         );
         var crashed = ring[0];
         ring.Nodes.Remove(crashed);
         await crashed.DisposeAsync();
         var recoveryTime = await RingWait.UntilAsync(
             () => ring.AreAllKeysReadableAsync(keys),
-            () => "A node vanished, and not all keys are where they belong."
+            () => "A node crashed, and not all keys are on their owners."
         );
         output.WriteLine($"healed within {recoveryTime}");
         await registry.WaitForTableConditionAsync(table => table.Nodes.Count == 3);
@@ -164,34 +161,34 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
         await using var ring = await InProcessRingHarness.StartWithRegistryAsync(address, 3);
         await registry.DisposeAsync();
         var (unreachableMessage, recoveredMessage) = (
-            $"the registry at {address} does not answer (",
-            $"the registry at {address} answers again"
+            $"the registry at {address} is unavailable (",
+            $"the registry at {address} is available again"
         );
         await RingWait.UntilAsync(
             () =>
                 ring.Nodes.TrueForAll(node =>
                     node.ErrorLines is [.., var last] && last.StartsWith(unreachableMessage, StringComparison.Ordinal)
                 ),
-            "Not every node says that the registry is gone."
+            "Some nodes did not report that the registry is unreachable."
         );
         string[] keys = ["Kazan", "some key", "alpha", "key1", "a", ""];
         await ring.SaveKeysAsync(keys, new Random(1));
         await RingWait.UntilAsync(
             () => ring.AreAllKeysReadableAsync(keys),
-            () => "The registry is gone, and so are keys."
+            () => "Keys are unreadable while the registry is down."
         );
 
         await using var restarted = await StartRegistryAsync(address, "data");
         await RingWait.UntilAsync(
             () => ring.Nodes.TrueForAll(node => node.ErrorLines[^1] == recoveredMessage),
-            "Not every node says that the registry is back."
+            "Some nodes did not report that the registry recovered."
         );
         await RingWait.UntilAsync(
             () => ring.AreAllKeysReadableAsync(keys),
-            () => "The registry is back, and keys are gone."
+            () => "The registry is back, and keys are unreadable."
         );
 
-        // Each time once: on a busy machine it may be late to answer before it is gone, and that is told too.
+        // Each outage and each recovery is reported once. On a busy machine, a slow response can add another pair.
         Assert.All(ring.Nodes.SelectMany(node => node.ErrorLines.Index()), line =>
             Assert.StartsWith(
                 line.Index % 2 == 0 ? unreachableMessage : recoveredMessage,
@@ -215,10 +212,10 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
         await using var emptyRegistry = await StartRegistryAsync(address, "another");
         await RingWait.UntilAsync(
             () => emptyRegistry.TableManager.Table.Nodes.Count == 4,
-            "Not every node comes back."
+            "Some nodes did not rejoin."
         );
         await ring.WaitUntilStableAsync();
-        await RingWait.UntilAsync(() => ring.AreAllKeysReadableAsync(keys), () => "Keys are gone.");
+        await RingWait.UntilAsync(() => ring.AreAllKeysReadableAsync(keys), () => "Keys are unreadable.");
         var ids = await Task.WhenAll(ring.Nodes.Select(node => node.GetLegacyNodeIdAsync()));
         Assert.Equal([2, 16, 24, 26], ids.Order());
     }
@@ -231,10 +228,10 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
         string[] keys = ["Kazan", "some key", "alpha", "key1", "a", "", "b", "c"];
         await ring.SaveKeysAsync(keys, new Random(1));
         await registry.Client.DeregisterAsync(24, CancellationToken);
-        var expectedMessage = $"the registry at {registry.Address} knew node 24 no more: this is node 16 from now on";
-        await RingWait.UntilAsync(() => ring[0].ErrorLines.Contains(expectedMessage), "The node does not notice.");
+        var expectedMessage = $"registered again as node 16, because {registry.Address} no longer listed node 24";
+        await RingWait.UntilAsync(() => ring[0].ErrorLines.Contains(expectedMessage), "No new ID was reported.");
         await ring.WaitUntilStableAsync();
-        await RingWait.UntilAsync(() => ring.AreAllKeysReadableAsync(keys), () => "Keys are gone.");
+        await RingWait.UntilAsync(() => ring.AreAllKeysReadableAsync(keys), () => "Keys are unreadable.");
         Assert.Equal(3, registry.CurrentRegistryTable.Nodes.Count);
     }
 

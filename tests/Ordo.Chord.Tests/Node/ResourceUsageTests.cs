@@ -4,7 +4,7 @@ using Ordo.Chord.Tests.Registry;
 
 namespace Ordo.Chord.Tests.Node;
 
-/// <summary>What remains of nodes that have ended, and what a ring does that nobody asks.</summary>
+/// <summary>Tests that stopped nodes release their resources and that an idle ring does little work.</summary>
 public sealed class ResourceUsageTests(ITestOutputHelper output) : IDisposable
 {
     private readonly TemporaryFolder _tempFolder = new();
@@ -21,7 +21,7 @@ public sealed class ResourceUsageTests(ITestOutputHelper output) : IDisposable
         var (ports, hosts) = await RunAndStopRingsAsync(graceful);
         await RingWait.UntilAsync(
             () => !HasListener(ports) && CountTcpConnections(ports) == 0,
-            "A port or a connection remains."
+            "A port or connection is still open."
         );
         await RingWait.UntilAsync(
             () =>
@@ -30,7 +30,7 @@ public sealed class ResourceUsageTests(ITestOutputHelper output) : IDisposable
                 GC.WaitForPendingFinalizers();
                 return !hosts.Exists(host => host.IsAlive);
             },
-            "Something still holds a host."
+            "A stopped host is still referenced."
         );
     }
 
@@ -42,15 +42,15 @@ public sealed class ResourceUsageTests(ITestOutputHelper output) : IDisposable
         var steps = ring.Nodes.Sum(node => node.Server.NodeHost.EventLoopStepCount);
         await RingWait.UntilAsync(
             () => TimeProvider.System.GetElapsedTime(start) > TimeSpan.FromSeconds(2),
-            "Time stands still."
+            "The measurement interval did not elapse."
         );
         steps = ring.Nodes.Sum(node => node.Server.NodeHost.EventLoopStepCount) - steps;
         output.WriteLine(
-            $"{steps} turns of 6 nodes and {(Environment.CpuUsage.TotalTime - initialCpuTime).TotalMilliseconds} ms of processor in 2 s, other tests included"
+            $"{steps} event loop steps on 6 nodes and {(Environment.CpuUsage.TotalTime - initialCpuTime).TotalMilliseconds} ms of processor in 2 s, other tests included"
         );
 
-        // Each node asks four times a second for a finger and twice for its neighbours, and answers as many: some turns
-        // for each, and not the thousands of a timer that runs wild.
+        // Each node sends four finger requests and two neighbor requests per second, and answers as many. Each takes a
+        // few event loop steps, whereas a runaway timer would take thousands.
         Assert.InRange(steps, 1, 6 * 2 * 200);
     }
 

@@ -6,12 +6,12 @@ using Wire = Ordo.Chord.V1;
 
 namespace Ordo.Chord.Tests.Node;
 
-/// <summary>Messages as bytes and back, and bytes that are none.</summary>
+/// <summary>Tests the encoding and decoding of messages, including malformed input.</summary>
 public sealed class RingMessageCodecTests(ITestOutputHelper output)
 {
     /// <summary>
-    /// What encoding and decoding one operation on its third node may allocate: its own objects and those of protobuf,
-    /// and the bytes of six ids.
+    /// The allocation budget for encoding and decoding an operation at its third hop. It covers the message objects,
+    /// the protobuf objects and six IDs.
     /// </summary>
     private const long MaxAllocatedBytesPerOperation = 2_000;
 

@@ -3,16 +3,16 @@ using Ordo.Chord.Legacy;
 
 namespace Ordo.Chord.Tests.Node;
 
-/// <summary>Waits for a ring to be as it should be.</summary>
+/// <summary>Waits for a ring to reach an expected state.</summary>
 internal static class RingWait
 {
-    /// <summary>A ring heals within seconds; only one that never does meets this, on whatever machine.</summary>
+    /// <summary>A ring recovers within seconds, so this timeout expires only if it is stuck.</summary>
     public static readonly TimeSpan ConditionTimeout = TimeSpan.FromSeconds(60);
 
-    /// <summary>Waits until a condition holds; a call that does not end well means that it does not hold yet.</summary>
-    /// <param name="condition">What must come true.</param>
-    /// <param name="failureMessage">What is to be said when it does not.</param>
-    /// <returns>How long that took.</returns>
+    /// <summary>Waits until a condition holds. A failed call counts as the condition not holding yet.</summary>
+    /// <param name="condition">The condition to poll.</param>
+    /// <param name="failureMessage">Builds the message to report on timeout.</param>
+    /// <returns>The time spent waiting.</returns>
     public static async Task<TimeSpan> UntilAsync(Func<Task<bool>> condition, Func<string> failureMessage)
     {
         var start = TimeProvider.System.GetTimestamp();
@@ -24,7 +24,7 @@ internal static class RingWait
     public static Task<TimeSpan> UntilAsync(Func<bool> condition, string failureMessage) =>
         UntilAsync(() => Task.FromResult(condition()), () => failureMessage);
 
-    /// <summary>Waits until somebody who is about to begin answers.</summary>
+    /// <summary>Waits until a server that is starting responds.</summary>
     public static Task UntilPeerIsReachableAsync(LegacyProtocolClient client) =>
         UntilAsync(
             async () =>
@@ -32,7 +32,7 @@ internal static class RingWait
                 await client.GetPeerTypeAsync(TestContext.Current.CancellationToken);
                 return true;
             },
-            () => "Nobody answers."
+            () => "The peer did not respond."
         );
 
     private static async Task<bool> EvaluateIgnoringRpcErrorsAsync(Func<Task<bool>> condition)

@@ -6,7 +6,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Tests.Node;
 
-/// <summary>Nodes over real connections, in a ring without a registry.</summary>
+/// <summary>Tests rings without a registry over real connections.</summary>
 public sealed class StandaloneRingTests
 {
     private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
@@ -27,10 +27,7 @@ public sealed class StandaloneRingTests
             .Concat(["", " ", "0", "24", "\"quoted\" 'key'", "línea\nдве 𝄞 \u202e\0", new string('ж', 32 * 1024)])
             .ToList();
         await ring.SaveKeysAsync(keys, random);
-        await RingWait.UntilAsync(
-            () => ring.AreAllKeysReadableAsync(keys),
-            () => "Not all keys are where they belong."
-        );
+        await RingWait.UntilAsync(() => ring.AreAllKeysReadableAsync(keys), () => "Not all keys are on their owners.");
 
         var (key, node) = (keys[0], ring[random.Next(nodeCount)]);
         Assert.False(
@@ -67,7 +64,7 @@ public sealed class StandaloneRingTests
         await ring.WaitUntilStableAsync();
         await RingWait.UntilAsync(
             () => ring.AreAllKeysReadableAsync(keys),
-            () => "A node came, and not all keys are where they belong."
+            () => "A node joined, and not all keys are on their owners."
         );
         var after = await GetOwnerAddressesByKeyAsync(ring);
         var successor = (await joiner.GetVirtualNodeNeighborsAsync()).Single().Successor.Address;
@@ -91,7 +88,7 @@ public sealed class StandaloneRingTests
             await ring.RemoveNodeGracefullyAsync(ring[random.Next(ring.Nodes.Count)]);
             await RingWait.UntilAsync(
                 () => ring.AreAllKeysReadableAsync(keys),
-                () => $"With {ring.Nodes.Count} nodes left keys are gone."
+                () => $"Keys are unreadable with {ring.Nodes.Count} nodes remaining."
             );
         }
     }
@@ -112,19 +109,19 @@ public sealed class StandaloneRingTests
 
         await AssertRejectedAsync(
             () => ring[1].RingProtocolClient.PutAsync("k", $"{longText}x", onlyIfAbsent: false, CancellationToken),
-            "the text has 1048577 bytes, allowed are 1048576"
+            "the value has 1048577 bytes, but the limit is 1048576"
         );
         await AssertRejectedAsync(
             () => ring[1].LegacyClient.SaveAsync("k", $"{longText}x", CancellationToken),
-            "the text has 1048577 bytes, allowed are 1048576"
+            "the value has 1048577 bytes, but the limit is 1048576"
         );
         await AssertRejectedAsync(
             () => ring[1].RingProtocolClient.GetAsync($"{longKey}x", CancellationToken),
-            "the key has 65537 bytes, allowed are 65536"
+            "the key has 65537 bytes, but the limit is 65536"
         );
         await AssertRejectedAsync(
             () => ring[1].LegacyClient.FindAsync($"{longKey}x", CancellationToken),
-            "the key has 65537 bytes, allowed are 65536"
+            "the key has 65537 bytes, but the limit is 65536"
         );
         Assert.Equal(longText, (await ring[1].RingProtocolClient.GetAsync(longKey, CancellationToken)).Text);
     }
@@ -177,9 +174,9 @@ public sealed class StandaloneRingTests
                 SeedAddress = node.Address,
             })
         );
-        Assert.Contains("another ring, 20/sha1", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("ring settings 20/sha1", failure.Message, StringComparison.Ordinal);
 
-        // It would own keys that no other node holds, though the others promise so.
+        // A node with a replication factor of 1 would leave its keys unreplicated, so it must be rejected.
         failure = await Assert.ThrowsAsync<CommandException>(() =>
             NodeHarness.StartAsync(address => new NodeServerOptions(address)
             {

@@ -7,7 +7,7 @@ using Ordo.Systems.Hosting;
 
 namespace Ordo.Chord.Tests.Registry;
 
-/// <summary>A node that only says who it is.</summary>
+/// <summary>A node that only answers the registry's probes.</summary>
 internal sealed class FakeNode : ChordServices.ChordServicesBase, IAsyncDisposable
 {
     private readonly TaskCompletionSource _firstProbeSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -18,16 +18,15 @@ internal sealed class FakeNode : ChordServices.ChordServicesBase, IAsyncDisposab
 
     public HostAndPort Address { get; }
 
-    /// <summary>What it says.</summary>
     public int ReportedNodeId { get; set; }
 
-    /// <summary>Completes when it has been asked who it is.</summary>
+    /// <summary>Completes when the first probe arrives.</summary>
     public Task FirstProbeReceivedTask => _firstProbeSignal.Task;
 
-    /// <summary>Completes when it has been asked once more: it has answered the first time then.</summary>
+    /// <summary>Completes when the second probe arrives, which shows that the first was answered.</summary>
     public Task SecondProbeReceivedTask => _secondProbeSignal.Task;
 
-    /// <summary>Completes what it answers, once it is set: until then it is silent.</summary>
+    /// <summary>Delays probe responses until this task completes.</summary>
     public Task ProbeResponseGateTask { get; set; } = Task.CompletedTask;
 
     public static async Task<FakeNode> StartAsync(HostAndPort? address = null)

@@ -5,7 +5,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Tests.Registry;
 
-/// <summary>Nodes that die leave the table by themselves.</summary>
+/// <summary>Tests that the registry removes dead nodes automatically.</summary>
 public sealed class NodeMonitorTests : IDisposable
 {
     private static readonly FailureDetectorOptions FastDetectorOptions = new()
@@ -35,7 +35,7 @@ public sealed class NodeMonitorTests : IDisposable
         var errorLine = await registry.WaitForErrorLineAsync(line =>
             line.StartsWith("node 26 at 127.0.0.1:", StringComparison.Ordinal)
         );
-        Assert.EndsWith("is out of the ring: nobody listens at its address.", errorLine, StringComparison.Ordinal);
+        Assert.EndsWith("was removed from the ring: the connection failed.", errorLine, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -50,8 +50,8 @@ public sealed class NodeMonitorTests : IDisposable
         await using var node = await StartAndRegisterFakeNodeAsync(registry);
         await RingWait.UntilAsync(
             () => node.SecondProbeReceivedTask.IsCompleted || registry.CurrentRegistryTable.Nodes.Count == 0,
-            "The node is not asked."
-        ); // A busy machine makes it silent already.
+            "The registry did not probe the node."
+        ); // On a busy machine, the node may already have timed out and been removed.
         var responseGate = new TaskCompletionSource();
         node.ProbeResponseGateTask = responseGate.Task;
         await registry.WaitForTableConditionAsync(table => table.Nodes.Count == 0);

@@ -7,15 +7,15 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Tests.Registry;
 
-/// <summary>A registry in this process, with a peer that calls it and what it wrote.</summary>
+/// <summary>An in-process registry with a connected client and captured output.</summary>
 internal sealed class RegistryHarness : IAsyncDisposable
 {
-    /// <summary>Only a hanging call meets this.</summary>
+    /// <summary>A timeout that only a hung call reaches.</summary>
     public static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// A busy machine kills nobody: nodes have all the time of a test to begin and to answer, and those that refuse are
-    /// still found.
+    /// Uses long timeouts, so that a busy machine does not cause nodes to be declared dead. Refused connections are
+    /// still detected.
     /// </summary>
     public static readonly FailureDetectorOptions LenientFailureDetectorOptions = new()
     {
@@ -78,17 +78,17 @@ internal sealed class RegistryHarness : IAsyncDisposable
             }
         });
 
-    /// <summary>Waits until the table is as it should be.</summary>
+    /// <summary>Waits until the table satisfies a condition.</summary>
     public async Task<RegistryTable> WaitForTableConditionAsync(Func<RegistryTable, bool> condition)
     {
         await RingWait.UntilAsync(
             () => condition(Server.TableManager.Table),
-            "The table does not become what it should be."
+            "The registry table did not reach the expected state."
         );
         return Server.TableManager.Table;
     }
 
-    /// <summary>The first line on standard error that is meant; waits for it.</summary>
+    /// <summary>Waits for the first matching line on standard error.</summary>
     public async Task<string?> WaitForErrorLineAsync(Func<string, bool> predicate) =>
         (
             await _errorLines
@@ -96,7 +96,7 @@ internal sealed class RegistryHarness : IAsyncDisposable
                 .WaitAsync(CallTimeout, TestContext.Current.CancellationToken)
         )?.Line;
 
-    /// <summary>Registers a node on port 5001 + n, where nobody needs to listen.</summary>
+    /// <summary>Registers a node on port 5001 + n. Nothing needs to listen on that port.</summary>
     public async Task<int> RegisterNodeAsync(int index) =>
         (
             await Client.RegisterAsync(

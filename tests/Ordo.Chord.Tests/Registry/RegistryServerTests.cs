@@ -5,7 +5,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Tests.Registry;
 
-/// <summary>The registry over the wire of specs/s08 §3, with its lines of §4.</summary>
+/// <summary>Tests the registry's classic gRPC protocol and console output.</summary>
 public sealed class RegistryServerTests : IDisposable
 {
     private readonly TemporaryFolder _tempFolder = new();
@@ -128,7 +128,7 @@ public sealed class RegistryServerTests : IDisposable
             registry.Client.SaveAsync("k", "t", CancellationToken)
         );
         Assert.Equal(
-            (StatusCode.Unimplemented, "This is the registry: save is for a node."),
+            (StatusCode.Unimplemented, "This server is a registry. Call save on a node."),
             (failure.StatusCode, failure.Status.Detail)
         );
         await Assert.ThrowsAsync<RpcException>(() => registry.Client.FindAsync("k", CancellationToken));
@@ -180,7 +180,7 @@ public sealed class RegistryServerTests : IDisposable
             resetIfAllNodesDead: true
         );
         Assert.Equal(
-            $"no node of the ring in '{_tempFolder["data"]}' answers: a new ring begins.",
+            $"starting a new ring, because no node listed in '{_tempFolder["data"]}' responded.",
             Assert.Single(restarted.ErrorLines)
         );
         Assert.Equal(12, await restarted.RegisterNodeAsync(0));
@@ -227,7 +227,7 @@ public sealed class RegistryServerTests : IDisposable
 
         var failure = await Assert.ThrowsAsync<CommandException>(() => StartRegistryAsync(bits: 6));
         Assert.Equal(
-            $"'{_tempFolder["data"]}' holds a ring of m = 5: start the registry with 5, or give another directory with --data.",
+            $"'{_tempFolder["data"]}' holds a ring with 5-bit IDs. Start the registry with M = 5, or choose another directory with --data.",
             failure.Message
         );
     }
@@ -246,7 +246,7 @@ public sealed class RegistryServerTests : IDisposable
         await File.WriteAllBytesAsync(file, bytes, CancellationToken);
         var failure = await Assert.ThrowsAsync<CommandException>(() => StartRegistryAsync());
         Assert.Contains(
-            "is damaged: its checksum does not fit its content. Remove that directory",
+            "is damaged: the checksum or content is invalid. Remove that directory",
             failure.Message,
             StringComparison.Ordinal
         );
@@ -273,7 +273,10 @@ public sealed class RegistryServerTests : IDisposable
         var failure = await Assert.ThrowsAsync<ListenException>(() =>
             RegistryServer.StartAsync(options, _ => { }, _ => { })
         );
-        Assert.Equal($"{registry.Address} is taken: stop what listens there, or choose another port.", failure.Message);
+        Assert.Equal(
+            $"{registry.Address} is taken. Stop the process using it, or choose another port.",
+            failure.Message
+        );
         await using var other = await RegistryHarness.StartAsync(_tempFolder["other"]);
     }
 

@@ -6,7 +6,7 @@ using Ordo.Storage;
 
 namespace Ordo.Chord.Tests.Registry;
 
-/// <summary>What a failing disk, a crash and a closed output leave of the table.</summary>
+/// <summary>Tests the stored table after disk failures, crashes and a closed output stream.</summary>
 public sealed class RegistryTableManagerTests
 {
     private static readonly HostAndPort NodeAddress = new("127.0.0.1", 5001);
@@ -72,7 +72,7 @@ public sealed class RegistryTableManagerTests
     private static RegistryTableManager CreateManager(MemoryDisk disk, int bits = 5) =>
         new(RegistryTable.CreateEmpty(bits), new RegistryTableFile(disk), _ => { });
 
-    /// <summary>Comes and goes until the disk fails.</summary>
+    /// <summary>Registers and deregisters nodes until the disk fails.</summary>
     private static RegistryTable ModifyUntilDiskFails(RegistryTableManager manager, int run)
     {
         try
@@ -88,7 +88,7 @@ public sealed class RegistryTableManagerTests
         }
         catch (IOException)
         {
-            // What was acknowledged before stands in the table.
+            // Changes acknowledged before the failure must remain in the table.
         }
 
         return manager.Table;

@@ -61,7 +61,7 @@ public sealed class ScaleExperimentTests
         Assert.InRange(ParseMultiplier(table.Rows[^1][1]), 0.4, 0.7);
         Assert.True(
             ParseMultiplier(table.Rows[^1][3]) < ParseMultiplier(table.Rows[0][3]) / 2,
-            $"seed {Seed}: {table.Rows[0][3]} with one place, {table.Rows[^1][3]} with twenty"
+            $"seed {Seed}: {table.Rows[0][3]} with one virtual node, {table.Rows[^1][3]} with twenty"
         );
 
         static double ParseMultiplier(string cell) =>

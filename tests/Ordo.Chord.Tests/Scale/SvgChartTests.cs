@@ -3,9 +3,7 @@ using Ordo.Chord.Simulator.Charts;
 
 namespace Ordo.Chord.Tests.Scale;
 
-/// <summary>
-/// Charts: they stand alone, say what they show to those who cannot see them, and keep every point inside.
-/// </summary>
+/// <summary>Tests the accessibility, markers and axes of SVG charts.</summary>
 public sealed class SvgChartTests
 {
     private static readonly XNamespace SvgNamespace = "http://www.w3.org/2000/svg";

@@ -8,7 +8,7 @@ using Ordo.Simulation;
 
 namespace Ordo.Chord.Tests.Simulator;
 
-/// <summary>Each checker sees what it is there for.</summary>
+/// <summary>Verifies that each checker detects violations of its invariant.</summary>
 public sealed class InvariantCheckerTests
 {
     [Fact]
@@ -19,7 +19,7 @@ public sealed class InvariantCheckerTests
         Assert.Null(ring.RingInvariantViolationMessage);
         nodes[0].ChordNode.RoutingTable.RemoveNode(nodes[0].ChordNode.RoutingTable.Successor);
         Assert.Contains(
-            "behind it instead of",
+            "as its successor instead of",
             new SingleRingChecker().Validate(new GlobalRingState(ring.World)),
             StringComparison.Ordinal
         );
@@ -92,7 +92,7 @@ public sealed class InvariantCheckerTests
             ])
         );
 
-        // An operation without an end may have been done at any time, or never; one that was refused never was.
+        // A pending operation may take effect at any later time, or never. A rejected one never takes effect.
         var pending = new KeyOperation(OperationKind.Remove, null, new Instant(20));
         Assert.True(
             KeyLinearizabilityChecker.IsLinearizable([
@@ -126,7 +126,7 @@ public sealed class InvariantCheckerTests
         Assert.NotNull(PartitionSafetyChecker.ValidateFinalValue([put], partitionTime, null));
         Assert.NotNull(PartitionSafetyChecker.ValidateFinalValue([put], partitionTime, "3"));
 
-        // One side says that the key exists, and the other one saves it: both may be, once the network is broken.
+        // During a partition, one side may store the value while the other reports that the key exists.
         var exists = new KeyOperation(OperationKind.PutIfAbsent, "3", new Instant(110));
         exists.Complete(new Instant(120), OutcomeKind.AlreadyExists, null);
         Assert.Null(PartitionSafetyChecker.ValidateFinalValue([put, exists], partitionTime, "3"));

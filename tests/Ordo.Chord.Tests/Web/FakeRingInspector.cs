@@ -4,8 +4,8 @@ using Ordo.Chord.Web;
 namespace Ordo.Chord.Tests.Web;
 
 /// <summary>
-/// A ring that is always in order, without nodes: who is in it is set, and tables and ways are computed as the paper
-/// defines them.
+/// Models a converged ring without running any nodes. The test sets the members, and finger tables and lookup paths are
+/// computed as in the Chord paper.
 /// </summary>
 internal sealed class FakeRingInspector : IRingInspector
 {
@@ -16,9 +16,7 @@ internal sealed class FakeRingInspector : IRingInspector
     private readonly RingId _localNodeId;
     private List<RingId> _sortedNodeIds;
 
-    /// <summary>
-    /// A ring of numbered places with nodes at some of them; the first one is the node whose page it is.
-    /// </summary>
+    /// <summary>Creates a ring with the given node IDs. The first node serves the page.</summary>
     public FakeRingInspector(int bits, params int[] nodes)
         : this(
             new IdSpace(bits, KeyHashAlgorithm.Adler32),
@@ -37,16 +35,16 @@ internal sealed class FakeRingInspector : IRingInspector
         _sortedNodeIds = [.. nodes.Order()];
     }
 
-    /// <summary>How often somebody looked at the ring.</summary>
+    /// <summary>The number of times that the ring was inspected.</summary>
     public int GetRingCallCount { get; private set; }
 
-    /// <summary>What the next pictures say is wrong.</summary>
+    /// <summary>The error to include in subsequent snapshots.</summary>
     public string? ReportedRingErrorMessage { get; set; }
 
-    /// <summary>What looking at the ring fails with.</summary>
+    /// <summary>The failure to raise when the ring is inspected.</summary>
     public Exception? GetRingExceptionToThrow { get; set; }
 
-    /// <summary>A ring of the paper, of that many nodes at the places of their addresses.</summary>
+    /// <summary>Creates a ring whose node IDs are hashes of their addresses, as in the paper.</summary>
     public static FakeRingInspector CreateSha1Ring(int count) =>
         new(
             IdSpace.FullWidthSha1,
@@ -224,7 +222,7 @@ internal sealed class FakeRingInspector : IRingInspector
         return _sortedNodeIds[(index < 0 ? ~index : index) % _sortedNodeIds.Count];
     }
 
-    // A node so many steps clockwise.
+    // Returns the node that is the given number of steps clockwise.
     private RingId GetNodeAtOffset(RingId node, int steps) =>
         _sortedNodeIds[(_sortedNodeIds.BinarySearch(node) + steps + (3 * _sortedNodeIds.Count)) % _sortedNodeIds.Count];
 

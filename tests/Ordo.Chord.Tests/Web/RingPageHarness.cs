@@ -4,7 +4,7 @@ using Ordo.Browser;
 namespace Ordo.Chord.Tests.Web;
 
 /// <summary>
-/// The page of a fake ring, open in the browser. What the browser complains of is kept, and fails the test at its end.
+/// Opens the page of a fake ring in a browser. Browser errors are collected, and fail the test when it ends.
 /// </summary>
 internal sealed class RingPageHarness : IAsyncDisposable
 {
@@ -22,7 +22,7 @@ internal sealed class RingPageHarness : IAsyncDisposable
 
     public IPage Page { get; }
 
-    /// <summary>The nodes of the picture.</summary>
+    /// <summary>The nodes in the ring diagram.</summary>
     public ILocator NodeCirclesLocator => LocateBySelector("#ring circle.node");
 
     public static async Task<RingPageHarness> StartHostAndOpenPageAsync(
@@ -37,38 +37,35 @@ internal sealed class RingPageHarness : IAsyncDisposable
         return harness;
     }
 
-    /// <summary>What stands at a CSS selector.</summary>
     public ILocator LocateBySelector(string selector) => Page.Locator(selector);
 
-    /// <summary>A node of the picture.</summary>
+    /// <summary>Locates a node in the diagram.</summary>
     public ILocator LocateNodeCircle(int number) =>
         LocateBySelector($"#ring circle[data-node='{_ringInspector.FormatNodeIdAsHex(number)}']");
 
-    /// <summary>What is written beside a node of the picture.</summary>
+    /// <summary>Locates a node's label in the diagram.</summary>
     public ILocator LocateNodeLabel(int number) =>
         LocateBySelector($"#ring text[data-node='{_ringInspector.FormatNodeIdAsHex(number)}']");
 
-    /// <summary>A node of the list.</summary>
+    /// <summary>Locates a node in the list.</summary>
     public ILocator LocateNodeButton(int number) =>
         LocateBySelector($"#nodes button[data-node='{_ringInspector.FormatNodeIdAsHex(number)}']");
 
-    /// <summary>Types a key and asks for its way.</summary>
+    /// <summary>Enters a key and starts a lookup.</summary>
     public async Task SubmitKeyLookupAsync(string key)
     {
         await LocateBySelector("#key").FillAsync(key);
         await LocateBySelector("#search button[type=submit]").ClickAsync();
     }
 
-    /// <summary>
-    /// Stops the node behind the page. From here on the browser may complain of requests that nobody answers.
-    /// </summary>
+    /// <summary>Stops the web server. From then on, failed browser requests do not fail the test.</summary>
     public async Task StopWebHostAsync()
     {
         _browserErrorCollector.IgnoreNetworkErrors = true;
         await _webHost.DisposeAsync();
     }
 
-    /// <summary>Starts it again at the same port.</summary>
+    /// <summary>Restarts the web server on the same port.</summary>
     public async Task RestartWebHostAsync() =>
         _webHost = await WebHostHarness.StartAsync(_ringInspector, fixedPort: _webHost.Port);
 

@@ -5,13 +5,13 @@ using static Microsoft.Playwright.Assertions;
 namespace Ordo.Chord.Tests.Web;
 
 /// <summary>
-/// The page as Chromium shows it. <see cref="RingPageHarness"/> fails a test whose page had an error, wrote to the console or
-/// wanted what its policy forbids.
+/// Tests the page in Chromium. <see cref="RingPageHarness"/> fails a test if the page raises an error, writes to the
+/// console or violates its content security policy.
 /// </summary>
 [Tier(TestTier.Integration)]
 public sealed class RingPageTests(ChromiumFixture chromium) : IClassFixture<ChromiumFixture>
 {
-    // The ring of specs/s08 §4.
+    // The example ring of the classic protocol.
     private static readonly int[] NodeIds = [24, 26, 2, 16, 31, 25];
 
     [Fact]
@@ -104,7 +104,7 @@ public sealed class RingPageTests(ChromiumFixture chromium) : IClassFixture<Chro
         await Expect(page.LocateBySelector("#log")).ToContainTextAsync("node 31 became unresponsive");
         ring.RemoveNode(31);
         await Expect(page.LocateNodeCircle(31)).ToHaveCountAsync(0);
-        await Expect(page.LocateBySelector("#log")).ToContainTextAsync("node 31 went");
+        await Expect(page.LocateBySelector("#log")).ToContainTextAsync("node 31 left");
     }
 
     [Fact]
@@ -132,7 +132,7 @@ public sealed class RingPageTests(ChromiumFixture chromium) : IClassFixture<Chro
         await using var page = await RingPageHarness.StartHostAndOpenPageAsync(chromium, ring);
         await Expect(page.LocateBySelector("#summary")).ToContainTextAsync("3\u202f000 nodes");
         await Expect(page.LocateBySelector("#more"))
-            .ToHaveTextAsync("The first 120 of 3000; the filter finds the others.");
+            .ToHaveTextAsync("Showing the first 120 of 3000 nodes. Use the filter to find others.");
         await page.LocateBySelector("#filter").FillAsync("127.0.0.1:22999");
         await Expect(page.LocateBySelector("#nodes button")).ToHaveCountAsync(1);
         await page.LocateBySelector("#nodes button").ClickAsync();
@@ -162,7 +162,7 @@ public sealed class RingPageTests(ChromiumFixture chromium) : IClassFixture<Chro
         await Expect(page.LocateBySelector("#state")).ToHaveTextAsync("connection lost, trying again …");
         await page.SubmitKeyLookupAsync("Kazan");
         await Expect(page.LocateBySelector("#result"))
-            .ToHaveTextAsync("The node does not answer. Try again when the page is live.");
+            .ToHaveTextAsync("The node is not responding. Try again after the page reconnects.");
         ring.AddNode(9, "127.0.0.1:20009");
         await page.RestartWebHostAsync();
         await Expect(page.LocateBySelector("#state")).ToHaveTextAsync("live");

@@ -5,12 +5,11 @@ using Ordo.Chord.Web;
 
 namespace Ordo.Chord.Tests.Web;
 
-/// <summary>What the face answers, over a loopback connection.</summary>
+/// <summary>Tests the HTTP endpoints over a loopback connection.</summary>
 public sealed partial class WebEndpointsTests : IAsyncLifetime
 {
     /// <summary>
-    /// How long a match may take, in ms of real time: far above what a loaded machine needs, it only ends one that
-    /// would never end.
+    /// The regular expression timeout in milliseconds. It is long enough that only a runaway match reaches it.
     /// </summary>
     private const int RegexTimeoutMs = 60_000;
 
@@ -113,12 +112,12 @@ public sealed partial class WebEndpointsTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("/api/node/24", 400, "A node's id has 40 hexadecimal digits")]
-    [InlineData("/api/node/zz00000000000000000000000000000000000000", 400, "A node's id has 40 hexadecimal digits")]
-    [InlineData("/api/node/0100000000000000000000000000000000000000", 404, "The ring has no node of that id now")]
-    [InlineData("/api/lookup", 400, "Say one key")]
-    [InlineData("/api/lookup?key=a&key=b", 400, "Say one key")]
-    [InlineData("/api/nodes", 404, "There is /api/ring")]
+    [InlineData("/api/node/24", 400, "A node ID must have 40 hexadecimal digits")]
+    [InlineData("/api/node/zz00000000000000000000000000000000000000", 400, "A node ID must have 40 hexadecimal digits")]
+    [InlineData("/api/node/0100000000000000000000000000000000000000", 404, "No node in the ring has that ID")]
+    [InlineData("/api/lookup", 400, "Specify exactly one key")]
+    [InlineData("/api/lookup?key=a&key=b", 400, "Specify exactly one key")]
+    [InlineData("/api/nodes", 404, "Unknown endpoint. Use /api/ring")]
     public async Task Invalid_request_returns_problem_details(string path, int status, string detail)
     {
         using var response = await GetAsync(path);
@@ -144,7 +143,7 @@ public sealed partial class WebEndpointsTests : IAsyncLifetime
         using var response = await GetAsync($"/api/lookup?key={Uri.EscapeDataString(longest)}x");
         Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
         Assert.Equal(
-            "A key looked up here has at most 65536 bytes in UTF-8.",
+            "The key must have at most 65536 bytes in UTF-8.",
             (await ReadJsonAsync(response)).GetProperty("detail").GetString()
         );
     }

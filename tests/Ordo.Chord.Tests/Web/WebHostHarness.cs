@@ -6,7 +6,7 @@ using Ordo.Chord.Web;
 
 namespace Ordo.Chord.Tests.Web;
 
-/// <summary>The page's face on a loopback port, over a fake ring.</summary>
+/// <summary>Serves the page of a fake ring on a loopback port.</summary>
 internal sealed class WebHostHarness : IAsyncDisposable
 {
     private readonly WebApplication _app;
@@ -15,12 +15,12 @@ internal sealed class WebHostHarness : IAsyncDisposable
 
     public int Port { get; }
 
-    /// <summary>Where it listens, with a slash at the end.</summary>
+    /// <summary>The base URL, with a trailing slash.</summary>
     public Uri BaseUrl => new($"http://127.0.0.1:{Port}/");
 
-    /// <param name="inspector">What it shows.</param>
-    /// <param name="time">The clock between two looks; the system's when null.</param>
-    /// <param name="fixedPort">The port; a free one when null.</param>
+    /// <param name="inspector">The source of the ring's state.</param>
+    /// <param name="time">The clock that schedules refreshes, or null for the system clock.</param>
+    /// <param name="fixedPort">The port, or null to choose a free one.</param>
     public static async Task<WebHostHarness> StartAsync(
         IRingInspector inspector,
         TimeProvider? time = null,

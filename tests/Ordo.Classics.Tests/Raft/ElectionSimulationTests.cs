@@ -47,7 +47,7 @@ public sealed class ElectionSimulationTests
     {
         for (var steps = 0; !condition(); steps++)
         {
-            Assert.True(steps < 1_000_000, "Nothing comes of it.");
+            Assert.True(steps < 1_000_000, "The condition was not met within 1,000,000 steps.");
             servers.Step();
         }
     }

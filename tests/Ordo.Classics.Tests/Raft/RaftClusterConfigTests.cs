@@ -21,17 +21,17 @@ public sealed class RaftClusterConfigTests
 
     [Theory]
     [InlineData("config.conf has 0 servers; allowed: 1 to 255.")]
-    [InlineData("config.conf has two servers 0.", "0 127.0.0.1 50000", "0 127.0.0.1 50001")]
+    [InlineData("config.conf lists server 0 twice. Use unique IDs.", "0 127.0.0.1 50000", "0 127.0.0.1 50001")]
     [InlineData(
-        "config.conf: '0 127.0.0.1' is no server; a line is 'ID ADDRESS PORT', for example '0 127.0.0.1 50000'.",
+        "config.conf: invalid line '0 127.0.0.1'. Use 'ID ADDRESS PORT', for example '0 127.0.0.1 50000'.",
         "0 127.0.0.1"
     )]
     [InlineData(
-        "config.conf: '0 here 50000' is no server; a line is 'ID ADDRESS PORT', for example '0 127.0.0.1 50000'.",
+        "config.conf: invalid line '0 here 50000'. Use 'ID ADDRESS PORT', for example '0 127.0.0.1 50000'.",
         "0 here 50000"
     )]
     [InlineData(
-        "config.conf: '0 127.0.0.1 0' is no server; a line is 'ID ADDRESS PORT', for example '0 127.0.0.1 50000'.",
+        "config.conf: invalid line '0 127.0.0.1 0'. Use 'ID ADDRESS PORT', for example '0 127.0.0.1 50000'.",
         "0 127.0.0.1 0"
     )]
     public void Invalid_file_is_reported_in_one_line(string message, params string[] lines)

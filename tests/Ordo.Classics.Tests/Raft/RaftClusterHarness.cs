@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace Ordo.Classics.Tests.Raft;
 
-/// <summary>Servers of a configuration as processes, and a legacy client that calls them (raft_peer.py).</summary>
+/// <summary>Runs servers as processes, and calls them through a legacy client (raft_peer.py).</summary>
 internal sealed class RaftClusterHarness : IAsyncDisposable
 {
     private static readonly string[] RequiredPythonModules = ["grpc", "grpc_tools.protoc"];
@@ -35,7 +35,7 @@ internal sealed class RaftClusterHarness : IAsyncDisposable
 
     public string GetServerAddress(int id) => $"127.0.0.1:{_basePort + id}";
 
-    /// <summary>What a server has printed.</summary>
+    /// <summary>Returns a server's output.</summary>
     public string GetServerOutput(int id) => string.Join('\n', _serverProcessesById[id].OutputLines);
 
     public void StartServer(int id) =>
@@ -47,7 +47,7 @@ internal sealed class RaftClusterHarness : IAsyncDisposable
         _serverProcessesById.Remove(id);
     }
 
-    /// <summary>A server of the election lab, written in Python, in the place of one of ours.</summary>
+    /// <summary>Starts a Python server of the election lab in place of an Ordo server.</summary>
     public async Task<TestChildProcess> StartLegacyElectionServerAsync(int id)
     {
         var server = Python.StartScript("Raft/raft_peer.py", RequiredPythonModules, "server", GetServerAddress(id));
@@ -66,7 +66,7 @@ internal sealed class RaftClusterHarness : IAsyncDisposable
             _tempFolder["config.conf"]
         );
 
-    /// <summary>What a server printed last about itself.</summary>
+    /// <summary>Returns the last role and term that a server printed.</summary>
     public (string State, int Term) GetLastPrintedRoleAndTerm(int id)
     {
         var tokens = _serverProcessesById[id]
@@ -75,7 +75,7 @@ internal sealed class RaftClusterHarness : IAsyncDisposable
         return tokens is null ? ("", -1) : (tokens[3], int.Parse(tokens[^1], CultureInfo.InvariantCulture));
     }
 
-    /// <summary>The one that leads all that run, and its term; waits for it.</summary>
+    /// <summary>Waits until one server leads all running servers, and returns its ID and term.</summary>
     public async Task<(int Id, int Term)> WaitForLeaderAsync()
     {
         var leaders = new List<(int Id, int Term)>();
@@ -95,8 +95,8 @@ internal sealed class RaftClusterHarness : IAsyncDisposable
         return leaders[0];
     }
 
-    /// <summary>Calls a server as a client of others does.</summary>
-    /// <returns>The answer as JSON; for a call that failed its code and text.</returns>
+    /// <summary>Calls a server through the legacy client.</summary>
+    /// <returns>The response as JSON, or the status code and message if the call failed.</returns>
     public async Task<string> CallRpcViaPythonClientAsync(int id, string method, object? request = null)
     {
         _pythonClientProcess ??= Python.StartScript("Raft/raft_peer.py", RequiredPythonModules, "client");

@@ -83,7 +83,7 @@ public sealed class RaftLabProcessTests
         foreach (var id in (int[])[serverA, serverB])
         {
             await WriteConnectCommandAsync(servers, client, id);
-            await Eventually.TrueAsync("what was not committed is", async () =>
+            await Eventually.TrueAsync("the pending write is committed", async () =>
                 await SendCommandAndReadResponseAsync(client, "getval key1") == "200"
                 && await SendCommandAndReadResponseAsync(client, "getval key2") == "300"
             );
@@ -128,7 +128,7 @@ public sealed class RaftLabProcessTests
                 && laterTerm > term
             )
         );
-        await servers.WaitForLeaderAsync(); // Of all three, in one term.
+        await servers.WaitForLeaderAsync(); // All three servers agree on the leader and term.
     }
 
     [Fact]
@@ -201,7 +201,7 @@ public sealed class RaftLabProcessTests
         );
 
         Assert.Equal("{}", await servers.CallRpcViaPythonClientAsync(0, "Raft/suspend", new { period = 0.25 }));
-        await Eventually.TrueAsync("it goes on", async () =>
+        await Eventually.TrueAsync("the server resumes", async () =>
             await servers.CallRpcViaPythonClientAsync(0, "ClientService/Suspend", new { value = 0 }) == "{}"
         );
         await servers[0].WaitForOutputLineAsync(line => line == "Sleeping for 0 seconds");
@@ -367,7 +367,7 @@ public sealed class RaftLabProcessTests
     private static Task WriteConnectCommandAsync(RaftClusterHarness servers, TestChildProcess client, int id) =>
         client.WriteInputLineAsync($"connect {servers.GetServerAddress(id).Replace(':', ' ')}");
 
-    /// <summary>Types a line into our client, and gives what it prints behind its prompts.</summary>
+    /// <summary>Sends a line to the interactive client, and returns its output without the prompts.</summary>
     private static async Task<string> SendCommandAndReadResponseAsync(TestChildProcess client, string line)
     {
         await client.WriteInputLineAsync(line);

@@ -5,7 +5,7 @@ using Ordo.Primitives;
 namespace Ordo.Classics.Tests.Raft;
 
 /// <summary>
-/// Servers without ports in a time of their own: calls and answers take 1 to 20 ms each, and one of fifty is lost.
+/// Runs servers with a simulated clock and network. Each message takes 1 to 20 ms, and 2% are lost.
 /// </summary>
 internal sealed class SimulatedRaftCluster
 {
@@ -36,7 +36,7 @@ internal sealed class SimulatedRaftCluster
         ];
     }
 
-    /// <summary>The server that hears nobody and is not heard.</summary>
+    /// <summary>The server that is partitioned from all others.</summary>
     public MemberId IsolatedMemberId { get; set; }
 
     /// <summary>The leader of the newest term, cut off or not.</summary>
@@ -47,7 +47,7 @@ internal sealed class SimulatedRaftCluster
 
     public RaftLabNode this[MemberId member] => _servers[member.Value - 1];
 
-    /// <summary>Lets the next thing happen: something arrives, or the timer of a server rings.</summary>
+    /// <summary>Runs the next event, which is a message delivery or a timer.</summary>
     public void Step()
     {
         var nextToTick = _config.MemberIds.MinBy(member => this[member].NextTickAt.Microseconds);
@@ -72,7 +72,7 @@ internal sealed class SimulatedRaftCluster
         }
     }
 
-    /// <summary>Makes the calls of a server, and checks whom it takes for its leader.</summary>
+    /// <summary>Sends a server's calls, and checks that each term has at most one leader.</summary>
     private void SendCallsAndAssertOneLeaderPerTerm(MemberId member)
     {
         foreach (var call in this[member].DrainOutgoingCalls())

@@ -1,7 +1,8 @@
 """Clients and a server of the Raft lab, over stubs of published.proto.
 
-    raft_peer.py client            for each line "ADDRESS SERVICE/METHOD JSON" of the input a line of JSON: the answer, or {"error", "text"}
-    raft_peer.py server ADDRESS    a server of the election lab without a log: it votes once a term, and follows; each line says what it heard
+    raft_peer.py client            Reads lines of the form "ADDRESS SERVICE/METHOD JSON". For each, prints the response
+                                   or {"error", "text"} as one line of JSON.
+    raft_peer.py server ADDRESS    Runs a follower without a log that votes once per term and prints what it receives.
 """
 import json
 import os
@@ -18,14 +19,14 @@ TIMEOUT_SECONDS = 30
 with tempfile.TemporaryDirectory(prefix="ordo-raft-stubs-") as stubs:
     here = os.path.dirname(os.path.abspath(__file__))
     if protoc.main(["protoc", f"-I{here}", f"--python_out={stubs}", f"--grpc_python_out={stubs}", "published.proto"]) != 0:
-        sys.exit("no stubs of published.proto")
+        sys.exit("Could not compile published.proto.")
     sys.path.insert(0, stubs)
     import published_pb2 as pb
     import published_pb2_grpc as services
 
 
 def fields(message):
-    """All fields, also those with their default; of a choice the one that is set."""
+    """Returns all fields, including those with default values. For a oneof, returns only the field that is set."""
     values = {}
     for field in message.DESCRIPTOR.fields:
         if field.message_type is None:

@@ -65,7 +65,7 @@ public sealed partial class SequencerProcessTests : IDisposable
         Assert.Equal(Enumerable.Range(1, 300), (await load).Order());
         Assert.Equal([301], await RequestIdsWithPythonClientsAsync(1));
 
-        const string RestartHint = "this starts it again: ";
+        const string RestartHint = "To restart it, run: ";
         var message = await sequencer.WaitForErrorLineAsync(line =>
             line.Contains(RestartHint, StringComparison.Ordinal)
         );

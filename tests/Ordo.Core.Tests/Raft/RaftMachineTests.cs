@@ -119,7 +119,7 @@ public sealed class RaftMachineTests
 
         var request = CreateAppendRequest(3, prevIndex, prevTerm, commit: 0, CreateEntry(prevIndex + 1, 2));
         var failure = Assert.Throws<RaftInvariantException>(() => machine.Receive(Member2Id, request, StartTime));
-        Assert.Contains("Entry 2 is ordered for ever, and member 2 leads", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("leader 2 conflicts with committed entry 2", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]

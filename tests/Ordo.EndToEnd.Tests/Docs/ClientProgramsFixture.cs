@@ -43,7 +43,10 @@ public sealed class ClientProgramsFixture : IDisposable
         File.CreateSymbolicLink(Path.Combine(folder.Path, "proto"), Path.Combine(Repository.Root, "proto"));
         foreach (var file in section.SourceFilePaths)
         {
-            File.Copy(Path.Combine(Repository.Root, "docs", "guides", file), Path.Combine(folder.Path, Path.GetFileName(file)));
+            File.Copy(
+                Path.Combine(Repository.Root, "docs", "guides", file),
+                Path.Combine(folder.Path, Path.GetFileName(file))
+            );
         }
 
         foreach (var command in section.ShellCommands.SkipLast(1))

@@ -7,7 +7,8 @@ namespace Ordo.EndToEnd.Tests.Docs;
 /// </summary>
 internal static partial class ClientsDocPage
 {
-    public static string MarkdownFilePath { get; } = System.IO.Path.Combine(Repository.Root, "docs", "guides", "clients.md");
+    public static string MarkdownFilePath { get; } =
+        System.IO.Path.Combine(Repository.Root, "docs", "guides", "clients.md");
 
     /// <summary>The sections whose programs request IDs.</summary>
     public static IReadOnlyList<LanguageSection> SequenceExampleSections { get; } =
@@ -46,7 +47,7 @@ internal static partial class ClientsDocPage
         select new LanguageSection(
             sectionMatch.Groups["name"].Value,
             [.. EmbeddedFileRegex().Matches(text).Select(match => match.Groups["file"].Value)],
-            packages.Groups["packages"].Value.Split(' ', StringSplitOptions.RemoveEmptyEntries),
+            packages.Groups["packages"].Value.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries),
             runMatch.Groups["commands"].Value.Split('\n', StringSplitOptions.RemoveEmptyEntries),
             runMatch.Groups["output"].Value.Split('\n', StringSplitOptions.RemoveEmptyEntries)
         );
@@ -59,7 +60,7 @@ internal static partial class ClientsDocPage
     private static partial Regex SectionRegex();
 
     [GeneratedRegex(
-        @"^(?<prefix>\[docs/(?<file>clients/[^\]]+)\]\(\k<file>\)\n\n```\w+\n).*?(?<suffix>^```$)",
+        @"^(?<prefix>\[docs/guides/(?<file>clients/[^\]]+)\]\(\k<file>\)\n\n```\w+\n).*?(?<suffix>^```$)",
         RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture,
         RegexDefaults.TimeoutMs
     )]

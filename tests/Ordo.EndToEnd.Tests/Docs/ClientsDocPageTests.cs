@@ -38,6 +38,7 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
         var docs = Path.Combine(Repository.Root, "docs", "guides");
         var files = Directory
             .GetFiles(Path.Combine(docs, "clients"), "*", SearchOption.AllDirectories)
+            .Where(file => Path.GetFileName(file) != "packages.lock.json")
             .Select(file => Path.GetRelativePath(docs, file));
         Assert.Equal(
             files.Order(StringComparer.Ordinal),

@@ -203,7 +203,8 @@ public sealed partial class MigrationGuideTests
     }
 
     private static string ReadMigrationGuide(string page) =>
-        File.ReadAllText(Path.Combine(Repository.Root, "docs", "guides", "migration", $"{page}.md")).ReplaceLineEndings("\n");
+        File.ReadAllText(Path.Combine(Repository.Root, "docs", "guides", "migration", $"{page}.md"))
+            .ReplaceLineEndings("\n");
 
     [GeneratedRegex(
         "^```sql\n(?<body>.*?)^```$",

@@ -131,7 +131,7 @@ public sealed class NuGetPackageTests : IDisposable
     {
         var sample = Path.Combine(Repository.Root, "samples", "Shop");
         Directory.CreateDirectory(folder);
-        foreach (var file in Directory.GetFiles(sample))
+        foreach (var file in Directory.GetFiles(sample).Where(file => Path.GetFileName(file) != "packages.lock.json"))
         {
             File.Copy(file, Path.Combine(folder, Path.GetFileName(file)));
         }

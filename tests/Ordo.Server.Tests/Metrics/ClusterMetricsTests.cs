@@ -107,7 +107,7 @@ public sealed partial class ClusterMetricsTests(TwoMemberTlsFixture fixture) : I
     /// Users' dashboards, alerts and scripts depend on these metrics, so they must not be removed or renamed.
     /// </summary>
     [Theory]
-    [InlineData("docs/guides/operations.md", 40)]
+    [InlineData("docs/reference/metrics.md", 40)]
     [InlineData("deploy/alerts.yml", 12)]
     [InlineData("deploy/grafana.json", 18)]
     public async Task Every_metric_named_in_docs_alerts_and_dashboard_is_exported(string file, int minCount)

@@ -230,7 +230,7 @@ public sealed class ServerConfigurationTests : IDisposable
         var failure = Assert.Throws<ConfigurationException>(() =>
             WriteAndReadConfiguration(CreateConfigFileJson("")).ToOptions()
         );
-        Assert.Equal("No member is chosen. Use --member with one of 1, 2.", failure.Message);
+        Assert.Equal("No member was specified. Use --member with one of 1, 2.", failure.Message);
     }
 
     [Fact]

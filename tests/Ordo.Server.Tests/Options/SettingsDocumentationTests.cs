@@ -2,7 +2,7 @@ using Ordo.Server.Options;
 
 namespace Ordo.Server.Tests.Options;
 
-/// <summary>docs/guides/operations.md lists every setting with its default and limits.</summary>
+/// <summary>docs/reference/configuration.md lists every setting with its default and limits.</summary>
 public sealed class SettingsDocumentationTests
 {
     public static TheoryData<string> Keys => [.. Settings.In(SettingScope.Standalone).Select(setting => setting.Key)];
@@ -13,7 +13,7 @@ public sealed class SettingsDocumentationTests
     {
         var setting = Settings.Get(key);
         var row = Assert
-            .Single(ReadOperationsGuide(), line => line.StartsWith($"| `{key}` |", StringComparison.Ordinal))
+            .Single(ReadConfigurationReference(), line => line.StartsWith($"| `{key}` |", StringComparison.Ordinal))
             .Replace("`", "", StringComparison.Ordinal);
         if (
             setting.Format(new OrdoMemberOptions { Bootstrap = false })
@@ -33,6 +33,6 @@ public sealed class SettingsDocumentationTests
         }
     }
 
-    private static string[] ReadOperationsGuide() =>
-        File.ReadAllLines(Path.Combine(Repository.Root, "docs", "guides", "operations.md"));
+    private static string[] ReadConfigurationReference() =>
+        File.ReadAllLines(Path.Combine(Repository.Root, "docs", "reference", "configuration.md"));
 }

@@ -98,7 +98,7 @@ public sealed class KestrelHostTests
         host.ListenHttp(GetLoopbackEndPoint(port));
         host.ListenHttp(GetLoopbackEndPoint(port + 1), "the second one");
         var failure = await Assert.ThrowsAsync<ListenException>(() => host.StartAsync(TestCancellation));
-        Assert.Equal("the second one is taken: stop what listens there, or choose another port.", failure.Message);
+        Assert.Equal("the second one is taken. Stop the process using it, or choose another port.", failure.Message);
         Assert.Null(LocalPorts.GetBindError(GetLoopbackEndPoint(port)));
     }
 

@@ -7,7 +7,7 @@ using Ordo.Transfer.Storage;
 
 namespace Ordo.Transfer.Tests.EndToEnd;
 
-/// <summary>The receiver with a real port, real files and the sender of this program.</summary>
+/// <summary>Tests the stop-and-wait receiver with real sockets and files.</summary>
 public sealed class FileReceiverTests : IDisposable
 {
     private readonly TemporaryFolder _sourceFolder = new();
@@ -82,7 +82,7 @@ public sealed class FileReceiverTests : IDisposable
 
         await ResendUntilExpectedResponseAsync(socket, "s | 0 | a | 100", "a | 1 | 1024");
         Assert.Equal(starts.Length, receiver.ErrorLines.Count);
-        Assert.All(receiver.ErrorLines, line => Assert.Contains("is refused", line, StringComparison.Ordinal));
+        Assert.All(receiver.ErrorLines, line => Assert.Contains("Rejected '", line, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -109,10 +109,10 @@ public sealed class FileReceiverTests : IDisposable
         attackers.ForEach(attacker => attacker.Dispose());
         Assert.Equal(new string('x', 2000), File.ReadAllText(_destinationFolder["client"]));
         Assert.Contains(receiver.StoredFileNames, file => file.Name != "client");
-        Assert.Contains(receiver.ErrorLines, line => line.Contains("is refused", StringComparison.Ordinal));
+        Assert.Contains(receiver.ErrorLines, line => line.Contains("Rejected '", StringComparison.Ordinal));
     }
 
-    /// <summary>A start, a piece of a file, which is often the one that is waited for, or anything.</summary>
+    /// <summary>Creates a start message, a data message with a plausible sequence number, or random bytes.</summary>
     private static byte[] CreateRandomDatagram(SeededRandom random)
     {
         string[] names = ["x", "y", "x | y", "..", "/x", "", "d/x", "ж", new string('n', 300)];
@@ -154,8 +154,7 @@ public sealed class FileReceiverTests : IDisposable
     }
 
     /// <summary>
-    /// Sends a message and waits for its answer, sending again where the system dropped one of them. Answers to what
-    /// was asked before may come, too, when that was sent again.
+    /// Resends a message until the expected response arrives. Late responses to earlier messages are skipped.
     /// </summary>
     private static async Task ResendUntilExpectedResponseAsync(Socket socket, string message, string expected)
     {
@@ -181,12 +180,12 @@ public sealed class FileReceiverTests : IDisposable
             }
             catch (OperationCanceledException) when (!TestContext.Current.CancellationToken.IsCancellationRequested)
             {
-                // It may be lost where the machine does too much else.
+                // A busy machine can drop datagrams, so retry.
             }
         }
 
         Assert.Fail(
-            $"'{message}' was never answered by '{expected}', but by: {string.Join(", ", unexpectedResponses)}"
+            $"Expected '{expected}' in response to '{message}', but received: {string.Join(", ", unexpectedResponses)}"
         );
     }
 }

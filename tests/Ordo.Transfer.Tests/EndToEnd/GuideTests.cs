@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Ordo.Transfer.Tests.EndToEnd;
 
-/// <summary>What the guide tells a reader to type works, typed in a shell in the order of the page.</summary>
+/// <summary>Runs the guide's commands in order and checks their results.</summary>
 [Tier(TestTier.Integration)]
 public sealed class GuideTests : IAsyncLifetime
 {

@@ -9,7 +9,7 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Tests.EndToEnd;
 
-/// <summary>A receiver of the classic protocol in this process, on a port that the system chooses.</summary>
+/// <summary>An in-process stop-and-wait receiver on an ephemeral port.</summary>
 internal sealed class StopAndWaitReceiverFixture : IReceiverReporter, IDisposable
 {
     private readonly UdpSocket _udpSocket = UdpSocket.Open(new IPEndPoint(IPAddress.Loopback, 0));
@@ -30,13 +30,10 @@ internal sealed class StopAndWaitReceiverFixture : IReceiverReporter, IDisposabl
 
     public IPEndPoint LocalEndPoint => _udpSocket.LocalEndPoint;
 
-    /// <summary>Files that stand: what they were to be called, and what they are called.</summary>
     public ConcurrentQueue<(string RequestedName, string Name)> StoredFileNames { get; } = new();
 
-    /// <summary>What was told beside.</summary>
     public ConcurrentQueue<string> ErrorLines { get; } = new();
 
-    /// <summary>Sends a file to it.</summary>
     public StopAndWaitSenderAction SendFileToReceiver(string path, string name)
     {
         using var port = UdpSocket.Open(new IPEndPoint(IPAddress.Loopback, 0));

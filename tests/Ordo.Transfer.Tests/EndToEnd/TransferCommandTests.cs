@@ -6,9 +6,7 @@ using System.Text;
 
 namespace Ordo.Transfer.Tests.EndToEnd;
 
-/// <summary>
-/// The verbs as processes, with a client and a server that were written from the description of the protocol.
-/// </summary>
+/// <summary>Tests the commands as processes, including against an independent Python client and server.</summary>
 [Tier(TestTier.Integration)]
 public sealed class TransferCommandTests : IDisposable
 {
@@ -49,7 +47,7 @@ public sealed class TransferCommandTests : IDisposable
         Assert.Equal(["File name is: f0", " Total size is: 0"], output.Skip(2).Take(2));
         Assert.StartsWith("File download complete", output[4], StringComparison.Ordinal);
         Assert.Contains("Size of the data sent until now: 1016, file_size = 5000", output);
-        Assert.Contains("'a | b' is there already: the new file is 'a | b.1'.", output);
+        Assert.Contains("Stored the file as 'a | b.1' because 'a | b' already exists.", output);
     }
 
     [Fact]
@@ -142,7 +140,7 @@ public sealed class TransferCommandTests : IDisposable
                 || !await TrySendAndAwaitResponseAsync(client, "d | 1 | x")
             )
             {
-                // A machine that was away for three seconds has lost the session, and it begins anew.
+                // The session expires if the machine stalls for three seconds, so start again.
             }
         }
 
@@ -178,8 +176,8 @@ public sealed class TransferCommandTests : IDisposable
         Assert.SkipWhen(OperatingSystem.IsWindows(), "needs ulimit");
         var port = AllocatePort();
 
-        // As on a file system of small files: a write beyond is an error, and no signal. Without W^X the runtime makes
-        // no large file of its own.
+        // With SIGXFSZ ignored, ulimit simulates a file system's size limit. W^X is disabled because the runtime would
+        // otherwise map a file that exceeds the limit.
         await using var receiver = TestChildProcess.StartShellCommand(
             _sourceFolder.Path,
             $"trap '' XFSZ; ulimit -f 2048; DOTNET_EnableWriteXorExecute=0 exec ./ordo transfer receive {port} --dir '{_destinationFolder.Path}' --classic"
@@ -196,7 +194,9 @@ public sealed class TransferCommandTests : IDisposable
         {
             Assert.Contains(
                 "'large' from 127.0.0.1:",
-                await receiver.WaitForErrorLineAsync(line => line.Contains("is not stored", StringComparison.Ordinal)),
+                await receiver.WaitForErrorLineAsync(line =>
+                    line.Contains("Failed to store", StringComparison.Ordinal)
+                ),
                 StringComparison.Ordinal
             );
         }
@@ -214,8 +214,8 @@ public sealed class TransferCommandTests : IDisposable
     [Fact]
     public async Task Exceeding_the_file_size_limit_fails_only_that_fast_mode_file()
     {
-        // The limit of the shell stands for that of the file system: the system answers with the same error once the
-        // signal is ignored. The runtime would map a file that is larger.
+        // With SIGXFSZ ignored, ulimit simulates a file system's size limit. W^X is disabled because the runtime would
+        // otherwise map a file that exceeds the limit.
         var port = AllocatePort();
         await using var receiver = TestChildProcess.StartShellCommand(
             _destinationFolder.Path,
@@ -231,7 +231,7 @@ public sealed class TransferCommandTests : IDisposable
         );
         var (exitCode, output, errors) = await sender.WaitForResultAsync();
         Assert.Equal(1, exitCode);
-        Assert.Contains("cannot be written there", Assert.Single(errors), StringComparison.Ordinal);
+        Assert.Contains("the file cannot be written", Assert.Single(errors), StringComparison.Ordinal);
         Assert.Contains("'small'", output[^1], StringComparison.Ordinal);
         Assert.Equal(File.ReadAllBytes(_sourceFolder["small"]), File.ReadAllBytes(_destinationFolder["small"]));
     }
@@ -249,7 +249,7 @@ public sealed class TransferCommandTests : IDisposable
         Assert.Equal(5, output.Count(line => line == "Start message was sent to the server"));
         Assert.Equal(4, output.Count(line => line == "Timeout happend. I will retry to connect again..."));
         Assert.Equal("Server is malfunctioning, this program will be terminated.", output[^1]);
-        Assert.Contains("does not answer", Assert.Single(errors), StringComparison.Ordinal);
+        Assert.Contains("did not respond", Assert.Single(errors), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -265,7 +265,7 @@ public sealed class TransferCommandTests : IDisposable
             "--classic",
             "--json"
         );
-        await receiver.WaitForErrorLineAsync(line => line.Contains("Ctrl-C ends it", StringComparison.Ordinal));
+        await receiver.WaitForErrorLineAsync(line => line.Contains("Ctrl-C to stop", StringComparison.Ordinal));
         await using var sender = TransferProcessLauncher.StartTransferCommand(
             "send",
             $"127.0.0.1:{port}",
@@ -297,7 +297,7 @@ public sealed class TransferCommandTests : IDisposable
             "99",
             "--json"
         );
-        await receiver.WaitForErrorLineAsync(line => line.Contains("Ctrl-C ends it", StringComparison.Ordinal));
+        await receiver.WaitForErrorLineAsync(line => line.Contains("Ctrl-C to stop", StringComparison.Ordinal));
         await using var sender = TransferProcessLauncher.StartTransferCommand(
             "send",
             $"127.0.0.1:{port}",
@@ -326,7 +326,7 @@ public sealed class TransferCommandTests : IDisposable
         );
         (exitCode, output, errors) = await senderWithoutReceiver.WaitForResultAsync();
         Assert.Equal(1, exitCode);
-        Assert.Contains("does not answer", Assert.Single(errors), StringComparison.Ordinal);
+        Assert.Contains("did not respond", Assert.Single(errors), StringComparison.Ordinal);
         Assert.Contains("\"name\":\"small\",\"error\":", Assert.Single(output), StringComparison.Ordinal);
     }
 
@@ -340,21 +340,21 @@ public sealed class TransferCommandTests : IDisposable
         await AssertCommandFailsAsync(1, "is taken", "receive", port);
         await AssertCommandFailsAsync(
             1,
-            "there can be no directory",
+            "Cannot create or open the directory",
             "receive",
             AllocatePort(),
             "--dir",
             _sourceFolder["file/inbox"]
         );
-        await AssertCommandFailsAsync(1, "there is no file 'missing'", "send", "127.0.0.1:9", "missing");
+        await AssertCommandFailsAsync(1, "File not found: 'missing'", "send", "127.0.0.1:9", "missing");
         Directory.CreateDirectory(_sourceFolder["empty"]);
-        await AssertCommandFailsAsync(1, "there is no file in", "send", "127.0.0.1:9", _sourceFolder["empty"]);
-        await AssertCommandFailsAsync(2, "--dir must name a folder", "receive", AllocatePort(), "--dir", "");
+        await AssertCommandFailsAsync(1, "contains no files", "send", "127.0.0.1:9", _sourceFolder["empty"]);
+        await AssertCommandFailsAsync(2, "--dir must not be empty", "receive", AllocatePort(), "--dir", "");
         await AssertCommandFailsAsync(2, "would send to itself", "relay", port, $"127.0.0.1:{port}");
-        await AssertCommandFailsAsync(2, "put --all before several files", "send", "127.0.0.1:9", "a", "b", "c");
+        await AssertCommandFailsAsync(2, "Use --all to send several files", "send", "127.0.0.1:9", "a", "b", "c");
         await AssertCommandFailsAsync(
             2,
-            "it leads to another folder",
+            "the names '.' and '..' are not allowed",
             "send",
             "127.0.0.1:9",
             _sourceFolder["file"],

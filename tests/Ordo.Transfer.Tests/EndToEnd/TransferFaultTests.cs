@@ -88,7 +88,7 @@ public sealed class TransferFaultTests : IAsyncDisposable
                 "1000000"
             )
         );
-        await relay.WaitForErrorLineAsync(line => line.Contains("Ctrl-C ends it", StringComparison.Ordinal));
+        await relay.WaitForErrorLineAsync(line => line.Contains("Ctrl-C to stop", StringComparison.Ordinal));
         var sender = StartSender(_relayPort, "--timeout", SenderTimeoutSecondsArgument);
         await Eventually.TrueAsync("a part of the file is stored", () =>
             new DirectoryInfo(_inboxFolder.Path).EnumerateFiles().Any(file => file.Length > 0)

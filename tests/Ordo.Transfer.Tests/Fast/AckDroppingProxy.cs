@@ -5,9 +5,8 @@ using Ordo.Transfer.Core.Wire;
 namespace Ordo.Transfer.Tests.Fast;
 
 /// <summary>
-/// Stands between a sender and a receiver. Until it is mended no acknowledgement passes, so that the sender hears of
-/// nothing that is stored; then the session is declared to be gone, as after a break that the sender has not waited
-/// for.
+/// Simulates an outage by dropping all acknowledgments, so that the sender cannot know which files were stored. The
+/// outage ends with an UnknownSession datagram, which forces a new session.
 /// </summary>
 internal sealed class AckDroppingProxy : IDisposable
 {
@@ -29,7 +28,6 @@ internal sealed class AckDroppingProxy : IDisposable
 
     public IPEndPoint LocalEndPoint => (IPEndPoint)_senderSideSocket.LocalEndPoint!;
 
-    /// <summary>Ends the session, and lets everything pass from then on.</summary>
     public void EndSessionAndStopDroppingAcks() => _shouldForwardAcks = true;
 
     public void Dispose()

@@ -9,7 +9,7 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Tests.Fast;
 
-/// <summary>A receiver on a free port of this machine, with its thread.</summary>
+/// <summary>Runs a receiver on a loopback port in its own thread.</summary>
 internal sealed class FastReceiverFixture : IReceiverReporter, IDisposable
 {
     private readonly UdpSocket _udpSocket;

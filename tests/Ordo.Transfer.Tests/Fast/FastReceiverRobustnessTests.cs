@@ -10,7 +10,7 @@ using Ordo.Transfer.Storage;
 
 namespace Ordo.Transfer.Tests.Fast;
 
-/// <summary>What strangers can do to a receiver: nothing that others notice.</summary>
+/// <summary>Checks that malicious traffic cannot crash a receiver or exhaust its resources.</summary>
 public sealed class FastReceiverRobustnessTests : IDisposable
 {
     private readonly RecordingUdpSocket _udpSocket = new();
@@ -286,7 +286,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
         _receiver.Dispose();
         Assert.True(
             _storedFileCount > 0 && _rejectionCount > 0,
-            $"{_storedFileCount} files were stored and {_rejectionCount} refused: it goes no deeper."
+            $"Expected both stored and rejected files, but got {_storedFileCount} and {_rejectionCount}."
         );
         Assert.Equal(
             ["here", "there"],
@@ -330,7 +330,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
 
             if (datagram.Length >= DatagramHeader.EncodedSize)
             {
-                // Half of them say that they belong to the session, and have the checksum that shows them undamaged.
+                // Use a valid checksum, and the real session ID half of the time, to reach the frame parser.
                 new DatagramHeader(
                     (DatagramKind)(0xC0 + random.Next(8)),
                     random.NextBool(0.5) ? sessionId : random.NextUInt64(),
@@ -348,8 +348,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
     }
 
     /// <summary>
-    /// Sends a stream in pieces of any size, some twice, some never and some out of their order, with what else a frame
-    /// has at random.
+    /// Sends a stream in random chunks, with loss, duplication, reordering and occasional invalid header fields.
     /// </summary>
     private void SendInRandomChunks(ushort port, ulong sessionId, byte[] stream, SeededRandom random)
     {
@@ -378,7 +377,6 @@ public sealed class FastReceiverRobustnessTests : IDisposable
         }
     }
 
-    /// <summary>Counts what is told of refusals and of files that are stored.</summary>
     private sealed class FakeReceiverReporter(Action onError, Action? onStored = null) : IReceiverReporter
     {
         public void OnReady() { }
@@ -479,7 +477,6 @@ public sealed class FastReceiverRobustnessTests : IDisposable
         }
     }
 
-    /// <summary>The records of a file without content.</summary>
     private static byte[] CreateEmptyFileRecords()
     {
         var records = new ByteWriter();

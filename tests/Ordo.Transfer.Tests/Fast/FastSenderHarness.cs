@@ -6,7 +6,7 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Tests.Fast;
 
-/// <summary>A sender on a port of its own. What it tells of its progress can be waited for.</summary>
+/// <summary>Runs a sender on its own socket, and lets tests wait for its progress.</summary>
 internal sealed class FastSenderHarness : ISenderReporter, IDisposable
 {
     private readonly CancellationTokenSource _stopTokenSource = new();
@@ -35,10 +35,9 @@ internal sealed class FastSenderHarness : ISenderReporter, IDisposable
         _sendLoop = new FastSendLoop(_udpSocket, to.ToPeerEndPoint(), items, options, this);
     }
 
-    /// <summary>After how many acknowledged bytes it counts as under way.</summary>
     public long ProgressThresholdBytes { get; }
 
-    /// <summary>Ends when it is.</summary>
+    /// <summary>Completes when <see cref="ProgressThresholdBytes"/> bytes of a file are acknowledged.</summary>
     public Task ProgressThresholdReachedTask => _progressThresholdSignal.Task;
 
     public FileSendStatusTracker PerFileSendResults => _sendLoop.Results;

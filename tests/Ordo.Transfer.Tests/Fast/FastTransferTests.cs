@@ -107,7 +107,7 @@ public sealed class FastTransferTests
             new SendItem(path, name),
             new SendItem(path, "good")
         );
-        Assert.Contains("refuses", results.GetError(0), StringComparison.Ordinal);
+        Assert.Contains("rejected", results.GetError(0), StringComparison.Ordinal);
         directories.AssertSameContent("file", "good");
         Assert.Equal(
             ["good"],
@@ -267,7 +267,7 @@ public sealed class FastTransferTests
             idleTimeout: TimeSpan.FromMilliseconds(400)
         );
         Assert.Contains(
-            "nobody answers",
+            "the receiver did not respond",
             Assert.Throws<CommandException>(sender.Run).Message,
             StringComparison.Ordinal
         );

@@ -10,13 +10,10 @@ using Ordo.Transfer.Storage;
 
 namespace Ordo.Transfer.Tests.Fast;
 
-/// <summary>
-/// The files of a session of one sender, with their thread, and no network before them: records go into the stream,
-/// replies come out.
-/// </summary>
+/// <summary>Runs a file worker without a network. Tests write records and read the replies.</summary>
 internal sealed class IncomingFileWorkerHarness : IReceiverReporter, IDisposable
 {
-    /// <summary>How long anything may take: the machine does much else.</summary>
+    /// <summary>The timeout is generous because the test machine may be busy.</summary>
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(1);
 
     private readonly StreamRingBuffer _recordStreamBuffer = new(1 << 20);
@@ -43,14 +40,12 @@ internal sealed class IncomingFileWorkerHarness : IReceiverReporter, IDisposable
 
     public ConcurrentQueue<string> ErrorLines { get; } = new();
 
-    /// <summary>Is called when a file is stored.</summary>
     public Action FileStoredCallback { get; init; } = () => { };
 
     public bool IsWorkerFaulted => _worker.IsFaulted;
 
     public static byte[] ComputeDigest(byte[] content) => SHA256.HashData(content);
 
-    /// <summary>The next thing that the receiver says.</summary>
     public FileReply ReadReply() =>
         _repliesFromWorker.TryTake(
             out var reply,
@@ -58,9 +53,9 @@ internal sealed class IncomingFileWorkerHarness : IReceiverReporter, IDisposable
             TestContext.Current.CancellationToken
         )
             ? reply
-            : throw new TimeoutException("The receiver says nothing.");
+            : throw new TimeoutException("The worker did not reply in time.");
 
-    /// <summary>Sends a file after its offer.</summary>
+    /// <summary>Writes the begin, content and end records of a file that was already offered.</summary>
     public void WriteFileContentRecords(int fileIndex, byte[] content)
     {
         RecordWriter.Write(new BeginFileRecord(fileIndex, StartOffset: 0));
@@ -68,8 +63,7 @@ internal sealed class IncomingFileWorkerHarness : IReceiverReporter, IDisposable
         RecordWriter.WriteEndFile(ComputeDigest(content));
     }
 
-    /// <summary>Waits until it has ended by itself.</summary>
-    public void WaitForWorkerExit() => Assert.True(_workerThread.Join(WaitTimeout), "It does not end.");
+    public void WaitForWorkerExit() => Assert.True(_workerThread.Join(WaitTimeout), "The worker did not exit.");
 
     public void OnReady() { }
 

@@ -5,7 +5,7 @@ using Ordo.Transfer.Storage;
 
 namespace Ordo.Transfer.Tests.Fast;
 
-/// <summary>What the records of a session make of the directory.</summary>
+/// <summary>Tests how the worker stores the files in a stream of records.</summary>
 public sealed class IncomingFileWorkerTests : IDisposable
 {
     private static readonly byte[] FileContent = [.. Enumerable.Range(0, 100).Select(i => (byte)i)];
@@ -79,8 +79,10 @@ public sealed class IncomingFileWorkerTests : IDisposable
         Directory.Delete(_tempFolder["gone"]);
         using var session = new IncomingFileWorkerHarness(inbox);
         session.RecordWriter.Write(new FileOffer(0, "a", FileContent.Length, 0));
-        Assert.Equal("its directory is not there", session.ReadReply().NameSuffixOrReason);
-        Assert.Contains(session.ErrorLines, line => line.Contains("not there any more", StringComparison.Ordinal));
+        Assert.Equal("the target directory is unavailable", session.ReadReply().NameSuffixOrReason);
+        Assert.Contains(session.ErrorLines, line =>
+            line.Contains("cannot access the target directory", StringComparison.Ordinal)
+        );
     }
 
     [Fact]

@@ -2,7 +2,7 @@ using Ordo.Transfer.Sending;
 
 namespace Ordo.Transfer.Tests.Fast;
 
-/// <summary>What the sender has not heard of when the network breaks is stored once.</summary>
+/// <summary>Checks that files are stored only once even if their confirmations are lost.</summary>
 public sealed class NetworkOutageTests : IDisposable
 {
     private const int FileCount = 400;
@@ -34,7 +34,7 @@ public sealed class NetworkOutageTests : IDisposable
 
     private static Task WaitForSomeStoredFilesAsync(FastReceiverFixture receiver)
     {
-        const int MinStoredFiles = 40; // Half of what the first datagrams of a session bring.
+        const int MinStoredFiles = 40; // About half of the files that fit in the initial congestion window.
         return Eventually.TrueAsync("some files are stored", () => receiver.StoredFileNames.Count >= MinStoredFiles);
     }
 

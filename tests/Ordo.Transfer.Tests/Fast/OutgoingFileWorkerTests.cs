@@ -6,12 +6,12 @@ using Ordo.Transfer.Sending.Fast;
 
 namespace Ordo.Transfer.Tests.Fast;
 
-/// <summary>The records that a sender makes of its files, while others change them.</summary>
+/// <summary>Tests the records that the worker writes when files change or sessions restart.</summary>
 public sealed class OutgoingFileWorkerTests : IDisposable
 {
     /// <summary>
-    /// A file of which the stream holds a small part only, so that its reader is held up in its midst; too small to
-    /// wait for the receiver's word.
+    /// Larger than the stream buffer, so that the worker blocks partway through the file. Too small to be resumable, so
+    /// that the worker does not wait for a reply.
     /// </summary>
     private const int FileSize = (int)FileOffer.MinResumableSize - 1;
 
@@ -62,7 +62,7 @@ public sealed class OutgoingFileWorkerTests : IDisposable
 
         Assert.Equal(RecordKind.EndSession, ReadRecord().Kind);
         Assert.Equal(
-            "it is being changed while it is sent; send it again when it is at rest",
+            "the file changed during both attempts. Retry when it is no longer being modified.",
             _sendResults.GetError(0)
         );
     }
@@ -137,12 +137,11 @@ public sealed class OutgoingFileWorkerTests : IDisposable
         Assert.True(BeginFileRecord.TryRead(body, out var beginRecord));
         Assert.Equal(5, beginRecord.StartOffset);
         Assert.Equal(RecordKind.EndSession, ReadRecord().Kind);
-        Assert.Contains("there is no file", _sendResults.GetError(0), StringComparison.Ordinal);
+        Assert.Contains("File not found", _sendResults.GetError(0), StringComparison.Ordinal);
     }
 
     /// <summary>
-    /// Writes into the file. Its time is set too, since the clock of a file system may stand still for some
-    /// milliseconds.
+    /// Modifies the file and advances its timestamp explicitly, because file system clocks are coarse.
     /// </summary>
     private void ModifyFile()
     {

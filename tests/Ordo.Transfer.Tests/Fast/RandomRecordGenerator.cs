@@ -5,12 +5,12 @@ using Ordo.Transfer.Core.Records;
 namespace Ordo.Transfer.Tests.Fast;
 
 /// <summary>
-/// Streams of records as a sender could write them that is wrong here and there: most records are right, so that what
-/// follows them is read, too.
+/// Generates record streams with occasional errors. Most records are valid, so that the receiver also processes the
+/// later ones.
 /// </summary>
 internal sealed class RandomRecordGenerator(SeededRandom random)
 {
-    /// <summary>Names of files, some of which are none.</summary>
+    /// <summary>A mix of valid and invalid names.</summary>
     public static readonly string[] CandidateFileNames =
     [
         "a",
@@ -42,8 +42,6 @@ internal sealed class RandomRecordGenerator(SeededRandom random)
     private readonly ByteWriter _recordStreamWriter = new();
     private readonly ByteWriter _recordBodyWriter = new();
 
-    /// <summary>A stream.</summary>
-    /// <param name="fileCount">How many files it speaks of.</param>
     public byte[] GenerateRecordStream(int fileCount)
     {
         _recordStreamWriter.Clear();
@@ -98,7 +96,7 @@ internal sealed class RandomRecordGenerator(SeededRandom random)
         AddRecord(random.NextBool(0.9) ? RecordKind.EndFile : RecordKind.AbortFile);
     }
 
-    /// <summary>A record that has no place here, with any body.</summary>
+    /// <summary>Adds a record with a random kind and body.</summary>
     private void AddRandomRecord()
     {
         ReplaceRecordBody(() =>

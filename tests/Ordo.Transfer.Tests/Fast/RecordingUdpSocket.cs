@@ -4,7 +4,7 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Tests.Fast;
 
-/// <summary>A port that keeps what is sent instead of sending it.</summary>
+/// <summary>A socket that records outgoing datagrams instead of sending them.</summary>
 internal sealed class RecordingUdpSocket() : UdpSocket(CreateBoundSocket(new IPEndPoint(IPAddress.Loopback, 0)))
 {
     public List<(PeerEndPoint To, byte[] Datagram)> SentDatagrams { get; } = [];

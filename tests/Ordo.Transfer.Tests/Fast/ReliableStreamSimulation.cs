@@ -53,13 +53,10 @@ internal sealed class ReliableStreamSimulation
             )
         );
 
-    /// <summary>How often something was due.</summary>
     public int StepCount { get; private set; }
 
-    /// <summary>Whether each byte was placed.</summary>
     public bool HasReceivedAllBytes => Array.TrueForAll(_receivedFlagByOffset, isReceived => isReceived);
 
-    /// <summary>Runs until the stream is whole, or the time is over.</summary>
     public Instant RunUntilDoneOrTimeout(Instant now, TimeSpan timeout)
     {
         var end = now + timeout;
@@ -71,7 +68,6 @@ internal sealed class ReliableStreamSimulation
         return now;
     }
 
-    /// <summary>Runs up to an instant.</summary>
     public Instant RunUntil(Instant now, Instant end)
     {
         for (; now < end; now = Instant.Min(end, Instant.Max(now + TimeSpan.FromMicroseconds(1), NextEventTime)))

@@ -2,7 +2,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Transfer.Tests.Fast;
 
-/// <summary>The stream of the fast mode over paths that lose, delay, double and reorder, in simulated time.</summary>
+/// <summary>Tests the fast-mode stream with loss, delay, duplication and reordering in simulated time.</summary>
 public sealed class ReliableStreamTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan SimulationTimeout = TimeSpan.FromMinutes(10);
@@ -59,8 +59,8 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
     }
 
     /// <summary>
-    /// Packets use up all numbers of the window before time tells which of the first are lost; when the timer tells it
-    /// nothing is on the way that would be answered.
+    /// The sender exhausts its packet window before the loss timer fires. By then, no packet is in flight to trigger
+    /// another acknowledgment.
     /// </summary>
     [Theory]
     [InlineData(2)]
@@ -103,10 +103,7 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
         Assert.InRange(stream.StepCount, 1, 2_000);
     }
 
-    /// <summary>
-    /// A sender that is patient asks a receiver that is away, with whatever is there to be sent, and goes on when it is
-    /// back.
-    /// </summary>
+    /// <summary>The sender must keep probing during the outage, whether or not it has pending data.</summary>
     [Theory]
     [InlineData(1_163, 20_000_000)]
     [InlineData(1_383, 20_000_000)]
@@ -164,7 +161,9 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
         Assert.InRange(utilization, 0.7, 1);
     }
 
-    /// <summary>Jain's index: 1 when all have the same, 1/n when one has all.</summary>
+    /// <summary>
+    /// Jain's fairness index is 1 for equal shares, and 1/n if one of n streams gets all the bandwidth.
+    /// </summary>
     [Theory]
     [InlineData(20, 1)]
     [InlineData(20, 0.5)]

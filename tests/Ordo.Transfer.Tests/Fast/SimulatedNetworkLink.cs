@@ -2,18 +2,10 @@ using Ordo.Primitives;
 
 namespace Ordo.Transfer.Tests.Fast;
 
-/// <summary>
-/// What a path does to datagrams, the same in both directions but for the rate and the queue, which only the way to the
-/// receiver has.
-/// </summary>
-/// <param name="OneWayDelay">The time one way.</param>
-/// <param name="LossProbability">The part that is lost at random, 0 to 1.</param>
-/// <param name="Jitter">
-/// Up to this much is added to the delay of each datagram, so that they overtake each other.
-/// </param>
-/// <param name="BottleneckBytesPerMicrosecond">Bytes per microsecond that pass the narrowest link; 0 has no such limit.</param>
-/// <param name="MaxQueuedBytes">Bytes that may wait there.</param>
-/// <param name="DuplicateProbability">The part that arrives twice.</param>
+/// <summary>The properties of a simulated path. The rate and queue limits apply only toward the receiver.</summary>
+/// <param name="Jitter">The maximum random delay added to each datagram, which causes reordering.</param>
+/// <param name="BottleneckBytesPerMicrosecond">The rate limit, or 0 for no limit.</param>
+/// <param name="MaxQueuedBytes">The queue capacity at the bottleneck.</param>
 internal sealed record NetworkConditions(
     TimeSpan OneWayDelay,
     double LossProbability = 0,
@@ -23,19 +15,16 @@ internal sealed record NetworkConditions(
     double DuplicateProbability = 0
 )
 {
-    /// <summary>
-    /// The part that is held back, 0 to 1, and how long: rare ones that come so late that they count as lost.
-    /// </summary>
+    /// <summary>An occasional extra delay that makes a datagram appear lost.</summary>
     public (double Probability, TimeSpan Delay) DelaySpike { get; init; }
 
-    /// <summary>When nothing passes at all.</summary>
+    /// <summary>The periods during which all datagrams are dropped.</summary>
     public IReadOnlyList<(Instant From, Instant To)> Outages { get; init; } = [];
 
-    /// <summary>Whether nothing passes now.</summary>
     public bool IsInOutage(Instant now) => Outages.Any(outage => now >= outage.From && now < outage.To);
 }
 
-/// <summary>One direction of a path, from a seed: takes datagrams and says when they arrive.</summary>
+/// <summary>Simulates one direction of a path deterministically.</summary>
 internal sealed class SimulatedNetworkLink(NetworkConditions path, SeededRandom random, bool isBottleneck)
 {
     private readonly PriorityQueue<(Action<Instant> OnArrival, Instant ArrivalTime), (long, long)> _inFlightDatagrams =
@@ -43,17 +32,14 @@ internal sealed class SimulatedNetworkLink(NetworkConditions path, SeededRandom 
     private Instant _bottleneckBusyUntil = Instant.DistantPast;
     private long _nextDatagramSequenceNumber;
 
-    /// <summary>The bytes that have passed the narrow link.</summary>
+    /// <summary>The number of bytes that have passed the bottleneck.</summary>
     public long TransmittedBytes { get; private set; }
 
     /// <summary>When the next datagram arrives.</summary>
     public Instant NextArrivalTime =>
         _inFlightDatagrams.TryPeek(out var next, out _) ? next.ArrivalTime : Instant.DistantFuture;
 
-    /// <summary>Sends a datagram.</summary>
-    /// <param name="size">Its bytes.</param>
-    /// <param name="onArrival">What happens when it arrives.</param>
-    /// <param name="now">The present.</param>
+    /// <summary>Schedules a callback for each copy of the datagram that arrives.</summary>
     public void Send(int size, Action<Instant> onArrival, Instant now)
     {
         if (path.IsInOutage(now))
@@ -92,7 +78,6 @@ internal sealed class SimulatedNetworkLink(NetworkConditions path, SeededRandom 
         }
     }
 
-    /// <summary>Lets arrive what is due.</summary>
     public void DeliverDueDatagrams(Instant now)
     {
         while (_inFlightDatagrams.TryPeek(out var next, out _) && next.ArrivalTime <= now)

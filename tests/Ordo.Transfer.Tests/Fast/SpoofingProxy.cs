@@ -6,8 +6,8 @@ using Ordo.Transfer.Udp;
 namespace Ordo.Transfer.Tests.Fast;
 
 /// <summary>
-/// Stands between a sender and a receiver, hears everything and passes it on, and before each datagram of the sender
-/// says to him what it likes in the receiver's name.
+/// An on-path attacker that forwards all traffic, and injects a forged response before forwarding each of the sender's
+/// datagrams.
 /// </summary>
 internal sealed class SpoofingProxy : IDisposable
 {
@@ -21,9 +21,8 @@ internal sealed class SpoofingProxy : IDisposable
     private PeerEndPoint _senderPeer;
     private volatile bool _isStopped;
 
-    /// <summary>Begins to meddle.</summary>
-    /// <param name="receiver">The receiver.</param>
-    /// <param name="forgeResponse">What is said when the sender sends a datagram; null says nothing.</param>
+    /// <summary>Starts the proxy.</summary>
+    /// <param name="forgeResponse">Returns the forged response to a datagram, or null to inject nothing.</param>
     public SpoofingProxy(IPEndPoint receiver, Func<DatagramHeader, byte[], byte[]?> forgeResponse)
     {
         (_receiverPeer, _responseForger) = (receiver.ToPeerEndPoint(), forgeResponse);
@@ -33,7 +32,6 @@ internal sealed class SpoofingProxy : IDisposable
 
     public IPEndPoint LocalEndPoint => _senderSideUdpPort.LocalEndPoint;
 
-    /// <summary>A datagram of any kind that bears no seal.</summary>
     public static byte[] CreateUnauthenticatedDatagram(
         DatagramKind kind,
         ulong sessionId,

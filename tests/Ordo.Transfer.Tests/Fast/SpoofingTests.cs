@@ -6,7 +6,9 @@ using Ordo.Transfer.Sending;
 
 namespace Ordo.Transfer.Tests.Fast;
 
-/// <summary>What somebody can do who hears both sides and speaks in the receiver's name, but has no key.</summary>
+/// <summary>
+/// Tests the sender against an on-path attacker that impersonates the receiver without knowing the key.
+/// </summary>
 public sealed class SpoofingTests : IDisposable
 {
     private readonly TransferDirectories _directories = new();

@@ -2,9 +2,7 @@ using System.Security.Cryptography;
 
 namespace Ordo.Transfer.Tests.Fast;
 
-/// <summary>
-/// Two directories of a test, one to send from and one to receive into, removed with everything in them.
-/// </summary>
+/// <summary>Temporary source and destination directories, which are deleted on disposal.</summary>
 internal sealed class TransferDirectories : IDisposable
 {
     private readonly string _rootPath = Directory.CreateTempSubdirectory("ordo-transfer-").FullName;

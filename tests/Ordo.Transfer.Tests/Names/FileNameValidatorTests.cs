@@ -2,7 +2,6 @@ using Ordo.Transfer.Core.Names;
 
 namespace Ordo.Transfer.Tests.Names;
 
-/// <summary>What a stranger may call a file.</summary>
 public sealed class FileNameValidatorTests
 {
     [Theory]

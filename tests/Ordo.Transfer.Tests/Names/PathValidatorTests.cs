@@ -2,7 +2,6 @@ using Ordo.Transfer.Core.Names;
 
 namespace Ordo.Transfer.Tests.Names;
 
-/// <summary>What a stranger may call a file in a folder.</summary>
 public sealed class PathValidatorTests
 {
     [Theory]

@@ -7,7 +7,7 @@ using Ordo.Transfer.Tests.Fast;
 
 namespace Ordo.Transfer.Tests.Receiving;
 
-/// <summary>Files of the fast mode that are not stored are told, each by its name.</summary>
+/// <summary>Checks that the receiver reports each failed fast-mode file by name.</summary>
 public sealed class FileFailureReportingTests : IDisposable
 {
     private readonly TransferDirectories _directories = new();

@@ -5,9 +5,7 @@ using Ordo.Transfer.Tests.Fast;
 
 namespace Ordo.Transfer.Tests.Receiving;
 
-/// <summary>
-/// The start of a classic file is one datagram, which anybody can send in another's name: it must cost nobody anything.
-/// </summary>
+/// <summary>Start messages can be forged, so they must not reserve disk space or destroy data.</summary>
 public sealed class ForgedStartMessageTests : IDisposable
 {
     private readonly TransferDirectories _directories = new();

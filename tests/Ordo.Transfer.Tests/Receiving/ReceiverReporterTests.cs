@@ -6,10 +6,7 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Tests.Receiving;
 
-/// <summary>
-/// What a receiver prints: the lines of the published server for classic files, one for each file of the fast mode, one
-/// of JSON for each file that is stored or given up.
-/// </summary>
+/// <summary>Tests the receiver's text and JSON output.</summary>
 public sealed class ReceiverReporterTests
 {
     private static readonly PeerEndPoint SenderPeer = new(0x7F00_0001, 5000);
@@ -39,7 +36,7 @@ public sealed class ReceiverReporterTests
             "File download complete=========================================================",
             JoinLines(
                 "File download complete=========================================================",
-                "'a' is there already: the new file is 'a.1'."
+                "Stored the file as 'a.1' because 'a' already exists."
             ),
         ];
         Assert.Equal(expected, _outputLines);
@@ -52,9 +49,9 @@ public sealed class ReceiverReporterTests
         var reporter = new TextReceiverReporter(_outputLines.Add, _errorLines.Add);
         reporter.OnFileStored(SenderPeer, "x/a", "x/a", 5, isFastMode: true);
         reporter.OnFileStored(SenderPeer, "a\u001b[2J", "a\u001b[2J.1", 5, isFastMode: true);
-        Assert.Equal($"'x/a' is received: 5 bytes from {SenderIpAddress}:5000.", _outputLines[0]);
+        Assert.Equal($"Received 'x/a' (5 bytes) from {SenderIpAddress}:5000.", _outputLines[0]);
         Assert.Equal(2, _outputLines.Count);
-        Assert.EndsWith(" already.", _outputLines[1], StringComparison.Ordinal);
+        Assert.EndsWith(" already exists.", _outputLines[1], StringComparison.Ordinal);
         Assert.DoesNotContain('\u001b', _outputLines[1]);
     }
 
@@ -81,7 +78,7 @@ public sealed class ReceiverReporterTests
             $$"""{"event":"rejected","name":"a","size":5,"from":"{{SenderIpAddress}}:5000","reason":"so it is"}""",
             _outputLines[0]
         );
-        Assert.Equal(3, _errorLines.Count); // Of senders that have gone the session tells.
+        Assert.Equal(3, _errorLines.Count); // Interrupted files produce no warning of their own.
     }
 
     [Fact]

@@ -9,8 +9,8 @@ using Ordo.Transfer.Tests.Fast;
 namespace Ordo.Transfer.Tests.Receiving;
 
 /// <summary>
-/// Classic senders have the room that those of the fast mode leave; not the other way round, since anybody can begin a
-/// classic file in another's name.
+/// Fast-mode sessions count toward the stop-and-wait limit. The reverse does not apply, because stop-and-wait sessions
+/// can be forged.
 /// </summary>
 public sealed class SessionLimitTests : IDisposable
 {
@@ -42,7 +42,7 @@ public sealed class SessionLimitTests : IDisposable
         await SendDatagramAsync(stopAndWaitClient, "s | 0 | b | 5");
         await SendDatagramAsync(stopAndWaitClient, "s | 0 | b | 05");
 
-        // The first is not answered; the second is of a sender who hears more where he goes on.
+        // The first start message is ignored. The second offers fast mode, so it is acknowledged despite the limit.
         Assert.Equal(
             "a | 1 | 01024",
             Encoding.ASCII.GetString(

@@ -9,9 +9,7 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Tests.Sending;
 
-/// <summary>
-/// What the verb does with several files of which some cannot be sent, with receivers of either kind.
-/// </summary>
+/// <summary>Tests batches in which some files fail, with both protocols.</summary>
 public sealed class FileSenderTests : IDisposable
 {
     private readonly TransferDirectories _directories = new();
@@ -49,7 +47,7 @@ public sealed class FileSenderTests : IDisposable
     {
         using var receiver = new StopAndWaitReceiverFixture(new InboxOptions(_directories.DestinationDirectoryPath));
         Assert.Equal(
-            "there is no file 'missing'.",
+            "File not found: 'missing'.",
             RunSenderAndGetFailureMessage(
                 receiver.LocalEndPoint,
                 isStopAndWait,
@@ -79,7 +77,7 @@ public sealed class FileSenderTests : IDisposable
             RunSender(receiver.LocalEndPoint, isStopAndWait, output, stop.Token, CreateRandomFileItem("a"), large)
         );
         Assert.Equal(
-            $"stopped; {(isStopAndWait ? 1 : 0)} of 2 files are stored, send the same again to go on.",
+            $"Stopped after {(isStopAndWait ? 1 : 0)} of 2 files. Send the remaining files to continue.",
             failure.Message
         );
         Assert.Equal(CommandException.FailureExitCode, failure.ExitCode);
@@ -90,7 +88,7 @@ public sealed class FileSenderTests : IDisposable
     {
         using var receiver = new FastReceiverFixture(_directories.DestinationDirectoryPath);
         Assert.Equal(
-            "there is no file 'missing'.",
+            "File not found: 'missing'.",
             RunSenderAndGetFailureMessage(receiver.LocalEndPoint, isStopAndWait: false, MissingFileItem)
         );
         Assert.Empty(GetOutputLines());
@@ -101,7 +99,7 @@ public sealed class FileSenderTests : IDisposable
     {
         using var receiver = new StopAndWaitReceiverFixture(new InboxOptions(_directories.DestinationDirectoryPath));
         Assert.Contains(
-            "2 of the files are called 'same'",
+            "2 files are named 'same'",
             RunSenderAndGetFailureMessage(
                 receiver.LocalEndPoint,
                 isStopAndWait: true,
@@ -118,7 +116,7 @@ public sealed class FileSenderTests : IDisposable
     public void Stops_after_the_first_file_if_the_receiver_never_responds()
     {
         Assert.Contains(
-            $"'{CreateRandomFileItem("a").LocalPath}' is not sent",
+            $"Failed to send '{CreateRandomFileItem("a").LocalPath}'",
             RunSenderAndGetFailureMessage(
                 new IPEndPoint(IPAddress.Loopback, 9),
                 isStopAndWait: true,
@@ -137,7 +135,7 @@ public sealed class FileSenderTests : IDisposable
         );
         var large = new SendItem(_directories.CreateRandomSourceFile("large", 1_001), "large");
         Assert.Contains(
-            "'" + large.LocalPath + "' is not sent",
+            $"Failed to send '{large.LocalPath}'",
             RunSenderAndGetFailureMessage(
                 receiver.LocalEndPoint,
                 isStopAndWait: true,
@@ -159,7 +157,7 @@ public sealed class FileSenderTests : IDisposable
         RunSender(receiver.LocalEndPoint, isStopAndWait: false, item);
         _directories.AssertSameContent("a", item.RemoteName);
         Assert.Contains(
-            "too long a name for the classic protocol",
+            "too long for the stop-and-wait protocol",
             RunSenderAndGetFailureMessage(receiver.LocalEndPoint, isStopAndWait: true, item),
             StringComparison.Ordinal
         );
@@ -205,7 +203,7 @@ public sealed class FileSenderTests : IDisposable
         sender.Run(items, isStopAndWait, new FastSendOptions(to.ToString()), stop);
     }
 
-    /// <summary>Stops the sender that prints a line.</summary>
+    /// <summary>Cancels the sender when it prints a line with the given prefix.</summary>
     private sealed class CancelOnLineWriter(string linePrefix, CancellationTokenSource stop) : StringWriter
     {
         public override void WriteLine(string? value)

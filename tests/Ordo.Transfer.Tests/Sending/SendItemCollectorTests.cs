@@ -31,7 +31,7 @@ public sealed class SendItemCollectorTests : IDisposable
     {
         Directory.CreateDirectory(_sourceFolder["empty/in/it"]);
         Assert.Equal(
-            $"there is no file in '{_sourceFolder["empty"]}': put one there, or leave the folder out.",
+            $"The directory '{_sourceFolder["empty"]}' contains no files to send.",
             CollectAndGetFailureMessage([_sourceFolder["empty"]], all)
         );
     }
@@ -41,7 +41,7 @@ public sealed class SendItemCollectorTests : IDisposable
     {
         var folder = CreateFolderWithFiles("many", "1", "2", "3");
         Assert.Contains(
-            "these are 3 files, and one session takes 2",
+            "Found 3 files, but the limit per session is 2",
             Assert
                 .Throws<CommandException>(() => SendItemCollector.FromArguments([folder], all: true, maxFiles: 2))
                 .Message,
@@ -53,7 +53,7 @@ public sealed class SendItemCollectorTests : IDisposable
     [Fact]
     public void Skips_special_files_in_folders_and_rejects_them_as_arguments()
     {
-        Assert.SkipUnless(OperatingSystem.IsLinux(), "the type of a file is asked of Linux");
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "needs statx");
         var folder = CreateFolderWithFiles("mixed", "file");
         File.CreateSymbolicLink(_sourceFolder["mixed/link"], _sourceFolder["mixed/file"]);
         using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
@@ -67,12 +67,12 @@ public sealed class SendItemCollectorTests : IDisposable
             Assert.Single(SendItemCollector.FromArguments([_sourceFolder["mixed/link"]], all: false)).LocalPath
         );
         Assert.StartsWith(
-            $"'{_sourceFolder["mixed/socket"]}' is no regular file",
+            $"'{_sourceFolder["mixed/socket"]}' is not a regular file",
             CollectAndGetFailureMessage([_sourceFolder["mixed/socket"]], all: false),
             StringComparison.Ordinal
         );
         Assert.StartsWith(
-            "'/dev/null' is no regular file",
+            "'/dev/null' is not a regular file",
             CollectAndGetFailureMessage(["/dev/null"], all: true),
             StringComparison.Ordinal
         );
@@ -81,9 +81,9 @@ public sealed class SendItemCollectorTests : IDisposable
     [Fact]
     public void Rejects_a_missing_file()
     {
-        Assert.Equal("there is no file ''.", CollectAndGetFailureMessage([""], all: false));
+        Assert.Equal("File not found: ''.", CollectAndGetFailureMessage([""], all: false));
         Assert.Equal(
-            $"there is no file '{_sourceFolder["missing"]}'.",
+            $"File not found: '{_sourceFolder["missing"]}'.",
             CollectAndGetFailureMessage([_sourceFolder["missing"]], all: true)
         );
     }

@@ -2,7 +2,6 @@ using Ordo.Transfer.Sending;
 
 namespace Ordo.Transfer.Tests.Sending;
 
-/// <summary>Files that are not what they seem.</summary>
 public sealed class SourceFileTests
 {
     [Fact]
@@ -11,7 +10,7 @@ public sealed class SourceFileTests
         const string UnknownSizePath = "/proc/cpuinfo";
         Assert.SkipUnless(File.Exists(UnknownSizePath), "needs /proc");
         Assert.Equal(
-            $"the system does not tell the size of '{UnknownSizePath}': copy it, and send the copy.",
+            $"Cannot determine the size of '{UnknownSizePath}'. Copy the file, and send the copy.",
             Assert.Throws<SourceFileException>(() => SourceFile.Open(UnknownSizePath)).Message
         );
     }

@@ -4,19 +4,13 @@ using Ordo.Transfer.Core.StopAndWait;
 
 namespace Ordo.Transfer.Tests.StopAndWait;
 
-/// <summary>
-/// A sender and a receiver in memory, with a link between them that loses, doubles and delays a fifth of the datagrams
-/// each way, so that they overtake each other, and a clock that jumps from event to event. After
-/// <see cref="MaxLossesWithoutProgress"/> losses without progress it loses none until there is some: five in a row end a transfer, as
-/// they should, and two once the file stands.
-/// </summary>
+/// <summary>Simulates a transfer over a link that drops, duplicates and delays 20% of the datagrams.</summary>
+/// <remarks>Consecutive losses are limited, because the protocol is expected to fail after five of them.</remarks>
 internal sealed class LossyTransferSimulation
 {
     private const int MaxLossesWithoutProgress = StopAndWaitSender.MaxTransmissionsPerMessage - 1;
 
-    /// <summary>
-    /// The receiver answers for one second after the end: the second transmission from then on must find an answer.
-    /// </summary>
+    /// <summary>A finished session lasts only one second, which allows just one retransmission.</summary>
     private const int MaxLossesAfterFileStored = 1;
 
     private const double FaultProbability = 0.2;
@@ -25,7 +19,7 @@ internal sealed class LossyTransferSimulation
     private static readonly PeerEndPoint ReceiverPeer = new(2, 7600);
     private static readonly TimeSpan LinkDelay = TimeSpan.FromMilliseconds(1);
 
-    /// <summary>There and back it stays below the time after which a message is sent again.</summary>
+    /// <summary>Keeps the round-trip time below the retransmission timeout.</summary>
     private static readonly TimeSpan MaxExtraDelay = TimeSpan.FromMilliseconds(200);
 
     private readonly SeededRandom _random;
@@ -53,7 +47,7 @@ internal sealed class LossyTransferSimulation
 
     private bool IsFileStored => ReceiverHarness.StoredFiles.Count > 0;
 
-    /// <summary>Runs until the sender is done, and what is underway has arrived.</summary>
+    /// <summary>Runs until the sender has finished and no datagrams are in flight.</summary>
     public StopAndWaitSenderAction Run()
     {
         var action = ExecuteSenderAction(_sender.RequestStartMessageSend(ReceiverHarness.Now));

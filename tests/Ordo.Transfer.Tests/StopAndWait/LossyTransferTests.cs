@@ -4,17 +4,12 @@ using Ordo.Transfer.Core.StopAndWait;
 
 namespace Ordo.Transfer.Tests.StopAndWait;
 
-/// <summary>
-/// Sender and receiver of the classic protocol over a link that loses, doubles, delays and reorders a fifth of the
-/// datagrams both ways.
-/// </summary>
+/// <summary>Tests stop-and-wait transfers with simulated loss, duplication, delay and reordering.</summary>
 public sealed class LossyTransferTests
 {
     private const int DataMessageHeaderBytes = 8;
 
-    /// <summary>
-    /// Sizes around one datagram and around two, of which the header takes <see cref="DataMessageHeaderBytes"/> bytes.
-    /// </summary>
+    /// <summary>Includes sizes near the payload capacity of one and two datagrams.</summary>
     public static TheoryData<int> FileSizes =>
         [
             0,
@@ -65,8 +60,8 @@ public sealed class LossyTransferTests
     }
 
     /// <summary>
-    /// A file of few messages may come twice: when all of them are late, nothing tells their second transmission from a
-    /// client that sends it again.
+    /// Runs a transfer and checks the content. A small file may be stored twice, because late duplicates of all its
+    /// messages look like a new transfer.
     /// </summary>
     private static void SimulateAndAssertFileIntact(ulong seed, byte[] content, int bufferSize)
     {

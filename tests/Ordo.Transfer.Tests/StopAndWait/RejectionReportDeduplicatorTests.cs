@@ -4,7 +4,6 @@ using Ordo.Transfer.Core.StopAndWait;
 
 namespace Ordo.Transfer.Tests.StopAndWait;
 
-/// <summary>A start that is refused is told of once, however often its client repeats it.</summary>
 public sealed class RejectionReportDeduplicatorTests
 {
     private readonly RejectionReportDeduplicator _rejections = new();

@@ -4,7 +4,6 @@ using Ordo.Transfer.Core.StopAndWait;
 
 namespace Ordo.Transfer.Tests.StopAndWait;
 
-/// <summary>The datagrams of the classic protocol.</summary>
 public sealed class StopAndWaitCodecTests
 {
     [Theory]

@@ -5,7 +5,7 @@ using Ordo.Transfer.Core.StopAndWait;
 
 namespace Ordo.Transfer.Tests.StopAndWait;
 
-/// <summary>Any datagrams at all, from anybody, with any time between.</summary>
+/// <summary>Feeds random datagrams to both state machines.</summary>
 public sealed class StopAndWaitFuzzTests
 {
     private const int IterationCount = 50_000;
@@ -122,7 +122,7 @@ public sealed class StopAndWaitFuzzTests
         Assert.NotEqual(0, completedCount);
     }
 
-    /// <summary>What a server answers to the message that is on its way.</summary>
+    /// <summary>Creates an acknowledgment for the sender's outstanding message.</summary>
     private static byte[] CreateValidAck(StopAndWaitSender sender, SeededRandom random)
     {
         var size = random.NextInRange(20, 2000);

@@ -5,7 +5,7 @@ using Ordo.Transfer.Core.StopAndWait;
 
 namespace Ordo.Transfer.Tests.StopAndWait;
 
-/// <summary>What a receiver of the classic protocol does, kept in memory, with a clock that the test moves.</summary>
+/// <summary>Hosts a stop-and-wait receiver with in-memory I/O and a manual clock.</summary>
 internal sealed class StopAndWaitReceiverHarness : IStopAndWaitReceiverEffects
 {
     private readonly Dictionary<long, (string Name, MemoryStream Bytes)> _openFiles = [];
@@ -18,32 +18,25 @@ internal sealed class StopAndWaitReceiverHarness : IStopAndWaitReceiverEffects
 
     public Instant Now { get; private set; } = new(1_000_000);
 
-    /// <summary>Answers that nobody has taken yet.</summary>
     public Queue<(PeerEndPoint To, byte[] Datagram)> SentDatagrams { get; } = new();
 
-    /// <summary>Files that stand.</summary>
     public List<(string Name, byte[] Bytes)> StoredFiles { get; } = [];
 
-    /// <summary>What was told, in order.</summary>
     public List<StopAndWaitSessionEvent> SessionEvents { get; } = [];
 
     /// <summary>Files that are neither finished nor dropped.</summary>
     public int OpenFileCount => _openFiles.Count;
 
-    /// <summary>How many starts found no room.</summary>
     public int SessionLimitRejectionCount { get; private set; }
 
     public int UnknownPeerDatagramCount { get; private set; }
 
-    /// <summary>Whether the disk answers at once.</summary>
     public bool AutoCompletesFileWrites { get; set; } = true;
 
-    /// <summary>Whether the disk has room for more bytes in its queue.</summary>
     public bool HasWriteQueueCapacity { get; set; } = true;
 
     public Func<StopAndWaitStartMessage, bool> AcceptFilePredicate { get; set; } = _ => true;
 
-    /// <summary>Hands a message to the machine.</summary>
     public void DeliverDatagram(PeerEndPoint from, string message) =>
         DeliverDatagram(from, Encoding.UTF8.GetBytes(message));
 
@@ -56,7 +49,7 @@ internal sealed class StopAndWaitReceiverHarness : IStopAndWaitReceiverEffects
         }
     }
 
-    /// <summary>Lets time pass, with all that is due meanwhile.</summary>
+    /// <summary>Advances the clock and fires all timers that become due.</summary>
     public void AdvanceTime(TimeSpan duration) => AdvanceTimeTo(Now + duration);
 
     public void AdvanceTimeTo(Instant end)
@@ -71,7 +64,6 @@ internal sealed class StopAndWaitReceiverHarness : IStopAndWaitReceiverEffects
         Receiver.Tick(Now);
     }
 
-    /// <summary>The disk has finished what it was to finish.</summary>
     public void CompletePendingFileWrites()
     {
         while (_sessionIdsAwaitingFileWrite.TryDequeue(out var sessionId))
@@ -85,7 +77,7 @@ internal sealed class StopAndWaitReceiverHarness : IStopAndWaitReceiverEffects
         }
     }
 
-    /// <summary>The disk fails with every file.</summary>
+    /// <summary>Simulates a disk error for every open file.</summary>
     public void FailOpenFiles()
     {
         foreach (var sessionId in _openFiles.Keys.ToList())
@@ -95,7 +87,7 @@ internal sealed class StopAndWaitReceiverHarness : IStopAndWaitReceiverEffects
         }
     }
 
-    /// <summary>The answers since this was asked last, as text.</summary>
+    /// <summary>Removes the queued responses and returns them as text.</summary>
     public string[] DrainResponses()
     {
         var responses = SentDatagrams.Select(response => Encoding.UTF8.GetString(response.Datagram)).ToArray();
@@ -131,7 +123,7 @@ internal sealed class StopAndWaitReceiverHarness : IStopAndWaitReceiverEffects
     void IStopAndWaitReceiverEffects.FinishFile(long sessionId) => _sessionIdsAwaitingFileWrite.Enqueue(sessionId);
 
     void IStopAndWaitReceiverEffects.DiscardFile(long sessionId) =>
-        Assert.True(_openFiles.Remove(sessionId), "It drops what there is not.");
+        Assert.True(_openFiles.Remove(sessionId), "The receiver discarded a file that is not open.");
 
     void IStopAndWaitReceiverEffects.ReportSessionEvent(
         StopAndWaitSessionEvent sessionEvent,

@@ -3,7 +3,6 @@ using Ordo.Transfer.Core.StopAndWait;
 
 namespace Ordo.Transfer.Tests.StopAndWait;
 
-/// <summary>The sessions of the receiving half.</summary>
 public sealed class StopAndWaitReceiverTests
 {
     private static readonly PeerEndPoint ClientA = new(1, 5000);

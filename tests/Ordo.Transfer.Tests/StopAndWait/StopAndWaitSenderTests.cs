@@ -5,7 +5,6 @@ using Ordo.Transfer.Core.StopAndWait;
 
 namespace Ordo.Transfer.Tests.StopAndWait;
 
-/// <summary>The sending half of the classic protocol.</summary>
 public sealed class StopAndWaitSenderTests
 {
     private static readonly PeerEndPoint ReceiverPeer = new(2, 7600);

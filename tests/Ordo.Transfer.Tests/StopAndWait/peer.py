@@ -1,4 +1,4 @@
-"""A client and a server of the classic file transfer, written from its published description with the standard library alone.
+"""An independent stop-and-wait client and server. See systems/Ordo.Transfer/docs/PROTOCOL.md.
 
 peer.py client HOST:PORT FILE NAME    sends a file
 peer.py server PORT DIRECTORY         receives files until its input ends
@@ -9,12 +9,12 @@ import socket
 import sys
 
 DELIMITER = b" | "
-MAX_ATTEMPTS = 60  # The published clients try five times; here a machine may have other things to do for some seconds.
+MAX_ATTEMPTS = 60  # The protocol specifies five attempts, but a busy test machine can stall for longer.
 ACK_TIMEOUT_SECONDS = 0.5
 
 
 def exchange(sock, server, message, expected):
-    """Sends a message until its acknowledgement comes; gives the fields behind the number. Acknowledgements of what was repeated before may come late."""
+    """Resends a message until it is acknowledged, and returns the fields after the sequence number."""
     for _ in range(MAX_ATTEMPTS):
         sock.sendto(message, server)
         try:

@@ -3,7 +3,6 @@ using Ordo.Transfer.Storage;
 
 namespace Ordo.Transfer.Tests.Storage;
 
-/// <summary>The thread that writes received files.</summary>
 public sealed class BackgroundFileWriterTests : IDisposable
 {
     private readonly TemporaryFolder _tempFolder = new();
@@ -123,7 +122,7 @@ public sealed class BackgroundFileWriterTests : IDisposable
             resumeWriter.Wait
         );
         Assert.True(writer.TryBeginFile(0, "first"));
-        writer.FinishFile(0, "first"); // The thread goes no further than to answer for it.
+        writer.FinishFile(0, "first"); // The writer thread blocks when it reports this result.
         var nextSessionId = 1L;
         while (writer.TryBeginFile(nextSessionId, "a"))
         {

@@ -2,7 +2,6 @@ using Ordo.Transfer.Storage;
 
 namespace Ordo.Transfer.Tests.Storage;
 
-/// <summary>The directory of received files.</summary>
 public sealed class InboxTests : IDisposable
 {
     private readonly TemporaryFolder _tempFolder = new();
@@ -184,14 +183,14 @@ public sealed class InboxTests : IDisposable
         File.WriteAllText(_tempFolder["a"], "abc");
         var destination = Path.Combine(OtherFileSystemPath, $"ordo-transfer-{Guid.NewGuid():N}");
         Assert.Contains(
-            "another file system",
+            "not on the same file system",
             Assert
                 .Throws<IOException>(() => AtomicRename.TryMoveWithoutOverwrite(_tempFolder["a"], destination))
                 .Message,
             StringComparison.Ordinal
         );
         Assert.Contains(
-            "another file system",
+            "not on the same file system",
             Assert.Throws<IOException>(() => AtomicRename.Replace(_tempFolder["a"], destination)).Message,
             StringComparison.Ordinal
         );
@@ -214,13 +213,13 @@ public sealed class InboxTests : IDisposable
         var inbox = OpenInbox(new InboxOptions(_tempFolder.Path) { MaxFileSize = 100 });
         Assert.True(inbox.TryReserveDiskSpace(100, out _));
         Assert.False(inbox.TryReserveDiskSpace(101, out var sizeError));
-        Assert.Equal("it has 101 bytes, allowed are 100", sizeError);
+        Assert.Equal("the file has 101 bytes, but the limit is 100", sizeError);
 
         var freeSpace = new DriveInfo(_tempFolder.Path).AvailableFreeSpace;
         var noMarginInbox = OpenInbox(new InboxOptions(_tempFolder.Path) { MinFreeSpace = 0 });
         Assert.True(noMarginInbox.TryReserveDiskSpace(freeSpace / 2, out var error), error);
         Assert.False(noMarginInbox.TryReserveDiskSpace(freeSpace, out error));
-        Assert.Contains("the disk has no room", error, StringComparison.Ordinal);
+        Assert.Contains("not enough disk space", error, StringComparison.Ordinal);
         noMarginInbox.ReleaseDiskReservation(freeSpace / 2);
         Assert.True(noMarginInbox.TryReserveDiskSpace(freeSpace / 2, out error), error);
     }
@@ -251,6 +250,6 @@ public sealed class InboxTests : IDisposable
         Directory.Delete(_tempFolder["gone"]);
         Assert.False(inbox.DiskSpaceTracker.TryReserve(1, existingBytes: 0, out var error, out var senderMessage));
         Assert.NotEmpty(error);
-        Assert.Equal("its directory is not there", senderMessage);
+        Assert.Equal("the target directory is unavailable", senderMessage);
     }
 }

@@ -5,7 +5,7 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Tests.Udp;
 
-/// <summary>Both kinds of port, over the loopback.</summary>
+/// <summary>Tests the batching and portable sockets over loopback.</summary>
 public sealed class UdpSocketTests
 {
     private static readonly IPEndPoint EphemeralLoopbackEndPoint = new(IPAddress.Loopback, 0);

@@ -5,7 +5,7 @@ using Ordo.Workers.Core.Arithmetic;
 
 namespace Ordo.Workers.Tests.Arithmetic;
 
-/// <summary>Numbers as text, and their common divisors.</summary>
+/// <summary>Tests integer parsing and greatest common divisors.</summary>
 public sealed class IntegerParserTests
 {
     [Theory]

@@ -4,7 +4,7 @@ using Ordo.Workers.Core.Arithmetic;
 
 namespace Ordo.Workers.Tests.Arithmetic;
 
-/// <summary>The arithmetic below the tests for primality, against <see cref="BigInteger"/>.</summary>
+/// <summary>Compares the arithmetic that the primality tests use with <see cref="BigInteger"/>.</summary>
 public sealed class MontgomeryArithmeticTests
 {
     private static readonly BigInteger MontgomeryRadix = BigInteger.One << 64;

@@ -5,12 +5,10 @@ using Ordo.Workers.Core.Arithmetic;
 
 namespace Ordo.Workers.Tests.Arithmetic;
 
-/// <summary>Primality of numbers up to 64 bit and of larger ones.</summary>
 public sealed class PrimalityTests
 {
     /// <summary>
-    /// The first twelve primes as bases are proven up to 3.18 · 10²³ (Sorenson and Webster 2015): another proven set
-    /// beside the one in use.
+    /// An independent set of bases. The first twelve primes suffice up to 3.18 · 10²³ (Sorenson and Webster 2015).
     /// </summary>
     private static readonly ulong[] ReferenceMillerRabinBases = [2, 3, 5, 7, 11, 13, 17, 19, 23, 29, 31, 37];
 

@@ -4,8 +4,8 @@ using Ordo.Workers.Core.Arithmetic;
 namespace Ordo.Workers.Tests.Arithmetic;
 
 /// <summary>
-/// Composite numbers that one test or another takes for primes. That they do shows that the parts test what their names
-/// say.
+/// Tests composite numbers that pass individual primality tests. Matching the published lists of such numbers shows
+/// that each algorithm is implemented exactly.
 /// </summary>
 public sealed class PseudoprimeTests
 {
@@ -102,8 +102,10 @@ public sealed class PseudoprimeTests
         Assert.All(table, number => Assert.False(Primality.IsPrime(number)));
     }
 
+    // Each number is the smallest strong pseudoprime to the first baseCount primes (Jaeschke 1993; Jiang and Deng
+    // 2014).
     [Theory]
-    [InlineData(1373653UL, 2)] // ψ₂ … ψ₁₁: the smallest numbers that are strong pseudoprimes to the first so many primes (Jaeschke 1993; Jiang and Deng 2014)
+    [InlineData(1373653UL, 2)]
     [InlineData(25326001UL, 3)]
     [InlineData(3215031751UL, 4)]
     [InlineData(2152302898747UL, 5)]

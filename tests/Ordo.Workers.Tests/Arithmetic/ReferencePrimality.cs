@@ -1,12 +1,9 @@
 namespace Ordo.Workers.Tests.Arithmetic;
 
-/// <summary>
-/// The primes up to a limit as Eratosthenes finds them: a second opinion that shares nothing with the tests of the
-/// product.
-/// </summary>
+/// <summary>Simple reference algorithms that share no code with the implementation under test.</summary>
 internal static class ReferencePrimality
 {
-    /// <summary>For each number up to the limit whether it is prime.</summary>
+    /// <summary>Runs the sieve of Eratosthenes. Element n of the result is true if n is prime.</summary>
     public static bool[] SieveUpTo(int limit)
     {
         var isPrime = new bool[limit + 1];
@@ -22,7 +19,6 @@ internal static class ReferencePrimality
         return isPrime;
     }
 
-    /// <summary>Whether a number is prime, by dividing it by everything up to its square root.</summary>
     public static bool IsPrimeByTrialDivision(uint number)
     {
         if (number < 4)

@@ -2,9 +2,8 @@ using Ordo.CommandLine;
 
 namespace Ordo.Workers.Tests.EndToEnd;
 
-/// <summary>Addresses of this machine.</summary>
 internal static class FreeAddress
 {
-    /// <summary>One on which nobody listens.</summary>
+    /// <summary>Returns a loopback address with an unused port.</summary>
     public static HostAndPort Allocate() => new("127.0.0.1", TestPortAllocator.AllocateTcp());
 }

@@ -5,7 +5,7 @@ using Ordo.Workers.Core.Framing;
 
 namespace Ordo.Workers.Tests.Framing;
 
-/// <summary>Answers as a server writes them.</summary>
+/// <summary>Tests the response formats and the binary framing.</summary>
 public sealed class PrimeProtocolTests
 {
     [Theory]

@@ -8,16 +8,13 @@ using Ordo.Workers.Core.Framing;
 
 namespace Ordo.Workers.Tests.Framing;
 
-/// <summary>Where a number ends on a connection.</summary>
 public sealed partial class TextFramingTests
 {
     private static readonly Instant StartTime = new(1_000_000);
 
     private readonly TextFraming _framing = new();
 
-    /// <summary>
-    /// Text as clients and madmen send it: digits, signs, white space, long runs, and any byte at all.
-    /// </summary>
+    /// <summary>Generates a mix of digits, signs, white space, long tokens and arbitrary bytes.</summary>
     private static Arbitrary<string> RandomTextGenerator { get; } =
         Gen.OneOf(
                 Gen.Elements(
@@ -104,7 +101,8 @@ public sealed partial class TextFramingTests
             _framing.AppendBytes(chunk, StartTime);
         }
 
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, chunk.Length - 1); // The runtime may allocate a little of its own.
+        // The runtime itself may allocate a little.
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, chunk.Length - 1);
         FeedText("\n", StartTime);
         Assert.Equal([null], DequeueAllNumbers());
     }
@@ -158,7 +156,7 @@ public sealed partial class TextFramingTests
             .CheckWithTestSeed();
     }
 
-    /// <summary>The rule once more, in the words of the framework.</summary>
+    /// <summary>Parses a token independently of the code under test.</summary>
     private static long? ParseExpectedNumber(string token) =>
         token.Length <= TextFraming.MaxTokenLength
         && IntegerRegex().IsMatch(token)

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace Ordo.Workers.Tests.Grpc;
 
-/// <summary>Somebody who types a line when the test says so.</summary>
+/// <summary>Console input that blocks until the test enters a line.</summary>
 internal sealed class FakeConsoleInput : TextReader
 {
     private readonly Lock _lock = new();
@@ -11,7 +11,6 @@ internal sealed class FakeConsoleInput : TextReader
     private int _enteredLineCount;
     private int _readCallCount;
 
-    /// <summary>Types a line; the reader waits for it.</summary>
     public void EnterLine(string line)
     {
         lock (_lock)
@@ -23,12 +22,9 @@ internal sealed class FakeConsoleInput : TextReader
         _pendingInputLines.Add(line);
     }
 
-    /// <summary>No line follows.</summary>
     public void SignalEndOfInput() => _pendingInputLines.CompleteAdding();
 
-    /// <summary>
-    /// Completes when the reader asks for the line behind all that were typed: it has answered those.
-    /// </summary>
+    /// <summary>Completes when the client has processed all entered lines and tries to read another.</summary>
     public Task WaitUntilAllLinesProcessedAsync()
     {
         lock (_lock)

@@ -5,10 +5,7 @@ using Ordo.Workers.Tests.EndToEnd;
 
 namespace Ordo.Workers.Tests.Grpc;
 
-/// <summary>
-/// Our server and our client with programs of python3-grpcio that others could have written against the spec
-/// (grpc_peer.py).
-/// </summary>
+/// <summary>Tests the server and the client against independent Python implementations in grpc_peer.py.</summary>
 [Tier(TestTier.Integration)]
 public sealed class GrpcPythonInteropTests
 {

@@ -7,7 +7,7 @@ using Ordo.Workers.Tests.EndToEnd;
 
 namespace Ordo.Workers.Tests.Grpc;
 
-/// <summary>The two verbs as processes.</summary>
+/// <summary>Tests the <c>grpc</c> and <c>grpc-client</c> commands as processes.</summary>
 [Tier(TestTier.Integration)]
 public sealed class GrpcServerCommandTests
 {
@@ -40,7 +40,7 @@ public sealed class GrpcServerCommandTests
         await client.WaitForOutputLineAsync(line => line == "14567 is not prime");
         Assert.Equal(0, await client.InterruptAndWaitAsync());
 
-        // Whether the next prompt stood there already is the race of whoever presses the keys.
+        // The signal races with the next prompt, so that prompt is not checked.
         Assert.Equal(
             [">2 is prime", "10 is not prime", "5555 is not prime", "14567 is not prime"],
             client.OutputLines.Take(4)
@@ -88,7 +88,7 @@ public sealed class GrpcServerCommandTests
         var (server, address) = await StartServerProcessAsync();
         await using var _ = server;
         Assert.Equal(
-            (1, $"ordo: {address} is taken: stop what listens there, or choose another port."),
+            (1, $"ordo: {address} is taken. Stop the process using it, or choose another port."),
             await RunCliExpectingErrorAsync("grpc", $"{address.Port}")
         );
     }
@@ -96,7 +96,7 @@ public sealed class GrpcServerCommandTests
     [Fact]
     public async Task Non_local_host_prints_a_one_line_error()
     {
-        // TEST-NET-1 (RFC 5737) is nobody's.
+        // TEST-NET-1 (RFC 5737) is reserved, so this address is never local.
         var (code, line) = await RunCliExpectingErrorAsync(
             "grpc",
             $"{TestPortAllocator.AllocateTcp()}",

@@ -19,13 +19,11 @@ internal sealed class GrpcServerFixture : IAsyncDisposable
         ClientChannel = GrpcChannel.ForAddress(address.ToUri());
     }
 
-    /// <summary>Where it listens.</summary>
     public HostAndPort Address { get; }
 
-    /// <summary>The way to it.</summary>
     public GrpcChannel ClientChannel { get; }
 
-    /// <summary>Starts one on a free port.</summary>
+    /// <summary>Starts a server on a free port.</summary>
     public static Task<GrpcServerFixture> StartAsync() =>
         TestSetup.RetryOnSetupFailureAsync(async () =>
         {
@@ -39,7 +37,7 @@ internal sealed class GrpcServerFixture : IAsyncDisposable
             }
         });
 
-    /// <summary>Starts one on this port.</summary>
+    /// <summary>Starts a server on the given port.</summary>
     public static async Task<GrpcServerFixture> StartAsync(HostAndPort address)
     {
         var listenAddress = new IPEndPoint(IPAddress.Loopback, address.Port);
@@ -53,7 +51,7 @@ internal sealed class GrpcServerFixture : IAsyncDisposable
         );
     }
 
-    /// <summary>Ends the server; the channel stays.</summary>
+    /// <summary>Stops the server and leaves the channel open.</summary>
     public Task StopServerAsync() => _serverShutdownTask ??= _server.DisposeAsync().AsTask();
 
     /// <inheritdoc/>

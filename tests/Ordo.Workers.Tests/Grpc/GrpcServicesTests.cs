@@ -8,7 +8,7 @@ using Ordo.Workers.Grpc.Legacy;
 
 namespace Ordo.Workers.Tests.Grpc;
 
-/// <summary>The three services over the wire.</summary>
+/// <summary>Tests the gRPC services over a real connection.</summary>
 public sealed class GrpcServicesTests : IAsyncLifetime
 {
     private GrpcServerFixture _server = null!;
@@ -123,7 +123,7 @@ public sealed class GrpcServicesTests : IAsyncLifetime
         await slow.RequestStream.WriteAsync(new isprime_input { Num = 7 }, TestCancellationToken);
         Assert.Equal("7 is prime", await ReadResponseAsync(slow));
 
-        // This one asks and never reads: it fills its windows, and waits.
+        // This stream sends without reading, so it stalls when its flow control windows are full.
         using var floodChannel = GrpcChannel.ForAddress(_server.Address.ToUri());
         using var unread = OpenIsPrimeCall(floodChannel);
         using var stopFlood = CancellationTokenSource.CreateLinkedTokenSource(TestCancellationToken);
@@ -173,7 +173,7 @@ public sealed class GrpcServicesTests : IAsyncLifetime
         }
         catch (RpcException)
         {
-            // It has asked for long enough.
+            // The test has canceled the flood.
         }
     }
 

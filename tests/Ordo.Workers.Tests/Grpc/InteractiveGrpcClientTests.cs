@@ -8,7 +8,6 @@ using Ordo.Workers.Tests.EndToEnd;
 
 namespace Ordo.Workers.Tests.Grpc;
 
-/// <summary>The interactive client.</summary>
 public sealed class InteractiveGrpcClientTests
 {
     private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
@@ -56,9 +55,9 @@ public sealed class InteractiveGrpcClientTests
         string[] invalidLines = ["isprime 2 x", "isprime 2147483648", "hello"];
         string[] expectedErrors =
         [
-            "'x' is no whole number from -2147483648 to 2147483647",
-            "'2147483648' is no whole number from -2147483648 to 2147483647",
-            "There is: reverse <text>, split <text>, isprime <number> …, exit",
+            "'x' is not an integer from -2147483648 to 2147483647.",
+            "'2147483648' is not an integer from -2147483648 to 2147483647.",
+            "Unknown command. Use reverse <text>, split <text>, isprime <number> … or exit.",
         ];
         Assert.Equivalent(
             (false, ">>>>7 is prime\n>Shutting down\n", expectedErrors),

@@ -2,7 +2,7 @@ using Ordo.Workers.Core.Lines;
 
 namespace Ordo.Workers.Tests.Grpc;
 
-/// <summary>Lines of the client, and texts as it shows them.</summary>
+/// <summary>Tests how the gRPC client parses its input and quotes its output.</summary>
 public sealed class PromptCommandParserTests
 {
     [Theory]

@@ -1,4 +1,6 @@
-"""Peers of the gRPC services, written from the assignment: a client of both interfaces, and a server of the first. The arguments are the role and where. What is seen goes out as lines of JSON."""
+"""Independent clients and a server for the gRPC services. Results are printed as lines of JSON.
+Usage: grpc_peer.py client|combined|shutdown|server HOST:PORT
+"""
 import json
 import os
 import signal
@@ -13,11 +15,11 @@ TIMEOUT_SECONDS = 30
 
 
 def generate_stubs(name, folder):
-    """Stubs of a proto file that stands beside this program."""
+    """Generates and imports the stubs of a proto file in this script's directory."""
     here = os.path.dirname(os.path.abspath(__file__))
     module = name.removesuffix(".proto")
     if protoc.main(["protoc", f"-I{here}", f"--python_out={folder}", f"--grpc_python_out={folder}", name]) != 0:
-        sys.exit(f"no stubs of {name}")
+        sys.exit(f"Cannot generate the stubs of {name}.")
     sys.path.insert(0, folder)
     return __import__(f"{module}_pb2"), __import__(f"{module}_pb2_grpc")
 

@@ -5,7 +5,7 @@ using Ordo.Workers.Tests.EndToEnd;
 
 namespace Ordo.Workers.Tests.Tcp;
 
-/// <summary>The client against servers in plain Python, and against none.</summary>
+/// <summary>Tests the client against Python servers, Ordo's server and an unreachable address.</summary>
 public sealed class PrimeClientTests
 {
     internal static readonly string[] ExpectedOutputForDefaultNumbers =

@@ -11,8 +11,8 @@ namespace Ordo.Workers.Tests.Tcp;
 internal sealed class PrimeServerFixture : IAsyncDisposable
 {
     /// <summary>
-    /// The bar is a second; a machine with much else to do may take longer, but less than a server that waits for its
-    /// client.
+    /// A server normally stops within a second. This allows for a busy machine, but is shorter than the send timeout,
+    /// so a server that waits for its clients still fails the test.
     /// </summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(20);
 
@@ -39,13 +39,10 @@ internal sealed class PrimeServerFixture : IAsyncDisposable
         );
     }
 
-    /// <summary>Where it listens.</summary>
     public IPEndPoint Address { get; }
 
-    /// <summary>What its console shows.</summary>
     public ConcurrentQueue<string> OutputLines { get; } = [];
 
-    /// <summary>A client that is connected.</summary>
     public Socket ConnectClientSocket()
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp)
@@ -57,7 +54,7 @@ internal sealed class PrimeServerFixture : IAsyncDisposable
         return socket;
     }
 
-    /// <summary>Stops it; returns when its workers have ended.</summary>
+    /// <summary>Stops the server and waits for its workers to exit.</summary>
     public async Task StopAsync()
     {
         await _stopTokenSource.CancelAsync();
@@ -73,10 +70,9 @@ internal sealed class PrimeServerFixture : IAsyncDisposable
     }
 }
 
-/// <summary>What a test says and hears as a client.</summary>
+/// <summary>Sends text and checks responses on a client socket.</summary>
 internal static class TestSocketExtensions
 {
-    /// <summary>Sends a text.</summary>
     public static void SendText(this Socket client, string text) => client.Send(Encoding.Latin1.GetBytes(text));
 
     /// <summary>Waits for exactly this text, which may come in pieces.</summary>

@@ -6,7 +6,7 @@ using Ordo.Workers.Tcp;
 
 namespace Ordo.Workers.Tests.Tcp;
 
-/// <summary>The server over real sockets.</summary>
+/// <summary>Tests the server over real sockets.</summary>
 public sealed class PrimeServerTests
 {
     [Fact]
@@ -79,7 +79,7 @@ public sealed class PrimeServerTests
             client.Dispose();
         }
 
-        // Both workers are there still: one client each, at the same time.
+        // Serving two clients at once shows that both workers have survived.
         using var first = server.ConnectClientSocket();
         using var second = server.ConnectClientSocket();
         first.SendText("7");
@@ -174,8 +174,8 @@ public sealed class PrimeServerTests
     }
 
     /// <summary>
-    /// Reads the answers that were on their way; what it had asked beyond them makes the system of the server reset the
-    /// connection instead of ending it.
+    /// Reads until the connection ends. A reset is allowed, because the operating system sends one if the server closes
+    /// a socket that has unread requests.
     /// </summary>
     private static void DrainUntilClosed(Socket client)
     {
@@ -185,7 +185,7 @@ public sealed class PrimeServerTests
         {
             while (client.Receive(buffer) > 0)
             {
-                // An answer that nobody waits for any more.
+                // Discard the remaining responses.
             }
         }
         catch (SocketException failure)
@@ -194,9 +194,7 @@ public sealed class PrimeServerTests
         }
     }
 
-    /// <summary>
-    /// Asks and reads nothing, until the answers have filled all buffers and the server takes no more.
-    /// </summary>
+    /// <summary>Sends requests without reading responses, until all buffers are full.</summary>
     private static void SendUntilBackpressure(Socket client)
     {
         client.Blocking = false;

@@ -4,9 +4,7 @@ using Ordo.Workers.Tests.EndToEnd;
 
 namespace Ordo.Workers.Tests.Tcp;
 
-/// <summary>
-/// The verbs as processes: what they print, how they end, and what a call that makes no sense is told.
-/// </summary>
+/// <summary>Tests the output, shutdown and errors of the <c>tcp</c> and <c>tcp-client</c> processes.</summary>
 [Tier(TestTier.Integration)]
 public sealed class TcpPrimeServerCommandTests
 {
@@ -19,7 +17,7 @@ public sealed class TcpPrimeServerCommandTests
     [InlineData("tcp 7700 --workers 1", "--workers must be 2 to 1024, not '1'")]
     [InlineData("tcp-client", "'ordo work tcp-client --help'")]
     [InlineData("tcp-client 7700", "the server must be HOST:PORT")]
-    [InlineData("tcp-client 127.0.0.1:7700 seven", "a number must be a whole one of 64 bit, not 'seven'")]
+    [InlineData("tcp-client 127.0.0.1:7700 seven", "Each number must be a signed 64-bit integer, not 'seven'")]
     public async Task Invalid_arguments_exit_with_code_2(string arguments, string expectedError)
     {
         var (code, output, errors) = await WorkCommandRunner.RunAsync(arguments.Split(' '));
@@ -35,12 +33,12 @@ public sealed class TcpPrimeServerCommandTests
         listener.Start();
         var port = ((IPEndPoint)listener.LocalEndpoint).Port;
         await AssertCommandFailsAsync(
-            $"ordo: 127.0.0.1:{port} is taken: stop what listens there, or choose another port.",
+            $"ordo: 127.0.0.1:{port} is taken. Stop the process using it, or choose another port.",
             "tcp",
             $"{port}"
         );
         await AssertCommandFailsAsync(
-            "ordo: 192.0.2.1 is no address of this machine: choose another --host.",
+            "ordo: 192.0.2.1 is not an address of this machine. Choose another --host.",
             "tcp",
             $"{port}",
             "--host",

@@ -1,9 +1,9 @@
 """Clients and servers of the prime lab, written from the assignment with Python's standard library alone.
 
-tcp_peer.py text HOST PORT N...     sends each number as text without an end, prints it with the answer
+tcp_peer.py text HOST PORT N...     sends each number as unterminated text, prints it with the answer
 tcp_peer.py binary HOST PORT N...   sends each number as four bytes on a connection of its own, prints the answer
 tcp_peer.py serve STYLE             prints its port, serves one client:
-    plain, full      answers that way
+    plain, full      answers without or with the number
     bytewise         answers one byte at a time
     newline          answers with the number in front and a new line behind
     closes           answers twice, then closes

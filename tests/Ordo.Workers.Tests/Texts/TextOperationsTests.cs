@@ -5,7 +5,6 @@ using Ordo.Workers.Core.Texts;
 
 namespace Ordo.Workers.Tests.Texts;
 
-/// <summary>Texts backwards and in parts.</summary>
 public sealed class TextOperationsTests
 {
     private static Arbitrary<string> RandomTextGenerator { get; } =

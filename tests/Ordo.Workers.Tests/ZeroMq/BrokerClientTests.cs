@@ -2,14 +2,14 @@ using Ordo.Workers.ZeroMq;
 
 namespace Ordo.Workers.Tests.ZeroMq;
 
-/// <summary>A client in this process, and two sockets that stand for its broker.</summary>
+/// <summary>Tests an in-process client against two sockets that simulate the broker.</summary>
 [Tier(TestTier.Integration)]
 public sealed class BrokerClientTests
 {
     [Fact]
     public async Task Stopped_client_reports_IsStopped_even_if_its_input_has_ended()
     {
-        await using var harness = new ZmqProcessHarness(); // It skips this where libzmq is not to be had.
+        await using var harness = new ZmqProcessHarness(); // Skips the test if libzmq is not installed.
         var unreachableEndpoint = ZmqEndpoint.ForTcp("127.0.0.1", 1);
         using var client = CreateClient(unreachableEndpoint, unreachableEndpoint, "");
         client.Stop();
@@ -40,14 +40,16 @@ public sealed class BrokerClientTests
         }
 
         using var second = new ZmqSocket(context, ZmqSocketType.Router);
-        await Eventually.TrueAsync("The port stays taken.", () => TryBind(second, inputEndpoint)); // libzmq closes one some time after its socket.
+        // libzmq releases a port asynchronously after its socket is closed.
+        await Eventually.TrueAsync("the port is free", () => TryBind(second, inputEndpoint));
         var resent = await ReceiveAsync(second);
         Assert.Equal("1 _ a", BrokerMessageTextNotation.FormatFrames(resent.Skip(1)));
-        Assert.True(second.TrySend([resent[0], .. BrokerMessageTextNotation.ParseFrames("0 _ late")])); // Of another line: it acknowledges nothing.
+        // The client must ignore a reply with another request ID.
+        Assert.True(second.TrySend([resent[0], .. BrokerMessageTextNotation.ParseFrames("0 _ late")]));
         Assert.True(second.TrySend([resent[0], .. BrokerMessageTextNotation.ParseFrames("1 _ ack")]));
         Assert.Equal("2 _ b", BrokerMessageTextNotation.FormatFrames((await ReceiveAsync(second)).Skip(1)));
         Assert.True(second.TrySend([resent[0], .. BrokerMessageTextNotation.ParseFrames("2 _ whatever")]));
-        await Eventually.TrueAsync("The client goes on after its input.", () => hosts.HaveAllHostsExited);
+        await Eventually.TrueAsync("the client exits after its input ends", () => hosts.HaveAllHostsExited);
         Assert.True(client.HasUndeliveredLines); // One line was too long.
         Assert.False(client.IsStopRequested);
     }
@@ -65,7 +67,7 @@ public sealed class BrokerClientTests
     private static async Task<byte[][]> ReceiveAsync(ZmqSocket socket)
     {
         byte[][]? message = null;
-        await Eventually.TrueAsync("Nothing comes.", () => (message = socket.TryReceive()) is not null);
+        await Eventually.TrueAsync("a message arrives", () => (message = socket.TryReceive()) is not null);
         return message!;
     }
 

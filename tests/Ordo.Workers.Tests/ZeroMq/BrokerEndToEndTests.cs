@@ -45,7 +45,7 @@ public sealed class BrokerEndToEndTests
     {
         await using var harness = new ZmqProcessHarness();
         var client = harness.StartOrdoProcess("client");
-        await client.WaitForErrorLineAsync(line => line.Contains("no broker answers", StringComparison.Ordinal));
+        await client.WaitForErrorLineAsync(line => line.Contains("Cannot reach the broker", StringComparison.Ordinal));
         var broker = await harness.StartBrokerAsync("--echo-all");
         await ZmqProcessHarness.ResendLineUntilOutputAppearsAsync(client, "here", "here");
         await ZmqProcessHarness.SendLineAndWaitForOutputAsync(client, "isprime 7", "isprime 7");
@@ -76,7 +76,7 @@ public sealed class BrokerEndToEndTests
         var (client, primeWorker) = (harness.StartOrdoProcess("client"), harness.StartOrdoProcess("primer"));
         await ZmqProcessHarness.ResendLineUntilOutputAppearsAsync(client, "isprime 2", "2 is prime");
 
-        // 2^11213 - 1 is prime (Gillies 1963): 3376 digits, seconds of work.
+        // 2^11213 - 1 is a prime with 3,376 digits (Gillies 1963). Testing it takes seconds.
         var huge = (System.Numerics.BigInteger.One << 11213) - 1;
         await ZmqProcessHarness.SendLineAndWaitForOutputAsync(client, $"isprime {huge}", $"isprime {huge}");
         Assert.Equal(0, await primeWorker.InterruptAndWaitAsync());

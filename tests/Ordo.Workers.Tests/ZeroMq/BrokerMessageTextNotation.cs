@@ -3,20 +3,15 @@ using Ordo.Workers.Core.Broker;
 
 namespace Ordo.Workers.Tests.ZeroMq;
 
-/// <summary>
-/// What machines are told and say, as short texts: frames with blanks between, <c>_</c> for an empty one.
-/// </summary>
+/// <summary>A text notation for messages and effects. Spaces separate frames, and <c>_</c> is an empty frame.</summary>
 internal static class BrokerMessageTextNotation
 {
-    /// <summary>Frames from their text.</summary>
     public static byte[][] ParseFrames(string text) =>
         [.. text.Split(' ').Select(frame => frame == "_" ? [] : Encoding.UTF8.GetBytes(frame))];
 
-    /// <summary>Frames as text.</summary>
     public static string FormatFrames(IEnumerable<byte[]> frames) =>
         string.Join(' ', frames.Select(frame => frame.Length == 0 ? "_" : Encoding.UTF8.GetString(frame)));
 
-    /// <summary>What a broker wants done.</summary>
     public static string FormatEffect(BrokerEffect effect) =>
         effect switch
         {

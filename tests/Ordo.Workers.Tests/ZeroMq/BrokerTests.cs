@@ -2,7 +2,7 @@ using Ordo.Workers.Core.Broker;
 
 namespace Ordo.Workers.Tests.ZeroMq;
 
-/// <summary>What the broker does with each message, without sockets.</summary>
+/// <summary>Tests the broker's routing rules without sockets.</summary>
 public sealed class BrokerTests
 {
     private readonly Broker _broker = new(echoAll: false);

@@ -4,14 +4,14 @@ using Ordo.Workers.ZeroMq;
 
 namespace Ordo.Workers.Tests.ZeroMq;
 
-/// <summary>A worker in this process, between two sockets that stand for its broker.</summary>
+/// <summary>Tests an in-process worker against two sockets that simulate the broker.</summary>
 [Tier(TestTier.Integration)]
 public sealed class BrokerWorkerTests
 {
     [Fact]
     public async Task Request_is_deferred_until_the_response_has_a_subscriber()
     {
-        await using var harness = new ZmqProcessHarness(); // It skips this where libzmq is not to be had.
+        await using var harness = new ZmqProcessHarness(); // Skips the test if libzmq is not installed.
         using var context = new ZmqContext();
         using var requests = new ZmqSocket(context, ZmqSocketType.XPublisher);
         using var responses = new ZmqSocket(context, ZmqSocketType.Subscriber);

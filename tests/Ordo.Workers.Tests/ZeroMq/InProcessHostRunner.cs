@@ -1,17 +1,15 @@
 namespace Ordo.Workers.Tests.ZeroMq;
 
 /// <summary>
-/// Hosts that run in this process, each on a thread of its own. However a test ends, they are stopped first, and
-/// disposed when none runs any more.
+/// Runs each host on a dedicated thread. Disposal stops all hosts and waits for them before disposing any.
 /// </summary>
 internal sealed class InProcessHostRunner : IAsyncDisposable
 {
     private readonly List<(IDisposable Host, Action Stop, Task RunTask)> _hosts = [];
 
-    /// <summary>Whether none runs any more.</summary>
     public bool HaveAllHostsExited => _hosts.TrueForAll(host => host.RunTask.IsCompleted);
 
-    /// <summary>Runs a host until the end.</summary>
+    /// <summary>Starts a host, which runs until it exits or this runner is disposed.</summary>
     public T StartHost<T>(T host, Action<T> run, Action<T> stop)
         where T : IDisposable
     {
@@ -19,7 +17,7 @@ internal sealed class InProcessHostRunner : IAsyncDisposable
         return host;
     }
 
-    /// <summary>Does what waits on a thread of its own.</summary>
+    /// <summary>Runs a blocking action outside the thread pool.</summary>
     public static Task RunOnDedicatedThread(Action action) =>
         Task.Factory.StartNew(action, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 

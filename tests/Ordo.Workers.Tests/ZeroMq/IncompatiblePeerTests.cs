@@ -4,8 +4,8 @@ using Ordo.Workers.ZeroMq;
 namespace Ordo.Workers.Tests.ZeroMq;
 
 /// <summary>
-/// libzmq gives a connection up for good when its peer is of the wrong kind, and worker and client come back all the
-/// same.
+/// Tests that workers and clients recover from a peer with an incompatible socket type, after which libzmq does not
+/// reconnect by itself.
 /// </summary>
 [Tier(TestTier.Integration)]
 public sealed class IncompatiblePeerTests
@@ -13,7 +13,7 @@ public sealed class IncompatiblePeerTests
     [Fact]
     public async Task Worker_and_client_reconnect_after_an_incompatible_peer()
     {
-        await using var harness = new ZmqProcessHarness(); // It skips this where libzmq is not to be had.
+        await using var harness = new ZmqProcessHarness(); // Skips the test if libzmq is not installed.
         int[] ports = [.. Enumerable.Range(0, 4).Select(_ => TestPortAllocator.AllocateTcp())];
         string[] endpoints = [.. ports.Select(port => ZmqEndpoint.ForTcp("127.0.0.1", port))];
         using var output = new LineDetectingWriter("7 is prime");
@@ -61,10 +61,10 @@ public sealed class IncompatiblePeerTests
         );
     }
 
-    /// <summary>Listens with sockets that speak to no other kind, until each has sent somebody away.</summary>
+    /// <summary>Binds a PAIR socket to each endpoint until it has rejected one connection.</summary>
     private static void RunIncompatiblePeers(string[] endpoints)
     {
-        using var context = new ZmqContext(); // Its end waits until nobody listens any more.
+        using var context = new ZmqContext(); // Disposing the context waits until the ports are released.
         foreach (var endpoint in endpoints)
         {
             using var incompatibleSocket = new ZmqSocket(context, ZmqSocketType.Pair);
@@ -75,8 +75,8 @@ public sealed class IncompatiblePeerTests
     }
 
     /// <summary>
-    /// Types a line again and again until another one is seen: a publisher knows nobody until the subscriber's word has
-    /// reached it, and nothing tells when that is.
+    /// Repeats a line until signaled. A publisher drops messages until a subscription has reached it, and ZeroMQ does
+    /// not confirm subscriptions.
     /// </summary>
     private sealed class RepeatingLineReader(string line, Task stopSignal) : TextReader
     {

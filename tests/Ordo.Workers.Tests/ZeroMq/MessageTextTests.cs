@@ -3,7 +3,6 @@ using Ordo.Workers.Core.Broker;
 
 namespace Ordo.Workers.Tests.ZeroMq;
 
-/// <summary>How lines are shown on the broker's console.</summary>
 public sealed class MessageTextTests
 {
     [Theory]

@@ -3,20 +3,18 @@ using Ordo.Workers.ZeroMq;
 
 namespace Ordo.Workers.Tests.ZeroMq;
 
-/// <summary>
-/// Who only listens never sends anything that would fail: the system has to ask whether the other end is there.
-/// </summary>
+/// <summary>Tests TCP keep-alive, without which a socket that only receives cannot detect a dead peer.</summary>
 [Tier(TestTier.Integration)]
 public sealed class TcpKeepAliveTests
 {
-    /// <summary>The kernel's name of the timer that asks.</summary>
+    /// <summary>The code of the keep-alive timer in /proc/net/tcp.</summary>
     private const string KeepAliveTimerCode = "02";
 
     [Fact]
     public async Task Idle_connection_has_TCP_keepalive_at_both_ends()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "needs /proc");
-        await using var harness = new ZmqProcessHarness(); // It skips this where libzmq is not to be had.
+        await using var harness = new ZmqProcessHarness(); // Skips the test if libzmq is not installed.
         using var context = new ZmqContext();
         using var server = new ZmqSocket(context, ZmqSocketType.Router);
         using var client = new ZmqSocket(context, ZmqSocketType.Dealer);
@@ -26,7 +24,7 @@ public sealed class TcpKeepAliveTests
         client.Send("hello"u8);
         server.Receive();
 
-        // For a moment another timer may run, for what was sent just now.
+        // The retransmission timer of the last message may still be active for a moment.
         var port = int.Parse(endpoint[(endpoint.LastIndexOf(':') + 1)..], CultureInfo.InvariantCulture);
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         timeout.CancelAfter(Eventually.DefaultTimeout);
@@ -38,8 +36,8 @@ public sealed class TcpKeepAliveTests
     }
 
     /// <summary>
-    /// What runs for each end of the connections to a port (proc(5), /proc/net/tcp): addresses in the second and third
-    /// column, an established connection is 01, then the queues, then the timer.
+    /// Returns the active timer of each end of the connections to a port. In /proc/net/tcp, the zero-based columns 1
+    /// and 2 are the addresses, 3 is the state (01 is established) and 5 is the timer.
     /// </summary>
     private static string[] ReadKernelTcpTimerCodes(int port) =>
         [

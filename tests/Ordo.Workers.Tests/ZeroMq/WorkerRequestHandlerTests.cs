@@ -3,7 +3,6 @@ using Ordo.Workers.Core.Broker;
 
 namespace Ordo.Workers.Tests.ZeroMq;
 
-/// <summary>What a worker answers to a line, and that it answers nothing to what is malformed.</summary>
 public sealed class WorkerRequestHandlerTests
 {
     [Theory]

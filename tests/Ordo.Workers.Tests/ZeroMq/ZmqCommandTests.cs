@@ -5,7 +5,7 @@ using Ordo.Workers.ZeroMq;
 
 namespace Ordo.Workers.Tests.ZeroMq;
 
-/// <summary>Calls that cannot be carried out are one line.</summary>
+/// <summary>Tests the arguments and error messages of the ZeroMQ commands.</summary>
 [Tier(TestTier.Integration)]
 public sealed class ZmqCommandTests
 {
@@ -25,11 +25,11 @@ public sealed class ZmqCommandTests
     [Fact]
     public async Task Broker_fails_to_listen_on_a_non_local_address()
     {
-        await using var harness = new ZmqProcessHarness(); // It skips this where libzmq is not to be had.
+        await using var harness = new ZmqProcessHarness(); // Skips the test if libzmq is not installed.
         await AssertCommandFailsAsync(
             1,
             "broker 31999 5001 5002 5003 --host 192.0.2.1",
-            "the broker cannot listen on 192.0.2.1:31999: "
+            "The broker cannot listen on 192.0.2.1:31999: "
         );
     }
 
@@ -49,7 +49,7 @@ public sealed class ZmqCommandTests
         var second = harness.StartOrdoProcess("broker");
         Assert.Equal(1, await second.WaitForExitAsync());
         Assert.EndsWith(
-            "Address already in use. End what listens there, or take another port.",
+            "Address already in use. Check --host, or choose another port.",
             Assert.Single(second.ErrorLines),
             StringComparison.Ordinal
         );
@@ -75,7 +75,8 @@ public sealed class ZmqCommandTests
         var failure = Assert.Throws<CommandException>(() => LibzmqLoader.CheckVersion(major, minor, patch));
         Assert.Equal(CommandException.FailureExitCode, failure.ExitCode);
         Assert.Equal(
-            $"ZeroMQ's library is of version {major}.{minor}.{patch}, and 4.3.0 is needed: install a newer package libzmq5, zeromq or libzmq.",
+            $"ZeroMQ {major}.{minor}.{patch} is too old. "
+                + "Upgrade the package libzmq5, zeromq or libzmq to 4.3.0 or later.",
             failure.Message
         );
     }
@@ -92,7 +93,7 @@ public sealed class ZmqCommandTests
         var failure = Assert.Throws<CommandException>(() => LibzmqLoader.LoadFirstAvailable(["libnowhere.so.5"]));
         Assert.Equal(CommandException.FailureExitCode, failure.ExitCode);
         Assert.Contains(
-            "(libnowhere.so.5) is not installed: install the package libzmq5 (Debian, Ubuntu)",
+            "(libnowhere.so.5) is not installed. Install the package libzmq5 (Debian, Ubuntu)",
             failure.Message,
             StringComparison.Ordinal
         );

@@ -3,14 +3,12 @@ using Ordo.Workers.ZeroMq;
 
 namespace Ordo.Workers.Tests.ZeroMq;
 
-/// <summary>
-/// Four free ports, and processes of ours and of Python around them. The tests skip where libzmq is not to be had.
-/// </summary>
+/// <summary>Runs Ordo and Python processes on four free ports. It skips the test if libzmq is not installed.</summary>
 internal sealed class ZmqProcessHarness : IAsyncDisposable
 {
     /// <summary>
-    /// How often a line is repeated: a publisher knows nobody until the subscriber's word has reached it, and nothing
-    /// tells when that is.
+    /// Lines are resent because a publisher drops messages until a subscription has reached it, and ZeroMQ does not
+    /// confirm subscriptions.
     /// </summary>
     private static readonly TimeSpan ResendInterval = TimeSpan.FromMilliseconds(100);
 
@@ -32,11 +30,10 @@ internal sealed class ZmqProcessHarness : IAsyncDisposable
         return broker;
     }
 
-    /// <summary>Starts a role of the peer.</summary>
+    /// <summary>Starts zmq_peer.py in the given role.</summary>
     public TestChildProcess StartPythonPeer(string role) =>
         TrackProcessForDisposal(Python.StartScript("ZeroMq/zmq_peer.py", ["zmq"], [role, .. GetPortsForRole(role)]));
 
-    /// <summary>Types a line again and again until another one is shown.</summary>
     public static async Task ResendLineUntilOutputAppearsAsync(
         TestChildProcess client,
         string line,
@@ -56,7 +53,6 @@ internal sealed class ZmqProcessHarness : IAsyncDisposable
         await outputTask;
     }
 
-    /// <summary>Types a line and waits for another one.</summary>
     public static async Task SendLineAndWaitForOutputAsync(
         TestChildProcess client,
         string line,

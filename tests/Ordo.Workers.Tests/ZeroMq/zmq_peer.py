@@ -82,7 +82,7 @@ def server():
 
 
 def malformed():
-    """Sends what no client should send, and then asks as a client does."""
+    """Sends malformed messages, and then a valid request."""
     dealer = connected(zmq.DEALER, ports[0])
     for message in ([b"no way back"], [b""], [b"", b""], [b"", b"two", b"frames"], [b"", b"\xff\xfe"], [b"", b"isprime \xff"], [b"x"] * 200):
         dealer.send_multipart(message)

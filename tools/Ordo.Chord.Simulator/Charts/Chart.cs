@@ -1,49 +1,48 @@
 namespace Ordo.Chord.Simulator.Charts;
 
-/// <summary>One point of a line, and where wanted how far the values behind it reach.</summary>
-/// <param name="X">Where it stands.</param>
-/// <param name="Y">How high.</param>
-/// <param name="ErrorBarLow">The lower end of its range; null for none.</param>
-/// <param name="ErrorBarHigh">The upper end of its range; null for none.</param>
+/// <summary>A data point with an optional error bar.</summary>
+/// <param name="X">The value on the horizontal axis.</param>
+/// <param name="Y">The value on the vertical axis.</param>
+/// <param name="ErrorBarLow">The lower end of the error bar, if any.</param>
+/// <param name="ErrorBarHigh">The upper end of the error bar, if any.</param>
 internal readonly record struct ChartPoint(double X, double Y, double? ErrorBarLow = null, double? ErrorBarHigh = null);
 
-/// <summary>What a line means, and so how it is drawn.</summary>
+/// <summary>Determines how a series is drawn.</summary>
 internal enum ChartSeriesRole
 {
-    /// <summary>What was measured: a line with marks.</summary>
+    /// <summary>Measured values, drawn as a solid line with markers.</summary>
     Measured,
 
-    /// <summary>What it is compared with: a broken line.</summary>
+    /// <summary>Values for comparison, drawn as a dashed line.</summary>
     Reference,
 }
 
 /// <summary>One line of a chart.</summary>
-/// <param name="Name">What the legend calls it.</param>
-/// <param name="Role">What it means.</param>
+/// <param name="Name">The label in the legend.</param>
+/// <param name="Role">Whether the series holds measured or reference values.</param>
 /// <param name="Points">Its points, from left to right.</param>
 internal sealed record ChartSeries(string Name, ChartSeriesRole Role, IReadOnlyList<ChartPoint> Points);
 
-/// <summary>A value on an axis that is written out.</summary>
+/// <summary>A labeled value on an axis.</summary>
 internal readonly record struct AxisTick(double Value, string Label);
 
 /// <summary>
-/// One axis; values are spaced evenly along it. A logarithmic axis is one whose values are logarithms and whose ticks
-/// say what they stand for.
+/// A linear axis. For a logarithmic scale, plot logarithms and label the ticks with the original values.
 /// </summary>
-/// <param name="Label">What it shows, and its unit.</param>
-/// <param name="Min">Where it begins.</param>
-/// <param name="Max">Where it ends; above <paramref name="Min"/>.</param>
-/// <param name="Ticks">What is written along it.</param>
+/// <param name="Label">The axis title, including the unit.</param>
+/// <param name="Min">The lowest value.</param>
+/// <param name="Max">The highest value, which must exceed <paramref name="Min"/>.</param>
+/// <param name="Ticks">The labeled values.</param>
 internal sealed record ChartAxis(string Label, double Min, double Max, IReadOnlyList<AxisTick> Ticks)
 {
-    /// <summary>How many ticks an axis has at most when it chooses them itself.</summary>
+    /// <summary>The maximum number of steps between automatically chosen ticks.</summary>
     private const int MaxTicks = 8;
 
-    /// <summary>An axis from 0 that reaches over a value in round steps.</summary>
-    /// <param name="label">What it shows.</param>
-    /// <param name="maxValue">The largest value that is to be on it; above 0.</param>
-    /// <param name="unit">What is written behind each number.</param>
-    /// <param name="scale">What a value is multiplied with before it is written: 100 for per cent.</param>
+    /// <summary>Creates an axis that starts at 0 and has ticks at round values.</summary>
+    /// <param name="label">The axis title.</param>
+    /// <param name="maxValue">The largest value that must fit. It must be positive.</param>
+    /// <param name="unit">The suffix of each tick label.</param>
+    /// <param name="scale">The multiplier for tick labels, such as 100 for percentages.</param>
     public static ChartAxis FromZero(string label, double maxValue, string unit = "", double scale = 1)
     {
         var step = ComputeTickStep(maxValue * scale) / scale;
@@ -57,7 +56,7 @@ internal sealed record ChartAxis(string Label, double Min, double Max, IReadOnly
         return new ChartAxis(label, 0, steps * step, ticks);
     }
 
-    /// <summary>The smallest of 1, 2 and 5 times a power of ten that takes few enough steps.</summary>
+    /// <summary>Returns the smallest step of 1, 2 or 5 times a power of ten that stays within the tick limit.</summary>
     private static double ComputeTickStep(double maxValue)
     {
         var power = Math.Pow(10, Math.Floor(Math.Log10(maxValue / MaxTicks)));
@@ -74,11 +73,11 @@ internal sealed record ChartAxis(string Label, double Min, double Max, IReadOnly
 }
 
 /// <summary>A line chart.</summary>
-/// <param name="Title">What it shows, in one line.</param>
-/// <param name="Description">The same in a sentence or two, with its result, for whoever cannot see it.</param>
-/// <param name="XAxis">The axis below.</param>
-/// <param name="YAxis">The axis on the left.</param>
-/// <param name="DataSeries">The lines; four at most can be told from each other.</param>
+/// <param name="Title">The one-line title.</param>
+/// <param name="Description">A summary of the chart and its result, for screen readers.</param>
+/// <param name="XAxis">The horizontal axis.</param>
+/// <param name="YAxis">The vertical axis.</param>
+/// <param name="DataSeries">Up to four series.</param>
 internal sealed record Chart(
     string Title,
     string Description,
@@ -87,6 +86,6 @@ internal sealed record Chart(
     IReadOnlyList<ChartSeries> DataSeries
 )
 {
-    /// <summary>How many lines have looks of their own.</summary>
+    /// <summary>The number of distinct series styles.</summary>
     public const int MaxSeriesCount = 4;
 }

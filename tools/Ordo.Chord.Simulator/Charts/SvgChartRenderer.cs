@@ -4,8 +4,8 @@ using System.Xml.Linq;
 namespace Ordo.Chord.Simulator.Charts;
 
 /// <summary>
-/// Draws a chart as an SVG file that stands alone: it follows the reader's light or dark screen, and tells its title
-/// and result to those who hear it read. Lines differ by mark as well as by colour.
+/// Renders a chart as a self-contained SVG file that supports dark mode and screen readers. Series differ in both
+/// marker and color.
 /// </summary>
 internal static class SvgChartRenderer
 {
@@ -19,7 +19,7 @@ internal static class SvgChartRenderer
     private const double ErrorBarCapWidth = 3.5;
     private const double LegendColumnWidth = (ChartWidth - LeftMargin - RightMargin) / 2;
 
-    /// <summary>How far apart the ranges of several lines stand at one place, so that each can be seen.</summary>
+    /// <summary>The horizontal offset that keeps the error bars of different series from overlapping.</summary>
     private const double ErrorBarSpacing = 7;
 
     private const string StyleSheet = """
@@ -43,7 +43,7 @@ internal static class SvgChartRenderer
 
     private static readonly XNamespace SvgNamespace = "http://www.w3.org/2000/svg";
 
-    /// <summary>The file's text.</summary>
+    /// <summary>Returns the SVG markup of a chart.</summary>
     public static string Render(Chart chart)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(chart.DataSeries.Count, Chart.MaxSeriesCount);
@@ -129,7 +129,8 @@ internal static class SvgChartRenderer
                     ("class", "grid"),
                     (
                         "d",
-                        $"M{FormatCoordinate(LeftMargin)} {FormatCoordinate(y)}H{FormatCoordinate(ChartWidth - RightMargin)}"
+                        $"M{FormatCoordinate(LeftMargin)} "
+                            + $"{FormatCoordinate(y)}H{FormatCoordinate(ChartWidth - RightMargin)}"
                     )
                 ),
                 CreateText(LeftMargin - 9, y + 4.5, tick.Label, anchor: "end")
@@ -143,7 +144,8 @@ internal static class SvgChartRenderer
                 ("class", "axis"),
                 (
                     "d",
-                    $"M{FormatCoordinate(LeftMargin)} {FormatCoordinate(bottom)}H{FormatCoordinate(ChartWidth - RightMargin)}"
+                    $"M{FormatCoordinate(LeftMargin)} "
+                        + $"{FormatCoordinate(bottom)}H{FormatCoordinate(ChartWidth - RightMargin)}"
                 )
             )
         );
@@ -250,7 +252,7 @@ internal static class SvgChartRenderer
     private static string FormatCoordinate(double coordinate) =>
         Math.Round(coordinate, 2).ToString("0.##", CultureInfo.InvariantCulture);
 
-    /// <summary>Where values stand on the page.</summary>
+    /// <summary>Converts data values to pixel coordinates.</summary>
     private sealed class PlotArea(Chart chart, double top)
     {
         public double ToPixelX(double value) =>

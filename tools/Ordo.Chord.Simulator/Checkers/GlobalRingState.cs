@@ -3,9 +3,7 @@ using Ordo.Chord.Core.Keys;
 
 namespace Ordo.Chord.Simulator;
 
-/// <summary>
-/// All nodes that are on a ring at one instant, clockwise, as somebody sees them who sees everything.
-/// </summary>
+/// <summary>A global view of all nodes that are on the ring at one instant.</summary>
 internal sealed class GlobalRingState
 {
     private readonly NodeRef[] _nodeRefs;
@@ -20,19 +18,20 @@ internal sealed class GlobalRingState
         _nodeRefs = nodes.ConvertAll(node => node.Self).ToArray();
     }
 
-    /// <summary>The world.</summary>
     public ChordSimulationWorld World { get; }
 
-    /// <summary>The nodes by place.</summary>
+    /// <summary>The nodes, sorted by ID.</summary>
     public IReadOnlyList<SimulatedChordNode> Nodes { get; }
 
-    /// <summary>The node so many steps clockwise.</summary>
+    /// <summary>Returns the node at an index, wrapping around the ring in either direction.</summary>
     public SimulatedChordNode GetNodeAt(int index) => Nodes[((index % Nodes.Count) + Nodes.Count) % Nodes.Count];
 
-    /// <summary>The first node at a place or behind it.</summary>
+    /// <summary>Returns the first node at or clockwise after an ID.</summary>
     public NodeRef FindOwner(RingId keyId) => StableRingBuilder.FindOwner(_nodeRefs, keyId);
 
-    /// <summary>Who is to hold what a node owns: it, and the next ones, one for each host.</summary>
+    /// <summary>
+    /// Returns the expected replicas of a node's keys, which are the node and its next successors on distinct hosts.
+    /// </summary>
     public List<SimulatedChordNode> GetReplicaSet(int index)
     {
         var replicas = new List<SimulatedChordNode> { Nodes[index] };
@@ -54,7 +53,7 @@ internal sealed class GlobalRingState
         return replicas;
     }
 
-    /// <summary>The version in which a node holds a key that has a text; null when it holds none.</summary>
+    /// <summary>Returns a node's version of a key, or null if the key is absent or deleted.</summary>
     public static EntryVersion? GetLiveEntryVersion(SimulatedChordNode node, EntryName name) =>
         node.ChordNode.Store.Find(name) is { IsTombstone: false } entry ? entry.Version : null;
 }

@@ -1,8 +1,8 @@
 namespace Ordo.Chord.Simulator;
 
-/// <summary>Something that holds of every ring that is left alone for a while.</summary>
+/// <summary>Checks an invariant that must hold once the ring has converged.</summary>
 internal interface IRingChecker
 {
-    /// <summary>What is wrong, in a sentence; null when all is well.</summary>
+    /// <summary>Returns a description of the violation, or null if the invariant holds.</summary>
     string? Validate(GlobalRingState ring);
 }

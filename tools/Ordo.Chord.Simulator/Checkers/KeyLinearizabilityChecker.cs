@@ -5,17 +5,17 @@ using Ordo.Simulation;
 namespace Ordo.Chord.Simulator;
 
 /// <summary>
-/// For each key there is an order of its operations, each somewhere between its beginning and its end, in which every
-/// answer is right (Herlihy and Wing 1990). The search is that of Wing and Gong (1993) with Lowe's memory of what was
-/// tried. An operation whose end nobody knows has until the end of time.
+/// Checks that the operations on each key are linearizable (Herlihy and Wing, 1990). It uses the search of Wing and
+/// Gong (1993) with Lowe's memoization. An operation with an unknown outcome may take effect at any time after it
+/// starts, or never.
 /// </summary>
 internal static class KeyLinearizabilityChecker
 {
-    /// <summary>A search longer than this says nothing: the key is counted as not checked.</summary>
+    /// <summary>The step limit, after which the result for a key is inconclusive.</summary>
     private const int MaxSearchSteps = 4_000_000;
 
-    /// <summary>Throws when the answers about some key fit no order.</summary>
-    /// <returns>How many keys were too hard to check.</returns>
+    /// <summary>Throws if the history of any key is not linearizable.</summary>
+    /// <returns>The number of keys whose search reached the step limit.</returns>
     public static int CheckAndCountInconclusiveKeys(OperationHistory history)
     {
         var inconclusiveCount = 0;
@@ -29,7 +29,7 @@ internal static class KeyLinearizabilityChecker
                 case false:
                     throw new InvariantViolationException(
                         nameof(KeyLinearizabilityChecker),
-                        $"no order explains the answers about '{key}':\n  {string.Join("\n  ", operations)}"
+                        $"the history of '{key}' is not linearizable:\n  {string.Join("\n  ", operations)}"
                     );
             }
         }
@@ -37,11 +37,15 @@ internal static class KeyLinearizabilityChecker
         return inconclusiveCount;
     }
 
-    /// <summary>Whether some order explains the answers about one key; null when the search was given up.</summary>
+    /// <summary>
+    /// Returns whether one key's history is linearizable, or null if the search reached the step limit.
+    /// </summary>
     public static bool? IsLinearizable(IReadOnlyList<KeyOperation> operations) =>
         new LinearizationSearch(operations).Run();
 
-    /// <summary>The text after an operation; false when the answer it got was wrong for the text before.</summary>
+    /// <summary>
+    /// Computes the value after an operation. Returns false if the recorded result contradicts the previous value.
+    /// </summary>
     private static bool TryApplyOperation(KeyOperation operation, string? before, out string? after)
     {
         after = before;
@@ -76,7 +80,7 @@ internal static class KeyLinearizabilityChecker
 
         public LinearizationSearch(IReadOnlyList<KeyOperation> operations)
         {
-            // What was refused was not begun, and a read without an answer says nothing.
+            // Rejected operations have no effect, and unanswered reads do not constrain the order.
             _operations =
             [
                 .. operations
@@ -103,7 +107,8 @@ internal static class KeyLinearizabilityChecker
         }
 
         /// <summary>
-        /// Whether the operations that are left can go on from a text. All before <paramref name="first"/> are done.
+        /// Returns whether the remaining operations can be linearized, given the key's current value. All operations
+        /// before <paramref name="first"/> are already linearized.
         /// </summary>
         private bool SearchFrom(int first, string? text)
         {

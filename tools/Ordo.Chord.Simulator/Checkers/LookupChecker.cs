@@ -5,14 +5,12 @@ using Ordo.Simulation;
 
 namespace Ordo.Chord.Simulator;
 
-/// <summary>In a ring that was left alone for a while every node finds the owner of every place.</summary>
+/// <summary>Checks that lookups in a converged ring find the correct owner.</summary>
 internal static class LookupChecker
 {
     private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(20);
 
-    /// <summary>
-    /// Lets each node look some places up, and throws when one of them finds another node than the owner, or none.
-    /// </summary>
+    /// <summary>Runs lookups from every node, and throws if any of them does not return the owner.</summary>
     public static void Check(ChordSimulationWorld world, SeededRandom random, int lookupsPerNode)
     {
         var ring = new GlobalRingState(world);
@@ -48,7 +46,7 @@ internal static class LookupChecker
         {
             throw new InvariantViolationException(
                 nameof(LookupChecker),
-                error ?? $"{pendingCount} lookups have no end"
+                error ?? $"{pendingCount} lookups did not complete"
             );
         }
     }
@@ -58,5 +56,5 @@ internal static class LookupChecker
         RingId keyId,
         LookupResult result,
         NodeRef expected
-    ) => $"{node.Self} finds {result.Owner?.ToString() ?? "nobody"} for {keyId} instead of {expected}";
+    ) => $"{node.Self} finds {result.Owner?.ToString() ?? "no owner"} for {keyId} instead of {expected}";
 }

@@ -5,15 +5,15 @@ using Ordo.Simulation;
 namespace Ordo.Chord.Simulator;
 
 /// <summary>
-/// What a ring promises that was broken in two, whose sides went on by themselves: what was acknowledged before is not
-/// lost, what was overwritten or removed before does not come back, and nothing is there that nobody wrote.
+/// Checks the guarantees that survive a network partition. Writes acknowledged before the partition are not lost, and
+/// values overwritten or removed before it do not reappear. Every value was written by a client.
 /// </summary>
 internal static class PartitionSafetyChecker
 {
-    /// <summary>Throws when a text that is there in the end, or was told, should not be.</summary>
-    /// <param name="history">What clients did.</param>
-    /// <param name="partitionedAt">When the network broke first.</param>
-    /// <param name="finalTexts">The text of each key in the end.</param>
+    /// <summary>Throws if a final value or the result of a read violates these guarantees.</summary>
+    /// <param name="history">The operations of all clients.</param>
+    /// <param name="partitionedAt">The start of the first partition.</param>
+    /// <param name="finalTexts">The final value of each key.</param>
     public static void Check(
         OperationHistory history,
         Instant partitionedAt,
@@ -31,7 +31,7 @@ internal static class PartitionSafetyChecker
                 {
                     throw new InvariantViolationException(
                         nameof(PartitionSafetyChecker),
-                        $"'{key}' was told as {returnedText}, which nobody wrote\n  {string.Join("\n  ", operations)}"
+                        $"'{key}' returned {returnedText}, which no client wrote\n  {string.Join("\n  ", operations)}"
                     );
                 }
             }
@@ -43,13 +43,13 @@ internal static class PartitionSafetyChecker
             {
                 throw new InvariantViolationException(
                     nameof(PartitionSafetyChecker),
-                    $"'{key}' is {text ?? "nothing"} in the end: {error}\n  {string.Join("\n  ", operations)}"
+                    $"'{key}' has final value {text ?? "(none)"}: {error}\n  {string.Join("\n  ", operations)}"
                 );
             }
         }
     }
 
-    /// <summary>What is wrong with a text in the end; null when nothing is.</summary>
+    /// <summary>Returns the reason why a final value is invalid, or null if it is valid.</summary>
     public static string? ValidateFinalValue(
         IReadOnlyList<KeyOperation> operations,
         Instant partitionedAt,
@@ -59,7 +59,7 @@ internal static class PartitionSafetyChecker
         var writer = text is null ? null : FindWriteOfValue(operations, partitionedAt, text);
         if (text is not null && writer is null)
         {
-            return "nobody wrote it";
+            return "no client wrote it";
         }
 
         foreach (var later in operations)
@@ -76,13 +76,11 @@ internal static class PartitionSafetyChecker
         }
 
         return text is null && FindWriteThatMustSurvive(operations, partitionedAt) is { } lost
-            ? $"it was {lost}, and nobody removed it"
+            ? $"the write {lost} was lost, although no client removed the key"
             : null;
     }
 
-    /// <summary>
-    /// The text that a key had for certain when the network broke, and that nobody tried to change since.
-    /// </summary>
+    /// <summary>Finds a write that was acknowledged before the partition and that no removal can have undone.</summary>
     private static KeyOperation? FindWriteThatMustSurvive(IReadOnlyList<KeyOperation> operations, Instant partitionedAt)
     {
         foreach (var write in operations)
@@ -123,7 +121,8 @@ internal static class PartitionSafetyChecker
         operation.IsWrite && operation.IsOutcomeKnown && operation.Outcome == OutcomeKind.Success;
 
     /// <summary>
-    /// Who wrote a text. Once the network is broken one side may say that a key exists, and the other one save it.
+    /// Finds the operation that may have written a value. During a partition, one side may store the value even though
+    /// the other side reports that the key already exists.
     /// </summary>
     private static KeyOperation? FindWriteOfValue(
         IReadOnlyList<KeyOperation> operations,

@@ -3,7 +3,7 @@ using Ordo.Chord.Core.Keys;
 namespace Ordo.Chord.Simulator;
 
 /// <summary>
-/// Each key with a text is on its owner and on the nodes that hold its copies, in the same state, and nowhere else.
+/// Checks that each live key has the same version on all of its replicas, and exists on no other node.
 /// </summary>
 internal sealed class ReplicaPlacementChecker : IRingChecker
 {
@@ -34,7 +34,7 @@ internal sealed class ReplicaPlacementChecker : IRingChecker
         {
             if (node.ChordNode.Store.LiveKeyCount != expected.GetValueOrDefault(node))
             {
-                return $"{node.Self} holds {node.ChordNode.Store.LiveKeyCount} texts instead of {expected.GetValueOrDefault(node)}";
+                return $"{node.Self} holds {node.ChordNode.Store.LiveKeyCount} keys instead of {expected.GetValueOrDefault(node)}";
             }
         }
 

@@ -1,8 +1,8 @@
 namespace Ordo.Chord.Simulator;
 
 /// <summary>
-/// All nodes stand on one ring: each has the next one behind it and the one before it before it, and owns exactly what
-/// lies between.
+/// Checks that all nodes form one ring. Each node must have the correct successor and predecessor, and own exactly the
+/// range from its predecessor to itself.
 /// </summary>
 internal sealed class SingleRingChecker : IRingChecker
 {
@@ -18,17 +18,19 @@ internal sealed class SingleRingChecker : IRingChecker
             var isAlone = ring.Nodes.Count == 1;
             if (node.RoutingTable.Successor != successor)
             {
-                return $"{node.Self} has {node.RoutingTable.Successor} behind it instead of {successor}";
+                return $"{node.Self} has {node.RoutingTable.Successor} as its successor instead of {successor}";
             }
 
             if (node.RoutingTable.Predecessor != (isAlone ? null : predecessor))
             {
-                return $"{node.Self} has {node.RoutingTable.Predecessor} before it instead of {predecessor}";
+                return $"{node.Self} has {node.RoutingTable.Predecessor} as its predecessor instead of {predecessor}";
             }
 
             if (node.OwnedRange.Start != predecessor.Id || !node.OwnedRange.HasLease || !node.OwnedRange.IsFullySynced)
             {
-                return $"{node.Self} owns from {node.OwnedRange.Start} instead of {predecessor.Id}, lease {node.OwnedRange.HasLease}, settled {node.OwnedRange.IsFullySynced}";
+                return $"{node.Self} must own a leased, synced range from {predecessor.Id}, but has start "
+                    + $"{node.OwnedRange.Start}, lease {node.OwnedRange.HasLease}, "
+                    + $"synced {node.OwnedRange.IsFullySynced}";
             }
         }
 

@@ -1,6 +1,6 @@
 namespace Ordo.Chord.Simulator;
 
-/// <summary>Each node knows the nodes behind it, in order, without gaps, as many as it is to know.</summary>
+/// <summary>Checks that each successor list has the expected length, is in ring order and skips no node.</summary>
 internal sealed class SuccessorListChecker : IRingChecker
 {
     public string? Validate(GlobalRingState ring)
@@ -11,7 +11,7 @@ internal sealed class SuccessorListChecker : IRingChecker
             var expected = Math.Min(ring.World.Options.SuccessorListLength, ring.Nodes.Count - 1);
             if (successors.Count != expected)
             {
-                return $"{ring.Nodes[i].Self} knows {successors.Count} nodes behind it instead of {expected}";
+                return $"{ring.Nodes[i].Self} knows {successors.Count} successors instead of {expected}";
             }
 
             for (var j = 0; j < expected; j++)

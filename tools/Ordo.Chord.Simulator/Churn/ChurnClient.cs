@@ -3,7 +3,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.Simulator;
 
-/// <summary>A client: one operation after the other, each at any node, on a few hot keys and many cold ones.</summary>
+/// <summary>A simulated client that sends one operation at a time to a random node.</summary>
 internal sealed class ChurnClient(ChordSimulationWorld world, OperationHistory history, KeyPicker keys, int number)
 {
     private static readonly TimeSpan MaxThinkTime = TimeSpan.FromMilliseconds(60);
@@ -15,13 +15,13 @@ internal sealed class ChurnClient(ChordSimulationWorld world, OperationHistory h
     private bool _isTimeoutCheckScheduled;
     private long _generatedValueCount;
 
-    /// <summary>Whether it begins nothing more.</summary>
+    /// <summary>Whether the client has stopped submitting new operations.</summary>
     public bool IsStopped { get; set; }
 
-    /// <summary>How many operations ended as wanted or with a clear no.</summary>
+    /// <summary>The number of operations that completed with a known outcome.</summary>
     public long KnownOutcomeCount { get; private set; }
 
-    /// <summary>Begins.</summary>
+    /// <summary>Schedules the next operation after a random delay.</summary>
     public void ScheduleNextOperation() =>
         world.Events.ScheduleAfter(_random.NextInRange(TimeSpan.Zero, MaxThinkTime), SubmitNextOperation);
 

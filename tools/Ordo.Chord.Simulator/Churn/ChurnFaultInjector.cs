@@ -5,7 +5,7 @@ using Ordo.Simulation;
 
 namespace Ordo.Chord.Simulator;
 
-/// <summary>What happens to the ring of a seed, one thing after the other, and how often each kind did.</summary>
+/// <summary>Injects random faults into a ring, and counts them by kind.</summary>
 internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfile profile)
 {
     private static readonly TimeSpan LeavePollInterval = TimeSpan.FromMilliseconds(20);
@@ -16,7 +16,6 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
     private readonly List<SimulatedChordHost> _pausedHosts = [];
     private bool _isPartitioned;
 
-    /// <summary>Every kind there is.</summary>
     public static IReadOnlyList<string> FaultKinds { get; } =
     [
         "join",
@@ -35,16 +34,14 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
         "message delayed",
     ];
 
-    /// <summary>How often each kind happened.</summary>
     public IReadOnlyDictionary<string, long> FaultCounts => _faultCounts;
 
-    /// <summary>When the network broke first.</summary>
+    /// <summary>The start of the first network partition.</summary>
     public Instant FirstPartitionAt { get; private set; } = Instant.DistantFuture;
 
-    /// <summary>Whether the next fault may only come once the ring has settled.</summary>
     public bool MustConvergeBeforeNextFault { get; private set; }
 
-    /// <summary>Brings the first nodes onto a ring.</summary>
+    /// <summary>Creates the initial hosts and starts joining them into a ring.</summary>
     public void CreateInitialRing()
     {
         var first = AddUnjoinedHost();
@@ -89,10 +86,10 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
         MakeHostsLeave(PickAdjacentHosts(oldHosts, count), "leave right after a join");
     }
 
-    /// <summary>One fault.</summary>
+    /// <summary>Injects one random fault.</summary>
     /// <param name="isConverged">
-    /// Whether the ring has settled since the last one: only then every key is on as many nodes as it should be, and
-    /// some of those may go at once.
+    /// Whether the ring has converged since the last fault. If not, keys may be under-replicated, so only a join or a
+    /// leave is injected.
     /// </param>
     public void InjectNextFault(bool isConverged)
     {
@@ -127,7 +124,6 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
         }
     }
 
-    /// <summary>Ends everything that goes on: processes that stand still go on, the network is whole.</summary>
     public void ResumeHostsAndHealPartition()
     {
         foreach (var host in _pausedHosts)
@@ -143,7 +139,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
         }
     }
 
-    /// <summary>Counts what the network did.</summary>
+    /// <summary>Adds the network's lost and delayed messages to the fault counts.</summary>
     public void RecordNetworkFaultCounts()
     {
         AddToFaultCount("message lost", world.Network.Profile.LossChance > 0 ? world.Network.LostCount : 0);
@@ -176,7 +172,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
 
     private void MakeHostsLeave(List<SimulatedChordHost> hosts, string kind)
     {
-        // A crash meanwhile would be one more that is gone at the same time.
+        // A crash during the handover could remove more replicas at once than the ring tolerates.
         MustConvergeBeforeNextFault = true;
         foreach (var host in hosts)
         {
@@ -219,7 +215,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
             KillHost(host, resetsConnections: true);
         });
 
-    /// <summary>Fewer neighbours than there are copies end at once.</summary>
+    /// <summary>Crashes adjacent hosts simultaneously, always fewer than the replication factor.</summary>
     private void CrashAdjacentHosts(List<SimulatedChordHost> hosts)
     {
         var maxFailures = GetMaxConcurrentFailures(hosts);
@@ -258,8 +254,8 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
     }
 
     /// <summary>
-    /// How many hosts may be away at once. Where messages are lost or late a node may be taken for dead that is not,
-    /// and counts as one of them.
+    /// Returns how many hosts may fail at once. On an unreliable network, one failure is reserved for a live node that
+    /// is wrongly suspected.
     /// </summary>
     private int GetMaxConcurrentFailures(List<SimulatedChordHost> hosts)
     {
@@ -321,7 +317,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
             host.PartitionSide = _random.Next(2);
         }
 
-        world.Trace.WriteLine($"the network breaks in two");
+        world.Trace.WriteLine($"the network is partitioned");
         world.Events.ScheduleAfter(_random.NextInRange(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(30)), () =>
         {
             world.HealPartition();
@@ -357,8 +353,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
     }
 
     /// <summary>
-    /// Whoever still waits for a node that died before it could lead anybody onto the ring is given another one, as an
-    /// operator would.
+    /// Gives each joining node a new seed node, as an operator would, because its previous seed node may have crashed.
     /// </summary>
     public void RetryPendingJoins()
     {
@@ -402,7 +397,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
         }
     }
 
-    /// <summary>Hosts whose first nodes follow each other on the ring.</summary>
+    /// <summary>Picks hosts whose first nodes are consecutive in ring order.</summary>
     private List<SimulatedChordHost> PickAdjacentHosts(List<SimulatedChordHost> hosts, int count)
     {
         hosts.Sort(static (left, right) => left.Nodes[0].Self.Id.CompareTo(right.Nodes[0].Self.Id));
@@ -416,7 +411,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
         return chosen;
     }
 
-    /// <summary>Processes all of whose nodes are on the ring, and run.</summary>
+    /// <summary>Returns the running, unpaused hosts whose nodes are all ring members.</summary>
     private List<SimulatedChordHost> GetActiveRingHosts()
     {
         var members = new List<SimulatedChordHost>();

@@ -1,16 +1,18 @@
 namespace Ordo.Chord.Simulator;
 
-/// <summary>What may go wrong in a world.</summary>
+/// <summary>The set of faults that a run can inject.</summary>
 internal enum ChurnMode
 {
     /// <summary>
-    /// Nodes join, leave and crash; messages arrive, soon, and in order. Nobody is taken for dead who lives.
+    /// Nodes join, leave and crash. Messages arrive promptly and in order, so no live node is suspected.
     /// </summary>
     Reliable,
 
-    /// <summary>Messages are lost or late too, and processes stand still for longer than every time-out.</summary>
+    /// <summary>
+    /// In addition, messages are lost or delayed, and processes can pause for longer than any timeout.
+    /// </summary>
     Lossy,
 
-    /// <summary>The network breaks in two as well, and each side goes on by itself.</summary>
+    /// <summary>In addition, the network splits into two sides that operate independently.</summary>
     Partitioned,
 }

@@ -3,15 +3,15 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.Simulator;
 
-/// <summary>The character of a seed.</summary>
-/// <param name="Mode">What may go wrong.</param>
-/// <param name="ChordOptions">How the ring is kept.</param>
-/// <param name="NetworkProfile">How messages travel.</param>
-/// <param name="InitialHostCount">How many processes there are at first.</param>
-/// <param name="MaxHosts">How many there may be at once.</param>
-/// <param name="VirtualNodesPerHost">How many nodes each of them has.</param>
-/// <param name="ClientCount">How many clients ask at the same time.</param>
-/// <param name="FaultCount">How many faults happen.</param>
+/// <summary>The parameters of a churn run, derived from its seed.</summary>
+/// <param name="Mode">The set of possible faults.</param>
+/// <param name="ChordOptions">The options of every node.</param>
+/// <param name="NetworkProfile">The latency and loss of the network.</param>
+/// <param name="InitialHostCount">The number of hosts at the start.</param>
+/// <param name="MaxHosts">The maximum number of active hosts.</param>
+/// <param name="VirtualNodesPerHost">The number of nodes on each host.</param>
+/// <param name="ClientCount">The number of concurrent clients.</param>
+/// <param name="FaultCount">The number of faults to inject.</param>
 internal sealed record ChurnProfile(
     ChurnMode Mode,
     ChordOptions ChordOptions,
@@ -28,11 +28,13 @@ internal sealed record ChurnProfile(
     /// <summary>Whether only the first host starts, so that one process holds the only copy of every key.</summary>
     public bool StartsWithOneHost { get; init; }
 
-    /// <summary>In a few words.</summary>
+    /// <summary>A one-line description for failure messages.</summary>
     public string Summary =>
-        $"{Mode}, {(StartsWithOneHost ? 1 : InitialHostCount)} hosts of {VirtualNodesPerHost}, {ChordOptions.ReplicationFactor} replicas, {ChordOptions.SuccessorListLength} successors, {ChordOptions.IdSpace.Bits} bits, {ClientCount} clients";
+        $"{Mode}, {(StartsWithOneHost ? 1 : InitialHostCount)} hosts with {VirtualNodesPerHost} nodes each, "
+        + $"{ChordOptions.ReplicationFactor} replicas, {ChordOptions.SuccessorListLength} successors, "
+        + $"{ChordOptions.IdSpace.Bits} bits, {ClientCount} clients";
 
-    /// <summary>Draws a profile.</summary>
+    /// <summary>Derives a random profile from a seed.</summary>
     public static ChurnProfile CreateRandom(ulong seed, ChurnMode? mode = null)
     {
         var random = new SeededRandom(seed ^ 0x9E37);

@@ -5,7 +5,7 @@ using Ordo.Simulation;
 
 namespace Ordo.Chord.Simulator;
 
-/// <summary>The run of one seed: a ring, clients, faults, and in the end everything is looked at.</summary>
+/// <summary>Simulates one seed. It injects faults while clients use the ring, and then checks all invariants.</summary>
 internal sealed class ChurnRun
 {
     private static readonly TimeSpan ConvergenceTimeout = TimeSpan.FromSeconds(120);
@@ -37,13 +37,11 @@ internal sealed class ChurnRun
         }
     }
 
-    /// <summary>The seed.</summary>
     public ulong Seed { get; }
 
-    /// <summary>Its character.</summary>
     public ChurnProfile Profile { get; }
 
-    /// <summary>The promise that was broken; null when all were kept.</summary>
+    /// <summary>The invariant violation, or null if the run passed.</summary>
     public InvariantViolationException? Violation { get; private set; }
 
     /// <summary>How often each kind of fault happened.</summary>
@@ -52,24 +50,24 @@ internal sealed class ChurnRun
     /// <summary>How many operations clients began.</summary>
     public long OperationCount => _history.OperationCount;
 
-    /// <summary>How many of them have no certain end.</summary>
+    /// <summary>The number of operations with an unknown outcome.</summary>
     public long UnknownOutcomeCount { get; private set; }
 
-    /// <summary>How many keys have a history that is too hard to check.</summary>
+    /// <summary>The number of keys whose linearizability check reached its step limit.</summary>
     public long InconclusiveKeyCount { get; private set; }
 
-    /// <summary>How much time passed in the world.</summary>
     public TimeSpan SimulatedTime => _world.Now - default(Instant);
 
-    /// <summary>How many events ran: equal for equal runs.</summary>
+    /// <summary>The number of executed events, which tests compare to check determinism.</summary>
     public long ExecutedEventCount => _world.Events.ExecutedEventCount;
 
     /// <summary>How many messages were sent.</summary>
     public long MessageCount => _world.Network.SentCount;
 
-    /// <summary>Where and why it failed, in one line.</summary>
+    /// <summary>Describes the seed, time and cause of a failed run.</summary>
     public string FailureMessage =>
-        $"seed {Seed} ({Profile.Summary}) at {SimulatedTime.TotalSeconds:F6} s, event {ExecutedEventCount}: {Violation!.Message}";
+        $"seed {Seed} ({Profile.Summary}) at {SimulatedTime.TotalSeconds:F6} s, event {ExecutedEventCount}: "
+        + $"{Violation!.Message}";
 
     /// <summary>Runs a seed.</summary>
     public static ChurnRun Run(ulong seed, ChurnMode? mode = null, TextWriter? trace = null) =>
@@ -87,7 +85,7 @@ internal sealed class ChurnRun
         {
             run.Violation = violation;
         }
-#pragma warning disable CA1031 // Whatever a node throws that nobody expects is a finding too, and the run tells where it was.
+#pragma warning disable CA1031 // Any unexpected exception is reported as a failure of this seed.
         catch (Exception exception)
 #pragma warning restore CA1031
         {
@@ -144,7 +142,10 @@ internal sealed class ChurnRun
         CheckOperationHistory(finalTexts);
     }
 
-    /// <summary>Waits until the ring is whole and every owner has heard all others: the next fault may come.</summary>
+    /// <summary>
+    /// Waits for the ring to converge before the next fault. If the network loses messages, it waits for pending joins
+    /// and leaves and then for a fixed time instead.
+    /// </summary>
     private void WaitForTopologyConvergence() =>
         WaitForConvergence(RingCheckers.AsSpan(0, Profile.NetworkProfile.LossChance > 0 ? 0 : 2).ToArray());
 
@@ -161,7 +162,7 @@ internal sealed class ChurnRun
         {
             throw new InvariantViolationException(
                 "Convergence",
-                $"not after {ConvergenceTimeout.TotalSeconds} s: {error}"
+                $"the ring did not converge within {ConvergenceTimeout.TotalSeconds} s: {error}"
             );
         }
 
@@ -209,7 +210,7 @@ internal sealed class ChurnRun
     }
 
     /// <summary>
-    /// Reads every key through any node. Whatever a client does now in the settled ring has a clear answer.
+    /// Reads every key through a random node. The ring has converged, so every read must have a definite result.
     /// </summary>
     private Dictionary<string, string?> ReadFinalValuesOfAllKeys()
     {
@@ -236,7 +237,7 @@ internal sealed class ChurnRun
 
         if (!_world.RunUntil(() => pendingCount == 0, TimeSpan.FromSeconds(20), ConvergencePollInterval))
         {
-            throw new InvariantViolationException("AvailableAfterConvergence", $"{pendingCount} reads have no end");
+            throw new InvariantViolationException("AvailableAfterConvergence", $"{pendingCount} reads timed out");
         }
 
         return finalTexts;

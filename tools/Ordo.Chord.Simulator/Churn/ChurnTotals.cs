@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Ordo.Chord.Simulator;
 
-/// <summary>What all seeds of a run did together.</summary>
+/// <summary>Statistics summed over all seeds.</summary>
 internal sealed class ChurnTotals
 {
     private readonly SortedDictionary<string, long> _faultCounts = new(StringComparer.Ordinal);
@@ -21,10 +21,10 @@ internal sealed class ChurnTotals
         }
     }
 
-    /// <summary>How many seeds broke a promise.</summary>
+    /// <summary>The number of seeds that violated an invariant.</summary>
     public int FailedSeedCount { get; private set; }
 
-    /// <summary>Takes the result of a seed.</summary>
+    /// <summary>Adds the results of one seed.</summary>
     public void Add(ChurnRun run)
     {
         _seedCount++;
@@ -40,7 +40,6 @@ internal sealed class ChurnTotals
         }
     }
 
-    /// <summary>The kinds of faults that never happened.</summary>
     public List<string> GetNeverInjectedFaultKinds()
     {
         var missing = new List<string>();
@@ -55,12 +54,12 @@ internal sealed class ChurnTotals
         return missing;
     }
 
-    /// <summary>The totals for people.</summary>
+    /// <summary>Formats the totals for the console.</summary>
     public IEnumerable<string> FormatReport()
     {
         yield return string.Create(
             CultureInfo.InvariantCulture,
-            $"{_seedCount} seeds, {FailedSeedCount} failed; {_simulatedTime.TotalHours:F2} h simulated, {_messageCount} messages, {_operationCount} operations, {_unknownOutcomeCount} of them without a certain end, {_inconclusiveKeyCount} keys too hard to check"
+            $"{_seedCount} seeds, {FailedSeedCount} failed; {_simulatedTime.TotalHours:F2} h simulated, {_messageCount} messages, {_operationCount} operations, {_unknownOutcomeCount} unknown outcomes, {_inconclusiveKeyCount} keys with an inconclusive check"
         );
         foreach (var (kind, count) in _faultCounts)
         {

@@ -3,9 +3,9 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.Simulator;
 
-/// <summary>One operation of a client on one key: what it wanted, when, and what it was told.</summary>
-/// <param name="kind">What was wanted.</param>
-/// <param name="text">The text to be saved; no two operations have the same.</param>
+/// <summary>Records one client operation on one key, with its timing and result.</summary>
+/// <param name="kind">The kind of operation.</param>
+/// <param name="text">The value to write, which is unique to this operation.</param>
 /// <param name="startedAt">When it was submitted.</param>
 internal sealed class KeyOperation(OperationKind kind, string? text, Instant startedAt)
 {
@@ -15,22 +15,19 @@ internal sealed class KeyOperation(OperationKind kind, string? text, Instant sta
 
     public Instant StartedAt => startedAt;
 
-    /// <summary>When the client was told; never, while it was not.</summary>
+    /// <summary>The time of the response, or the distant future if there was none.</summary>
     public Instant CompletedAt { get; private set; } = Instant.DistantFuture;
 
-    /// <summary>What it was told.</summary>
     public OutcomeKind Outcome { get; private set; } = OutcomeKind.Unknown;
 
-    /// <summary>The text it was told, for a read of the text.</summary>
+    /// <summary>The value that a read returned.</summary>
     public string? ReturnedValue { get; private set; }
 
-    /// <summary>Whether it may change the key.</summary>
     public bool IsWrite => kind is OperationKind.PutIfAbsent or OperationKind.Put or OperationKind.Remove;
 
-    /// <summary>Whether the client knows how it ended.</summary>
     public bool IsOutcomeKnown => CompletedAt != Instant.DistantFuture && Outcome != OutcomeKind.Unknown;
 
-    /// <summary>The client is told.</summary>
+    /// <summary>Records the response that the client received.</summary>
     public void Complete(Instant completedAt, OutcomeKind outcome, string? returnedText) =>
         (CompletedAt, Outcome, ReturnedValue) = (completedAt, outcome, returnedText);
 

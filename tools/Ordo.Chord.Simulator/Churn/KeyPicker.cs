@@ -3,8 +3,8 @@ using Ordo.Primitives;
 namespace Ordo.Chord.Simulator;
 
 /// <summary>
-/// The keys that clients ask for: a few at a time that all want, and many that are asked for now and then. A hot key is
-/// replaced before its history grows too long to be checked.
+/// Picks from a few heavily contended keys and many rarely used ones. A key is replaced before its history grows too
+/// long for the linearizability checker.
 /// </summary>
 internal sealed class KeyPicker
 {
@@ -16,7 +16,6 @@ internal sealed class KeyPicker
     private readonly int[] _keyGenerations = new int[HotKeyCount + ColdKeyCount];
     private readonly Dictionary<string, (int OperationCount, int UnknownOutcomeCount)> _operationCountsByKey = [];
 
-    /// <summary>A key for the next operation.</summary>
     public string PickKey(SeededRandom random)
     {
         var index = random.NextBool(0.5) ? random.Next(HotKeyCount) : HotKeyCount + random.Next(ColdKeyCount);
@@ -35,7 +34,7 @@ internal sealed class KeyPicker
         return key;
     }
 
-    /// <summary>An operation on a key has ended, or nobody waits for it any more.</summary>
+    /// <summary>Counts a write with an unknown outcome. Call this when an operation completes or times out.</summary>
     public void CountWriteIfOutcomeUnknown(string key, KeyOperation operation)
     {
         if (!operation.IsOutcomeKnown && operation.IsWrite)

@@ -1,17 +1,16 @@
 namespace Ordo.Chord.Simulator;
 
-/// <summary>What all clients did, key by key.</summary>
+/// <summary>The operations of all clients, grouped by key.</summary>
 internal sealed class OperationHistory
 {
     private readonly Dictionary<string, List<KeyOperation>> _operationsByKey = [];
 
-    /// <summary>All keys with their operations, in the order in which those began.</summary>
+    /// <summary>The operations on each key, ordered by start time.</summary>
     public IReadOnlyDictionary<string, List<KeyOperation>> OperationsByKey => _operationsByKey;
 
-    /// <summary>How many operations there were.</summary>
     public long OperationCount { get; private set; }
 
-    /// <summary>Adds an operation that begins.</summary>
+    /// <summary>Records an operation when it starts.</summary>
     public void Add(string key, KeyOperation operation)
     {
         if (!_operationsByKey.TryGetValue(key, out var operations))

@@ -4,19 +4,15 @@ using Ordo.Simulation;
 
 namespace Ordo.Chord.Simulator;
 
-/// <summary>
-/// Runs seeds on all cores, one world for each thread, and shows totals; one seed by itself is run with its trace.
-/// </summary>
+/// <summary>Runs many seeds in parallel and prints totals, or replays one seed with a trace.</summary>
 internal static class SimulateCommand
 {
     private const int DefaultSeedCount = 100;
 
-    /// <summary>From so many seeds on each kind of fault must have happened.</summary>
+    /// <summary>A run with at least this many seeds must inject every kind of fault.</summary>
     private const int MinSeedsForFaultCoverageCheck = 60;
 
-    /// <summary>
-    /// Runs the command. 0: every promise was kept; 1: one was broken; 2: the command line cannot be read.
-    /// </summary>
+    /// <summary>Runs the command. Returns 0 on success, 1 if a check failed, or 2 for invalid arguments.</summary>
     public static int Run(ReadOnlySpan<string> args, TextWriter output)
     {
         int? seedCount = null;
@@ -42,7 +38,7 @@ internal static class SimulateCommand
                     break;
                 default:
                     Console.Error.WriteLine(
-                        $"simulate: cannot take '{args[i]} {value}'. Expected --seeds N, --seed S, --departures, or --mode with one of: {string.Join(", ", Enum.GetNames<ChurnMode>())}."
+                        $"simulate: invalid argument '{args[i]} {value}'. Expected --seeds N, --seed S, --departures, or --mode with one of: {string.Join(", ", Enum.GetNames<ChurnMode>())}."
                     );
                     return 2;
             }
@@ -116,7 +112,7 @@ internal static class SimulateCommand
             seedCount >= MinSeedsForFaultCoverageCheck && mode is null ? totals.GetNeverInjectedFaultKinds() : [];
         foreach (var kind in missing)
         {
-            output.WriteLine($"FAILED the fault '{kind}' never happened");
+            output.WriteLine($"FAILED the fault '{kind}' was never injected");
         }
 
         return totals.FailedSeedCount > 0 || missing.Count > 0 ? 1 : 0;

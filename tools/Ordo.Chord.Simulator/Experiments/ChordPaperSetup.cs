@@ -3,30 +3,24 @@ using Ordo.Chord.Core;
 namespace Ordo.Chord.Simulator.Experiments;
 
 /// <summary>
-/// Rings as the paper has them: SHA-1, a look at the neighbours and at one finger every 30 s, and no second question to
-/// a node that did not answer the first.
+/// Configures rings to resemble those in the Chord paper. Nodes use SHA-1, stabilize and refresh one finger every 30 s,
+/// and do not retry unanswered requests.
 /// </summary>
 internal static class ChordPaperSetup
 {
-    /// <summary>
-    /// How often neighbours and fingers are looked at; the machine makes it half as long to half as long again, at
-    /// random.
-    /// </summary>
+    /// <summary>The mean maintenance interval. Each actual interval is a random 50% to 150% of this value.</summary>
     public static readonly TimeSpan MaintenanceInterval = TimeSpan.FromSeconds(30);
 
-    /// <summary>
-    /// How long a message travels. The same for all, so that they keep their order without being watched.
-    /// </summary>
+    /// <summary>The one-way latency. It is constant, so messages stay in order without per-link state.</summary>
     public static readonly TimeSpan MessageLatency = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
-    /// How many nodes behind it a node knows, so that the death of half of them leaves one with high probability:
-    /// 2·log₂N.
+    /// Returns 2·log₂N. With this many successors, one survives with high probability when half of all nodes fail.
     /// </summary>
     public static int GetSuccessorListLength(int nodes) => (int)Math.Round(2 * Math.Log2(nodes));
 
-    /// <summary>The options of a ring.</summary>
-    /// <param name="successors">How many nodes behind it each node knows.</param>
+    /// <summary>Creates the node options for an experiment.</summary>
+    /// <param name="successors">The length of the successor list.</param>
     public static ChordOptions CreateOptions(int successors) =>
         new(IdSpace.FullWidthSha1)
         {
@@ -40,7 +34,7 @@ internal static class ChordPaperSetup
             LeaseDuration = MaintenanceInterval * 2,
         };
 
-    /// <summary>A world of such rings.</summary>
+    /// <summary>Creates a simulation with constant latency and no message loss.</summary>
     public static ChordSimulationWorld CreateWorld(ulong seed, ChordOptions options) =>
         new(
             seed,
@@ -53,7 +47,7 @@ internal static class ChordPaperSetup
             }
         );
 
-    /// <summary>A place like that of any key, by chance.</summary>
+    /// <summary>Returns a uniformly distributed 160-bit ID.</summary>
     public static RingId PickRandomRingId(Ordo.Primitives.SeededRandom random) =>
         new(new UInt128(random.NextUInt64(), random.NextUInt64()), (uint)random.NextUInt64());
 }

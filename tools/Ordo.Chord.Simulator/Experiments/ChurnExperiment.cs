@@ -3,15 +3,15 @@ using Ordo.Chord.Simulator.Charts;
 namespace Ordo.Chord.Simulator.Experiments;
 
 /// <summary>
-/// Lookups while nodes join and crash all the time: the paper's ring of 500 nodes (SIGCOMM 2001, §6.5, figure 12), and
-/// one of the size of the scale.
+/// Measures lookups while nodes continuously join and crash. It uses the paper's ring of 500 nodes (SIGCOMM 2001, §6.5,
+/// figure 12) and a ring of the configured size.
 /// </summary>
-/// <param name="rates">How many nodes join each second, and how many crash; one after the other, upwards.</param>
+/// <param name="rates">The churn rates in ascending order, in joins per second. Crashes occur at the same rate.</param>
 internal sealed class ChurnExperiment(params double[] rates) : IExperiment
 {
     private const int PaperNodeCount = 500;
 
-    /// <summary>The paper has one each second; more make rare failures visible.</summary>
+    /// <summary>The paper uses one lookup per second. A higher rate reveals rare failures.</summary>
     private const double LookupsPerSecond = 5;
 
     private const double LargeRingLookupsPerSecond = 20;
@@ -23,7 +23,7 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
     private static readonly TimeSpan LargeRingDuration = TimeSpan.FromMinutes(30);
     private static readonly TimeSpan MinSimulatedDuration = TimeSpan.FromMinutes(10);
 
-    /// <summary>The rates of figure 12, and two beyond.</summary>
+    /// <summary>The rates in figure 12, plus two higher rates.</summary>
     public static double[] DefaultChurnRates =>
         [0.01, 0.02, 0.03, 0.04, 0.05, 0.06, 0.07, 0.08, 0.09, MaxPaperChurnRate, 0.20, 0.40];
 
@@ -56,15 +56,31 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
             )
         );
         return new ReportSection(
-            "Nodes join and crash all the time",
-            $"Rings of {PaperNodeCount} nodes; R nodes join and R members end without a word each second, {LookupsPerSecond} lookups of random places begin each second at random members, all three as Poisson processes; "
-                + $"{small[0].Parameters.Duration.TotalMinutes} minutes of simulated time after ten minutes of the same. Each node looks at its neighbours every 15 to 45 s, evenly spread, and at one finger as often. "
-                + "**Failed**: a lookup that ends without a node, or with one that was the first living member behind the place neither when the lookup began nor when it ended. A node is a member from the instant when it says so itself. "
-                + "**Delayed**: a lookup with one time-out or more. Lookups whose own node ended before them are not counted. "
-                + $"The last row is a ring of {NumberText.FormatWithThousandsSeparator(scale.NodeCount)} nodes with as many joins and crashes for each node as {PaperNodeCount} nodes have at R = {NumberText.FormatFixed(MaxPaperChurnRate)}, for {large.Parameters.Duration.TotalMinutes} minutes.",
-            "Figure 12 (500 nodes, R = 0.01 to 0.10, one lookup each second, two hours, all fingers renewed every 30 s on average; right is the current successor of the key): the failure rate grows with R. A lookup there fails as soon as it meets a dead "
-                + "node, since nothing is asked twice, so its failures correspond to our *delayed* lookups and not to our failed ones. The paper's own estimate, with paths of 5 nodes and k dead ones, is 5·k/500, about 3 % at R = 0.10; what it "
-                + "measured is near that and slightly worse. Ours renew one finger in 30 s and not all, so that more dead nodes are met.",
+            "Continuous joins and crashes",
+            $"""
+            In a ring of {PaperNodeCount} nodes, R nodes join and R members crash silently per second. Random members
+            start {LookupsPerSecond} lookups of random IDs per second. All three are Poisson processes. The measurement
+            lasts {small[0].Parameters.Duration.TotalMinutes} simulated minutes, after a 10-minute warm-up. Each node
+            stabilizes and refreshes one finger at uniformly random intervals of 15 to 45 s.
+
+            - A lookup has **failed** unless it returns the member that owned the ID when the lookup started or when it
+              completed. A node is a member as soon as it completes its join.
+            - A lookup is **delayed** if at least one of its requests timed out.
+            - A lookup is not counted if the node that started it crashes before it completes.
+
+            The last row measures {NumberText.FormatWithThousandsSeparator(scale.NodeCount)} nodes for
+            {large.Parameters.Duration.TotalMinutes} minutes, with the same churn per node as {PaperNodeCount} nodes at
+            R = {NumberText.FormatFixed(MaxPaperChurnRate)}.
+            """,
+            """
+            The failure rate grows with R (figure 12, 500 nodes, R = 0.01 to 0.10, one lookup per second for two
+            hours). A lookup must find the current successor of the key. It is not retried, so it fails as soon as
+            it contacts a failed node. The paper's failures therefore correspond to the *delayed* lookups here.
+
+            For paths of 5 nodes and k failed nodes, the paper estimates a failure rate of 5·k/500, or about 3% at R
+            = 0.10. Its measurements are slightly worse. Its nodes refresh all fingers every 30 s on average. Ordo
+            refreshes only one finger in that time, so its lookups contact more failed nodes.
+            """,
             [ToTable([.. small, large])],
             [
                 new ChartFile("churn.svg", CreateLookupFailureChart(small.FindAll(IsPaperConfiguration))),
@@ -72,7 +88,7 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
             ],
             [
                 new AcceptanceCriterion(
-                    $"Failed lookups with {PaperNodeCount} nodes at each rate of the paper up to 0.10/s",
+                    $"Failed lookups with {PaperNodeCount} nodes at churn rates up to 0.10/s",
                     "0",
                     $"{small.Where(IsPaperConfiguration).Sum(static measurement => measurement.Simulation.LookupStatistics.FailedCount)} of {NumberText.FormatWithThousandsSeparator(small.Where(IsPaperConfiguration).Sum(static measurement => measurement.Simulation.LookupStatistics.Count))}",
                     small
@@ -80,9 +96,11 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                         .All(static measurement => measurement.Simulation.LookupStatistics.FailedCount == 0)
                 ),
                 new AcceptanceCriterion(
-                    $"Failed lookups with {NumberText.FormatWithThousandsSeparator(scale.NodeCount)} nodes at the same churn of each node, {NumberText.FormatFixed(large.Parameters.ChurnRate)}/s",
+                    $"Failed lookups with {NumberText.FormatWithThousandsSeparator(scale.NodeCount)} nodes at the "
+                        + $"same churn per node, {NumberText.FormatFixed(large.Parameters.ChurnRate)}/s",
                     "0",
-                    $"{large.Simulation.LookupStatistics.FailedCount} of {NumberText.FormatWithThousandsSeparator(large.Simulation.LookupStatistics.Count)}",
+                    $"{large.Simulation.LookupStatistics.FailedCount} of "
+                        + $"{NumberText.FormatWithThousandsSeparator(large.Simulation.LookupStatistics.Count)}",
                     large.Simulation.LookupStatistics.FailedCount == 0
                 ),
             ]
@@ -101,7 +119,7 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
     private static Measurement Measure(ExperimentSettings scale, ChurnParameters parameters)
     {
         scale.ProgressWriter.WriteLine(
-            $"  {parameters.NodeCount} nodes, {NumberText.FormatFixed(parameters.ChurnRate)}/s join and crash"
+            $"  {parameters.NodeCount} nodes, {NumberText.FormatFixed(parameters.ChurnRate)} joins and crashes/s"
         );
         return new Measurement(parameters, PoissonChurnSimulation.Run(scale.Seed, parameters));
     }
@@ -121,8 +139,8 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                 "delayed",
                 "paper's estimate",
                 "paths: mean (1st, 99th)",
-                "time-outs: mean (1st, 99th)",
-                "bar: none fails",
+                "timeouts: mean (1st, 99th)",
+                "target: no failures",
             ],
             [
                 .. measurements.Select(static measurement =>
@@ -151,21 +169,22 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
     private static string FormatVerdict(Measurement measurement) =>
         (measurement.Simulation.LookupStatistics.FailedCount, measurement.Parameters) switch
         {
-            (0, _) => "holds",
-            (_, { NodeCount: PaperNodeCount, ChurnRate: > MaxPaperChurnRate }) => "no bar",
+            (0, _) => "met",
+            (_, { NodeCount: PaperNodeCount, ChurnRate: > MaxPaperChurnRate }) => "no target",
             _ => "**missed**",
         };
 
     private static string FormatDistribution(Distribution distribution) =>
-        $"{NumberText.FormatFixed(distribution.Mean)} ({distribution.Percentile(0.01)}, {distribution.Percentile(0.99)})";
+        $"{NumberText.FormatFixed(distribution.Mean)} ({distribution.Percentile(0.01)}, "
+        + $"{distribution.Percentile(0.99)})";
 
     private static Chart CreateLookupFailureChart(List<Measurement> measurements) =>
         new(
             "Lookups while nodes join and crash",
-            "Failed and delayed lookups over the rate of joins and of crashes in a ring of 500 nodes. The more nodes crash the more lookups meet a dead node, and go round it.",
-            ChartAxis.FromZero("joins each second, and crashes each second", measurements[^1].Parameters.ChurnRate),
+            "In a ring of 500 nodes, more lookups are delayed as the churn rate grows.",
+            ChartAxis.FromZero("churn rate R (joins and crashes per second)", measurements[^1].Parameters.ChurnRate),
             ChartAxis.FromZero(
-                "part of the lookups",
+                "share of lookups",
                 measurements.Max(static measurement => measurement.Simulation.LookupStatistics.FractionWithTimeouts),
                 " %",
                 100
@@ -182,7 +201,7 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                     ]
                 ),
                 new ChartSeries(
-                    "delayed: met a dead node, and went round it",
+                    "delayed: routed around a failed node",
                     ChartSeriesRole.Measured,
                     [
                         .. measurements.Select(static measurement => new ChartPoint(
@@ -192,7 +211,7 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                     ]
                 ),
                 new ChartSeries(
-                    "paper: its estimate of its failures",
+                    "paper: estimated failure rate",
                     ChartSeriesRole.Reference,
                     [
                         .. measurements.Select(static measurement => new ChartPoint(
@@ -206,11 +225,11 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
 
     private static Chart CreatePathLengthChart(List<Measurement> measurements) =>
         new(
-            "Paths and time-outs while nodes join and crash",
-            "Mean path length and mean number of time-outs of a lookup with their 1st and 99th percentiles over the rate of joins and of crashes: the paths stay as they are in a ring at rest.",
-            ChartAxis.FromZero("joins each second, and crashes each second", measurements[^1].Parameters.ChurnRate),
+            "Paths and timeouts while nodes join and crash",
+            "Path lengths stay close to those of a stable ring.",
+            ChartAxis.FromZero("churn rate R (joins and crashes per second)", measurements[^1].Parameters.ChurnRate),
             ChartAxis.FromZero(
-                "nodes, of each lookup",
+                "nodes per lookup",
                 measurements.Max(static measurement =>
                     Math.Max(
                         measurement.Simulation.LookupStatistics.PathLengths.Percentile(0.99),
@@ -229,7 +248,7 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                     ]
                 ),
                 new ChartSeries(
-                    "time-outs (1st–99th percentile)",
+                    "timeouts (1st–99th percentile)",
                     ChartSeriesRole.Measured,
                     [
                         .. measurements.Select(static measurement =>

@@ -2,19 +2,22 @@ using System.Text;
 
 namespace Ordo.Chord.Simulator.Experiments;
 
-/// <summary>
-/// Writes what the experiments have found: one page of Markdown and its charts. The same figures give the same bytes.
-/// </summary>
+/// <summary>Writes the experiment results as a Markdown page with charts. The output is deterministic.</summary>
 internal static class ExperimentReportWriter
 {
     private const string Introduction = """
         # How Chord behaves at scale
 
-        Written by `./test simulate chord experiments`, charts and numbers alike; nothing here is edited by hand, and the same commit writes the same bytes. The nodes are those of the product (`Machine`),
-        thousands of them in one process and on one thread; only time and network are simulated. Every message travels for 50 ms, and a node that does not answer within 500 ms counts as dead for the asker, who does not ask twice.
-        Percentiles are the smallest value that so many per cent of the values do not exceed.
+        Use this page to see how lookups and key distribution behave in large rings. It repeats the experiments of I.
+        Stoica, R. Morris, D. Karger, M. F. Kaashoek and H. Balakrishnan, “Chord: A Scalable Peer-to-peer Lookup Service
+        for Internet Applications”, SIGCOMM 2001. Figure numbers refer to that paper.
 
-        Compared with: I. Stoica, R. Morris, D. Karger, M. F. Kaashoek, H. Balakrishnan, “Chord: A Scalable Peer-to-peer Lookup Service for Internet Applications”, SIGCOMM 2001, whose figures are named below.
+        The experiments run the production node code on one thread, with simulated time and a simulated network. Every
+        message takes 50 ms. A node treats a peer as failed if it does not respond within 500 ms, and does not retry.
+        Percentiles use the nearest-rank method.
+
+        `./test simulate chord experiments` generates this page and its charts deterministically. To change the text,
+        edit `tools/Ordo.Chord.Simulator/Experiments`.
 
         """;
 
@@ -33,7 +36,6 @@ internal static class ExperimentReportWriter
         File.WriteAllText(Path.Combine(folder, "SCALE.md"), FormatMarkdown(scale, sections));
     }
 
-    /// <summary>The page.</summary>
     public static string FormatMarkdown(ExperimentSettings scale, IReadOnlyList<ReportSection> sections)
     {
         var page = new StringBuilder(Introduction.ReplaceLineEndings("\n"));
@@ -42,7 +44,7 @@ internal static class ExperimentReportWriter
         AppendTable(
             page,
             new ReportTable(
-                ["What", "Bar", "Ours", ""],
+                ["Measurement", "Target", "Result", ""],
                 [
                     .. criteria.Select(static criterion =>
                         (IReadOnlyList<string>)

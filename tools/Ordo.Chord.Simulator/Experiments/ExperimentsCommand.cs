@@ -11,7 +11,6 @@ internal static class ExperimentsCommand
 {
     private const string Usage = "simulate experiments [--nodes N, 64 or more] [--seed S] [--out FOLDER]";
 
-    /// <summary>Where the project keeps the page.</summary>
     private const string DefaultOutputFolder = "systems/Ordo.Chord/docs";
 
     /// <summary>All experiments, in the order of the page.</summary>
@@ -24,7 +23,9 @@ internal static class ExperimentsCommand
         new ChurnExperiment(ChurnExperiment.DefaultChurnRates),
     ];
 
-    /// <summary>Runs the command. 0: every bar holds; 1: one does not; 2: the command line cannot be read.</summary>
+    /// <summary>
+    /// Runs the command. Returns 0 if all targets are met, 1 if one is missed, or 2 for invalid arguments.
+    /// </summary>
     public static int Run(string[] args)
     {
         var (nodes, seed, folder) = (ExperimentSettings.PaperNodeCount, 1UL, DefaultOutputFolder);
@@ -41,7 +42,7 @@ internal static class ExperimentsCommand
             };
             if (!isValid)
             {
-                Console.Error.WriteLine($"'{args[i]} {value}' is not understood: {Usage}");
+                Console.Error.WriteLine($"Invalid argument '{args[i]} {value}'. Usage: {Usage}");
                 return 2;
             }
         }
@@ -62,13 +63,13 @@ internal static class ExperimentsCommand
         ExperimentReportWriter.Write(folder, scale, sections);
         using var process = Process.GetCurrentProcess();
         scale.ProgressWriter.WriteLine(
-            $"done in {stopwatch.Elapsed.TotalSeconds:F0} s, {process.PeakWorkingSet64 >> 20} MiB at most"
+            $"done in {stopwatch.Elapsed.TotalSeconds:F0} s, {process.PeakWorkingSet64 >> 20} MiB peak memory"
         );
         var criteria = sections.SelectMany(static section => section.Criteria).ToList();
         foreach (var criterion in criteria)
         {
             Console.WriteLine(
-                $"{(criterion.IsMet ? "holds " : "MISSED")} {criterion.Description}: {criterion.MeasuredValue} ({criterion.Target})"
+                $"{(criterion.IsMet ? "met   " : "MISSED")} {criterion.Description}: {criterion.MeasuredValue} ({criterion.Target})"
             );
         }
 

@@ -1,27 +1,26 @@
 namespace Ordo.Chord.Simulator.Experiments;
 
-/// <summary>How large the experiments are, and where their chance comes from.</summary>
-/// <param name="NodeCount">N: how many nodes the large rings have. 64 or more.</param>
+/// <summary>The settings that all experiments share.</summary>
+/// <param name="NodeCount">The number of nodes in the large rings, at least 64.</param>
 /// <param name="Seed">The seed.</param>
-/// <param name="ProgressWriter">Where it is told how far they are.</param>
+/// <param name="ProgressWriter">Receives progress messages.</param>
 internal sealed record ExperimentSettings(int NodeCount, ulong Seed, TextWriter ProgressWriter)
 {
-    /// <summary>The smallest ring with enough nodes for what is measured.</summary>
+    /// <summary>The smallest ring size that gives meaningful results.</summary>
     public const int MinNodeCount = 64;
 
-    /// <summary>What the paper's figures are made with.</summary>
+    /// <summary>The ring size that the paper uses.</summary>
     public const int PaperNodeCount = 10_000;
 
-    /// <summary>A number of lookups or keys, fewer for smaller rings.</summary>
+    /// <summary>Scales a count by the ratio of the configured ring size to the paper's ring size.</summary>
     public int ScaleByNodeCount(int fullCount) => Math.Max(1, (int)((long)fullCount * NodeCount / PaperNodeCount));
 }
 
-/// <summary>One question that is put to rings of many nodes.</summary>
+/// <summary>An experiment from the Chord paper.</summary>
 internal interface IExperiment
 {
-    /// <summary>Its name in the progress lines.</summary>
+    /// <summary>The name shown in progress messages.</summary>
     string Name { get; }
 
-    /// <summary>Runs it.</summary>
     ReportSection Run(ExperimentSettings scale);
 }

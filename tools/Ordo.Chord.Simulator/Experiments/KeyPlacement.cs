@@ -4,8 +4,7 @@ using Ordo.Chord.Core;
 namespace Ordo.Chord.Simulator.Experiments;
 
 /// <summary>
-/// Which process gets how many keys: places alone, without any message. Node and key have the places that the product
-/// gives them.
+/// Computes how many keys each host owns. It uses the production hash functions, but simulates no messages.
 /// </summary>
 internal sealed class KeyPlacement
 {
@@ -15,10 +14,10 @@ internal sealed class KeyPlacement
     private readonly string _hashInputPrefix;
     private int _totalKeyCount;
 
-    /// <summary>A ring of many processes without keys.</summary>
-    /// <param name="hosts">How many processes.</param>
-    /// <param name="virtualNodes">How many places each of them has.</param>
-    /// <param name="run">Another number gives other addresses and keys.</param>
+    /// <summary>Creates a ring without keys.</summary>
+    /// <param name="hosts">The number of hosts.</param>
+    /// <param name="virtualNodes">The number of nodes on each host.</param>
+    /// <param name="run">A salt for the hashes of addresses and keys.</param>
     public KeyPlacement(int hosts, int virtualNodes, ulong run)
     {
         _hashInputPrefix = string.Create(CultureInfo.InvariantCulture, $"{run}/");
@@ -37,7 +36,7 @@ internal sealed class KeyPlacement
         Array.Sort(_nodeIds, _hostIndexesByNode);
     }
 
-    /// <summary>Gives keys to the processes until there are so many.</summary>
+    /// <summary>Adds keys until the ring holds the given total.</summary>
     public void PlaceKeysUntilTotal(int keyCount)
     {
         for (; _totalKeyCount < keyCount; _totalKeyCount++)
@@ -52,7 +51,6 @@ internal sealed class KeyPlacement
         }
     }
 
-    /// <summary>Adds the number of keys of each process.</summary>
     public void AddHostKeyCountsToDistribution(Distribution keysPerHost)
     {
         foreach (var keyCount in _keyCountsByHost)

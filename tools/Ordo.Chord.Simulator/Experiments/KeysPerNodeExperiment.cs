@@ -2,7 +2,7 @@ using Ordo.Chord.Simulator.Charts;
 
 namespace Ordo.Chord.Simulator.Experiments;
 
-/// <summary>How evenly keys spread over nodes (SIGCOMM 2001, §6.2, figure 8).</summary>
+/// <summary>Measures how evenly keys spread over nodes (SIGCOMM 2001, §6.2, figure 8).</summary>
 internal sealed class KeysPerNodeExperiment : IExperiment
 {
     private const int KeyCountStepCount = 10;
@@ -22,26 +22,26 @@ internal sealed class KeysPerNodeExperiment : IExperiment
         var histogram = loads[HistogramKeyCountStep - 1].KeysPerNode;
         return new ReportSection(
             "Keys per node",
-            $"{NumberText.FormatWithThousandsSeparator(scale.NodeCount)} nodes with one place each, their addresses hashed with SHA-1 as the product does it, and ten to a hundred times as many keys; {RepetitionCount} rings with other addresses and keys. "
-                + "No message is needed for that: it is a property of the placing alone.",
-            "The same (figure 8a, 10⁴ nodes, 20 repeats): large variations that grow in step with the number of keys, some nodes without any. Figure 8b, with 5·10⁵ keys: at most 457 keys on a node, 9.1 times the mean, and a 99th percentile of 4.6 times the mean.",
+            $"""
+            This experiment distributes an average of 10 to 100 keys per node over
+            {NumberText.FormatWithThousandsSeparator(scale.NodeCount)} nodes. Each node has one ID, the SHA-1 hash of
+            its address. The results cover {RepetitionCount} rings with different addresses and keys. They depend only
+            on hashing, so no messages are simulated.
+            """,
+            """
+            The variation is large and grows linearly with the number of keys, and some nodes have no keys (figure
+            8a, 10⁴ nodes, 20 repetitions). With 5·10⁵ keys, the maximum is 457 keys on a node, or 9.1 times the
+            mean. The 99th percentile is 4.6 times the mean (figure 8b).
+            """,
             [
                 new ReportTable(
-                    [
-                        "keys",
-                        "mean",
-                        "1st percentile",
-                        "99th percentile",
-                        "99th ÷ mean",
-                        "most on a node",
-                        "most ÷ mean",
-                    ],
+                    ["keys", "mean", "1st percentile", "99th percentile", "99th ÷ mean", "maximum", "maximum ÷ mean"],
                     [.. loads.Select(ToRow)]
                 ),
                 new ReportTable(
                     [
                         $"{NumberText.FormatWithThousandsSeparator(loads[HistogramKeyCountStep - 1].KeyCount)} keys",
-                        "ours",
+                        "Ordo",
                         "paper (figure 8b)",
                     ],
                     [
@@ -50,7 +50,7 @@ internal sealed class KeysPerNodeExperiment : IExperiment
                             FormatMultipleOfMean(histogram.Percentile(0.99), histogram.Mean),
                             "4.6×",
                         ],
-                        ["most on a node ÷ mean", FormatMultipleOfMean(histogram.Max, histogram.Mean), "9.1×"],
+                        ["maximum ÷ mean", FormatMultipleOfMean(histogram.Max, histogram.Mean), "9.1×"],
                     ]
                 ),
             ],
@@ -62,7 +62,7 @@ internal sealed class KeysPerNodeExperiment : IExperiment
         );
     }
 
-    /// <summary>How often a figure is the mean.</summary>
+    /// <summary>Formats a value as a multiple of the mean, such as "4.6×".</summary>
     internal static string FormatMultipleOfMean(double value, double mean) =>
         NumberText.FormatFixed(value / mean, 1) + "×";
 
@@ -105,7 +105,7 @@ internal sealed class KeysPerNodeExperiment : IExperiment
     private static Chart CreateKeysPerNodeChart(KeyDistributionResult[] loads) =>
         new(
             "Keys per node",
-            "Mean, 1st and 99th percentile of the number of keys on a node over the number of keys in the ring. The spread grows in step with the mean; some nodes have no key at all.",
+            "The spread grows linearly with the mean, and some nodes have no keys.",
             ChartAxis.FromZero("keys in the ring, thousands", loads[^1].KeyCount / 1000.0),
             ChartAxis.FromZero("keys on a node", loads[^1].KeysPerNode.Percentile(0.99)),
             [
@@ -146,10 +146,10 @@ internal sealed class KeysPerNodeExperiment : IExperiment
             ))
             .ToArray();
         return new Chart(
-            $"{NumberText.FormatWithThousandsSeparator(load.KeyCount)} keys: how many nodes have how many",
-            "Which part of the nodes has how many keys. It falls like an exponential distribution, as the distances between places by chance do.",
+            $"{NumberText.FormatWithThousandsSeparator(load.KeyCount)} keys: distribution over nodes",
+            "The distribution is exponential, like the distances between random IDs.",
             ChartAxis.FromZero("keys on a node", bins[^1].X),
-            ChartAxis.FromZero("part of the nodes, for each number", bins.Max(static bin => bin.Y), " %", 100),
+            ChartAxis.FromZero("share of nodes", bins.Max(static bin => bin.Y), " %", 100),
             [
                 new ChartSeries("measured", ChartSeriesRole.Measured, bins),
                 new ChartSeries(

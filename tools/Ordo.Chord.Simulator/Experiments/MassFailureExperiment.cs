@@ -5,29 +5,24 @@ using Ordo.Primitives;
 namespace Ordo.Chord.Simulator.Experiments;
 
 /// <summary>
-/// What lookups find after a part of the nodes has died at once, before anybody has noticed and after the ring has come
-/// to rest (SIGCOMM 2001, §5.3 and §6.4, figure 11).
+/// Measures lookups after many nodes fail simultaneously, both before and after stabilization (SIGCOMM 2001, §5.3 and
+/// §6.4, figure 11).
 /// </summary>
 internal sealed class MassFailureExperiment : IExperiment
 {
     private const int FullScaleLookupCount = 20_000;
     private const int MinLookupCount = 2000;
 
-    /// <summary>
-    /// With so many copies a key is lost only when as many neighbours die; what a ring has unless it is told otherwise.
-    /// </summary>
+    /// <summary>The default replication factor. A key is lost only if this many adjacent nodes fail.</summary>
     private const int ReplicationFactor = 3;
 
-    /// <summary>
-    /// Long enough that no node looks at its neighbours while the first lookups are under way, however many time-outs
-    /// they meet.
-    /// </summary>
+    /// <summary>An interval long enough that no node stabilizes during the first batch of lookups.</summary>
     private static readonly TimeSpan StabilizeInterval = TimeSpan.FromMinutes(2);
 
-    /// <summary>When the nodes die: what a node does at its start is over by then.</summary>
+    /// <summary>The time that nodes get to finish starting before the failure.</summary>
     private static readonly TimeSpan DelayBeforeFailure = TimeSpan.FromSeconds(1);
 
-    /// <summary>Before the first node of all looks at its neighbours.</summary>
+    /// <summary>The time limit for a batch. The first batch must end before any node stabilizes.</summary>
     private static readonly TimeSpan LookupBatchDuration = (StabilizeInterval / 2) - (DelayBeforeFailure * 2);
 
     private static readonly double[] KilledNodeFractions = [0, 0.1, 0.2, 0.3, 0.4, 0.5];
@@ -51,13 +46,26 @@ internal sealed class MassFailureExperiment : IExperiment
         }
 
         return new ReportSection(
-            "A part of the nodes dies at once",
-            $"A ring of {NumberText.FormatWithThousandsSeparator(scale.NodeCount)} nodes at rest, each with {ChordPaperSetup.GetSuccessorListLength(scale.NodeCount)} successors (2·log₂N). A part p of them, chosen at random, ends without a word. Then {NumberText.FormatWithThousandsSeparator(lookups)} "
-                + "lookups of random places begin, from living nodes chosen at random. **Before**: all at the same instant, and all end before the first node looks at its neighbours (here every 1 to 3 minutes), so that the dead stand in every table; a lookup "
-                + "is right when it ends with the first living node behind the place, and it fails with any other node or with none. **After**: when every living node knows the living ones before and behind it. "
-                + $"**Lost**: the part of the places whose owner has died, so that a key there is gone when it has one copy; with {ReplicationFactor} copies it is gone when its owner and the {ReplicationFactor - 1} nodes behind are dead.",
-            "Figure 11 (10⁴ nodes, after stabilising, a lookup being right when it finds the node that had the key before): the failure rate is almost exactly p, which is the part of the keys that died with their nodes, and nothing "
-                + "on top of that. Theorems 7 and 8: with lists of O(log N) successors and every node dead with probability ½, lookups find the nearest living successor with high probability, in O(log N). The table compares with these.",
+            "Simultaneous node failures",
+            $"""
+            This experiment starts with a stable ring of {NumberText.FormatWithThousandsSeparator(scale.NodeCount)}
+            nodes, each with {ChordPaperSetup.GetSuccessorListLength(scale.NodeCount)} successors (2·log₂N). A random
+            fraction p of the nodes crashes silently. Random survivors then look up
+            {NumberText.FormatWithThousandsSeparator(lookups)} random IDs. A lookup fails unless it returns the first
+            live successor of the ID.
+
+            - **Before** means before stabilization, which runs every 1 to 3 minutes here. All lookups start together,
+              while the routing tables still contain the failed nodes.
+            - **After** means after every survivor has learned its correct predecessor and successor.
+            - **Lost** is the fraction of keys without a surviving copy. With one copy, a key is lost if its owner
+              fails. With {ReplicationFactor} copies, the next {ReplicationFactor - 1} nodes must fail as well.
+            """,
+            """
+            A lookup succeeds only if it finds the original owner of the key. After stabilization, the failure rate
+            is almost exactly p, the fraction of keys that were lost (figure 11, 10⁴ nodes). Theorems 7 and 8 assume
+            O(log N) successors and that each node fails with probability ½. They state that a lookup finds the
+            closest live successor with high probability, in O(log N) expected time.
+            """,
             [ToTable(measurements)],
             [
                 new ChartFile("mass-failure.svg", CreatePathLengthChart(measurements)),
@@ -67,9 +75,11 @@ internal sealed class MassFailureExperiment : IExperiment
                 .. measurements
                     .Where(static measurement => measurement.KilledNodeFraction == KilledNodeFractions[^1])
                     .Select(measurement => new AcceptanceCriterion(
-                        $"Failed lookups at N = {NumberText.FormatWithThousandsSeparator(scale.NodeCount)} after half of the nodes died at once, before and after stabilising",
+                        $"Failed lookups at N = {NumberText.FormatWithThousandsSeparator(scale.NodeCount)} when half "
+                            + "of the nodes fail, before and after stabilization",
                         "0",
-                        $"{measurement.LookupsBeforeStabilization.FailedCount} of {NumberText.FormatWithThousandsSeparator(measurement.LookupsBeforeStabilization.Count)}, {measurement.LookupsAfterStabilization.FailedCount} of {NumberText.FormatWithThousandsSeparator(measurement.LookupsAfterStabilization.Count)}",
+                        $"{measurement.LookupsBeforeStabilization.FailedCount} of "
+                            + $"{NumberText.FormatWithThousandsSeparator(measurement.LookupsBeforeStabilization.Count)}, {measurement.LookupsAfterStabilization.FailedCount} of {NumberText.FormatWithThousandsSeparator(measurement.LookupsAfterStabilization.Count)}",
                         measurement.LookupsBeforeStabilization.FailedCount == 0
                             && measurement.LookupsAfterStabilization.FailedCount == 0
                     )),
@@ -83,14 +93,14 @@ internal sealed class MassFailureExperiment : IExperiment
                 "p",
                 "before: failed",
                 "paths: mean (1st, 99th)",
-                "time-outs: mean (1st, 99th)",
-                "ring whole after",
+                "timeouts: mean (1st, 99th)",
+                "time to stabilize",
                 "after: failed",
                 "paths: mean (1st, 99th)",
                 "lost, 1 copy",
                 "paper",
                 $"lost, {ReplicationFactor} copies",
-                "bar: none fails",
+                "target: no failures",
             ],
             [
                 .. measurements.Select(static measurement =>
@@ -111,7 +121,7 @@ internal sealed class MassFailureExperiment : IExperiment
                             measurement.LookupsBeforeStabilization.FailedCount
                                 + measurement.LookupsAfterStabilization.FailedCount
                             == 0
-                                ? "holds"
+                                ? "met"
                                 : "**missed**",
                         ]
                 ),
@@ -119,15 +129,16 @@ internal sealed class MassFailureExperiment : IExperiment
         );
 
     private static string FormatDistribution(Distribution distribution) =>
-        $"{NumberText.FormatFixed(distribution.Mean)} ({distribution.Percentile(0.01)}, {distribution.Percentile(0.99)})";
+        $"{NumberText.FormatFixed(distribution.Mean)} ({distribution.Percentile(0.01)}, "
+        + $"{distribution.Percentile(0.99)})";
 
     private static Chart CreatePathLengthChart(List<Measurement> measurements) =>
         new(
-            "Lookups before anybody has noticed the dead",
-            "Path length and time-outs of a lookup, mean with 1st and 99th percentile, over the part of the nodes that has died. Paths grow a little, time-outs faster; no lookup fails.",
-            ChartAxis.FromZero("part of the nodes that died, p", KilledNodeFractions[^1]),
+            "Lookups before stabilization",
+            "As more nodes fail, timeouts grow faster than path lengths. No lookup fails.",
+            ChartAxis.FromZero("fraction of failed nodes, p", KilledNodeFractions[^1]),
             ChartAxis.FromZero(
-                "nodes, of each lookup",
+                "nodes per lookup",
                 measurements.Max(static measurement =>
                     Math.Max(
                         measurement.LookupsBeforeStabilization.TimeoutsPerLookup.Percentile(0.99),
@@ -146,7 +157,7 @@ internal sealed class MassFailureExperiment : IExperiment
                     ]
                 ),
                 new ChartSeries(
-                    "time-outs (1st–99th percentile)",
+                    "timeouts (1st–99th percentile)",
                     ChartSeriesRole.Measured,
                     [
                         .. measurements.Select(static measurement =>
@@ -159,13 +170,13 @@ internal sealed class MassFailureExperiment : IExperiment
 
     private static Chart CreateKeyLossChart(List<Measurement> measurements) =>
         new(
-            "What a mass failure costs",
-            "Failed lookups and lost keys over the part of the nodes that has died: lookups do not fail; keys with one copy are lost in proportion, as in the paper; with three copies only by the third power.",
-            ChartAxis.FromZero("part of the nodes that died, p", KilledNodeFractions[^1]),
-            ChartAxis.FromZero("part of lookups, or of keys", KilledNodeFractions[^1], " %", 100),
+            "Key loss after a mass failure",
+            "No lookup fails. The fraction of keys lost is p with one copy and p³ with three.",
+            ChartAxis.FromZero("fraction of failed nodes, p", KilledNodeFractions[^1]),
+            ChartAxis.FromZero("share of lookups or keys", KilledNodeFractions[^1], " %", 100),
             [
                 new ChartSeries(
-                    "failed lookups, before and after stabilising",
+                    "failed lookups, before and after stabilization",
                     ChartSeriesRole.Measured,
                     [
                         .. measurements.Select(static measurement => new ChartPoint(
@@ -227,7 +238,7 @@ internal sealed class MassFailureExperiment : IExperiment
         double ReplicatedKeyLossFraction
     );
 
-    /// <summary>One ring and its misfortune.</summary>
+    /// <summary>Simulates one mass failure in one ring.</summary>
     private sealed class FailureTrial
     {
         private readonly ChordSimulationWorld _world;

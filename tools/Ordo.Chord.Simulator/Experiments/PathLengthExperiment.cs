@@ -4,15 +4,12 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.Simulator.Experiments;
 
-/// <summary>
-/// How many nodes a lookup asks, for rings of 2³ nodes to those of the scale and beyond (SIGCOMM 2001, §6.3, figure
-/// 10).
-/// </summary>
+/// <summary>Measures how many nodes a lookup contacts as the ring size grows (SIGCOMM 2001, §6.3, figure 10).</summary>
 internal sealed class PathLengthExperiment : IExperiment
 {
     private const int MinRingSizeLog2 = 3;
 
-    /// <summary>The mean path may be so much longer than ½·log₂N.</summary>
+    /// <summary>The amount by which the mean path length may exceed ½·log₂N.</summary>
     private const double MeanPathTolerance = 0.5;
 
     private const int FullScaleLookupCount = 20_000;
@@ -40,10 +37,19 @@ internal sealed class PathLengthExperiment : IExperiment
         var large = measurements.Find(measurement => measurement.NodeCount == scale.NodeCount)!;
         return new ReportSection(
             "Path length",
-            $"Rings at rest of 2³ nodes and more. In each {NumberText.FormatWithThousandsSeparator(large.LookupsWithSuccessorList.Count)} keys at random places are looked up from nodes chosen at random, once with lists of 2·log₂N successors as "
-                + "all other experiments have them, and once with fingers and one successor only. The **path** is the number of nodes that answered a question of the lookup, the owner itself, which is "
-                + "always asked as well, among them and the asking node not. A long list shortens the last part of the way.",
-            "The paper defines the path length as the number of nodes traversed, and finds that it is about ½·log₂N in the mean (figure 10a, 2³ to 2¹⁴ nodes); lists of successors are not part of it.",
+            $"""
+            This experiment runs {NumberText.FormatWithThousandsSeparator(large.LookupsWithSuccessorList.Count)} lookups
+            of random IDs from random nodes in stable rings of 8 or more nodes. Each ring is measured twice, with
+            2·log₂N successors per node as in the other experiments, and with only fingers and one successor. A longer
+            successor list saves hops at the end of a lookup.
+
+            The **path length** is the number of nodes that responded during a lookup. It includes the owner, which is
+            always contacted, and excludes the node that started the lookup.
+            """,
+            """
+            The path length is the number of nodes traversed, without successor lists. Its mean is about ½·log₂N
+            (figure 10a, 2³ to 2¹⁴ nodes).
+            """,
             [ToTable(measurements)],
             [
                 new ChartFile("path-length.svg", CreatePathLengthChart(measurements)),
@@ -83,7 +89,7 @@ internal sealed class PathLengthExperiment : IExperiment
             ? statistics
             : throw new Ordo.Simulation.InvariantViolationException(
                 "PathLength",
-                $"{statistics.FailedCount} of {lookups} lookups failed in a ring at rest of {nodes}"
+                $"{statistics.FailedCount} of {lookups} lookups failed in a stable ring of {nodes} nodes"
             );
     }
 
@@ -91,11 +97,11 @@ internal sealed class PathLengthExperiment : IExperiment
         new(
             [
                 "N",
-                "ours: mean (1st, 99th)",
+                "Ordo: mean (1st, 99th)",
                 "successors",
                 "fingers only: mean (1st, 99th)",
                 "paper: ½·log₂N",
-                "bar: ½·log₂N + ½",
+                "target: ½·log₂N + ½",
                 "",
             ],
             [
@@ -121,7 +127,7 @@ internal sealed class PathLengthExperiment : IExperiment
 
     private static AcceptanceCriterion ToCriterion(Measurement measurement) =>
         new(
-            $"Mean path at N = {NumberText.FormatWithThousandsSeparator(measurement.NodeCount)} with the successor lists used",
+            $"Mean path at N = {NumberText.FormatWithThousandsSeparator(measurement.NodeCount)} with successor lists",
             $"≤ ½·log₂N + ½ = {NumberText.FormatFixed(measurement.ExpectedPathLength + MeanPathTolerance)}",
             NumberText.FormatFixed(measurement.LookupsWithSuccessorList.PathLengths.Mean),
             measurement.LookupsWithSuccessorList.PathLengths.Mean <= measurement.ExpectedPathLength + MeanPathTolerance
@@ -144,9 +150,9 @@ internal sealed class PathLengthExperiment : IExperiment
             .ToArray();
         return new Chart(
             "Path length and number of nodes",
-            "Mean path length of lookups with their 1st and 99th percentiles over the number of nodes. It grows with the logarithm of the number of nodes; with lists of successors it stays below half of that logarithm.",
+            "The mean grows logarithmically, and stays below ½·log₂N with successor lists.",
             new ChartAxis("nodes on the ring, N", MinRingSizeLog2 - 0.4, ticks[^1].Value + 0.4, ticks),
-            ChartAxis.FromZero("nodes asked", maxValue),
+            ChartAxis.FromZero("nodes contacted", maxValue),
             [
                 new ChartSeries(
                     "2·log₂N successors (1st–99th percentile)",
@@ -183,16 +189,16 @@ internal sealed class PathLengthExperiment : IExperiment
     private static Chart CreateHistogramChart(Measurement measurement) =>
         new(
             $"Path lengths in a ring of {NumberText.FormatWithThousandsSeparator(measurement.NodeCount)} nodes",
-            "Which part of the lookups has which path length: one hump around the mean, as in figure 10b of the paper.",
+            "The distribution peaks near the mean, as in figure 10b of the paper.",
             ChartAxis.FromZero(
-                "nodes asked",
+                "nodes contacted",
                 Math.Max(
                     measurement.LookupsWithSuccessorList.PathLengths.Max,
                     measurement.LookupsWithSingleSuccessor.PathLengths.Max
                 )
             ),
             ChartAxis.FromZero(
-                "part of the lookups",
+                "share of lookups",
                 Math.Max(
                     GetMaxRelativeFrequency(measurement.LookupsWithSuccessorList.PathLengths),
                     GetMaxRelativeFrequency(measurement.LookupsWithSingleSuccessor.PathLengths)
@@ -228,7 +234,7 @@ internal sealed class PathLengthExperiment : IExperiment
     private static double GetMaxRelativeFrequency(Distribution paths) =>
         (double)paths.CountsByValue.Values.Max() / paths.Count;
 
-    /// <summary>What was measured in rings of one size.</summary>
+    /// <summary>The results for one ring size.</summary>
     private sealed record Measurement(
         int NodeCount,
         LookupStatistics LookupsWithSuccessorList,

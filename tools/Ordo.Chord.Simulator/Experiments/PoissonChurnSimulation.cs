@@ -4,24 +4,23 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.Simulator.Experiments;
 
-/// <summary>How a ring is disturbed.</summary>
-/// <param name="NodeCount">How many nodes it begins with.</param>
-/// <param name="ChurnRate">How many nodes join each second, and how many end without a word: two Poisson processes.</param>
-/// <param name="LookupsPerSecond">How many lookups begin each second: a third one.</param>
-/// <param name="Duration">How long, in simulated time, after the warm-up.</param>
+/// <summary>The parameters of a simulation in which joins, crashes and lookups are Poisson processes.</summary>
+/// <param name="NodeCount">The initial number of nodes.</param>
+/// <param name="ChurnRate">The mean number of joins per second, and also of silent crashes.</param>
+/// <param name="LookupsPerSecond">The mean lookup rate.</param>
+/// <param name="Duration">The simulated time to measure after the warm-up.</param>
 internal sealed record ChurnParameters(int NodeCount, double ChurnRate, double LookupsPerSecond, TimeSpan Duration);
 
 /// <summary>
-/// A ring that nodes join and leave all the time, and lookups in it. A lookup is right when it ends with a node that
-/// was the first member at the place or behind it at the instant when the lookup began, or at the one when it ended; a
-/// node is a member from the instant when it says so itself until its process ends.
+/// Runs lookups while nodes join and crash. A lookup is correct if it returns the member that owned the ID when the
+/// lookup started or when it completed. A node is a member from the end of its join until it crashes.
 /// </summary>
 internal sealed class PoissonChurnSimulation
 {
-    /// <summary>After that the tables are no longer those of a ring at rest.</summary>
+    /// <summary>The time for churn to affect the initially perfect routing tables.</summary>
     private static readonly TimeSpan WarmUpDuration = TimeSpan.FromMinutes(10);
 
-    /// <summary>Enough for the last lookups to end.</summary>
+    /// <summary>The time allowed for the last lookups to complete.</summary>
     private static readonly TimeSpan LookupDrainDuration = TimeSpan.FromSeconds(30);
 
     private readonly ChurnParameters _parameters;
@@ -45,19 +44,17 @@ internal sealed class PoissonChurnSimulation
         _measureUntil = _measureFrom + parameters.Duration;
     }
 
-    /// <summary>The lookups that have ended.</summary>
     public LookupStatistics LookupStatistics { get; } = new();
 
     /// <summary>How many lookups began.</summary>
     public int StartedLookupCount { get; private set; }
 
-    /// <summary>How many began at a node that ended before them; they are not counted.</summary>
+    /// <summary>The number of lookups left out of the statistics because their originating node crashed.</summary>
     public long AbandonedLookupCount => StartedLookupCount - LookupStatistics.Count;
 
     /// <summary>How many nodes became members.</summary>
     public int JoinCount { get; private set; }
 
-    /// <summary>How many members ended.</summary>
     public int CrashCount { get; private set; }
 
     /// <summary>How many members there are.</summary>
@@ -66,7 +63,6 @@ internal sealed class PoissonChurnSimulation
     /// <summary>How many messages were sent.</summary>
     public long MessageCount => _world.Network.SentCount;
 
-    /// <summary>Runs a ring.</summary>
     public static PoissonChurnSimulation Run(ulong seed, ChurnParameters parameters)
     {
         var run = new PoissonChurnSimulation(seed, parameters);
@@ -77,7 +73,7 @@ internal sealed class PoissonChurnSimulation
         return run;
     }
 
-    /// <summary>Lets something happen at a rate, each time independent of all others, until the end.</summary>
+    /// <summary>Schedules an action at exponentially distributed intervals until the measurement ends.</summary>
     private void SchedulePoissonProcess(double rate, Action action)
     {
         var delay = TimeSpan.FromSeconds(-Math.Log(1 - ((_random.NextUInt64() >> 11) * (1.0 / (1UL << 53)))) / rate);
@@ -153,7 +149,9 @@ internal sealed class PoissonChurnSimulation
     private NodeRef FindOwner(RingId keyId) =>
         _sortedRingMembers[FindSuccessorIndex(keyId) % _sortedRingMembers.Count].Self;
 
-    /// <summary>The index of the first member at a place or behind it.</summary>
+    /// <summary>
+    /// Returns the index of the first member at or after an ID, or the member count if there is none.
+    /// </summary>
     private int FindSuccessorIndex(RingId keyId)
     {
         var (low, high) = (0, _sortedRingMembers.Count);

@@ -2,9 +2,7 @@ using Ordo.Chord.Simulator.Charts;
 
 namespace Ordo.Chord.Simulator.Experiments;
 
-/// <summary>
-/// How much more evenly keys spread when each process has several places on the ring (SIGCOMM 2001, §6.2, figure 9).
-/// </summary>
+/// <summary>Measures how virtual nodes even out the key distribution (SIGCOMM 2001, §6.2, figure 9).</summary>
 internal sealed class VirtualNodesExperiment : IExperiment
 {
     private const int MeanKeysPerHost = 100;
@@ -20,7 +18,7 @@ internal sealed class VirtualNodesExperiment : IExperiment
         var loads = new List<(int VirtualNodes, Distribution KeysPerHost)>();
         foreach (var count in VirtualNodeCounts)
         {
-            scale.ProgressWriter.WriteLine($"  {count} for each process");
+            scale.ProgressWriter.WriteLine($"  {count} virtual nodes per process");
             var placement = new KeyPlacement(scale.NodeCount, count, scale.Seed);
             var keysPerHost = new Distribution();
             placement.PlaceKeysUntilTotal(MeanKeysPerHost * scale.NodeCount);
@@ -30,11 +28,18 @@ internal sealed class VirtualNodesExperiment : IExperiment
 
         return new ReportSection(
             "Virtual nodes",
-            $"{NumberText.FormatWithThousandsSeparator(scale.NodeCount)} processes, each with r places on the ring, and {NumberText.FormatWithThousandsSeparator(MeanKeysPerHost * scale.NodeCount)} keys: how many of them each process has.",
-            "Figure 9 (10⁴ nodes, 10⁶ keys): from r = 1 to r = 20 the 99th percentile falls from 4.8 to 1.6 times the mean, and the 1st rises from 0 to 0.5 times the mean.",
+            $"""
+            This experiment distributes {NumberText.FormatWithThousandsSeparator(MeanKeysPerHost * scale.NodeCount)}
+            keys over {NumberText.FormatWithThousandsSeparator(scale.NodeCount)} processes with r virtual nodes each,
+            and counts the keys per process.
+            """,
+            """
+            As r grows from 1 to 20, the 99th percentile falls from 4.8 to 1.6 times the mean. The 1st percentile
+            rises from 0 to 0.5 times the mean (figure 9, 10⁴ nodes, 10⁶ keys).
+            """,
             [
                 new ReportTable(
-                    ["r", "1st percentile ÷ mean", "paper", "99th percentile ÷ mean", "paper", "most ÷ mean"],
+                    ["r", "1st percentile ÷ mean", "paper", "99th percentile ÷ mean", "paper", "maximum ÷ mean"],
                     [
                         .. loads.Select(static load =>
                             (IReadOnlyList<string>)
@@ -77,9 +82,9 @@ internal sealed class VirtualNodesExperiment : IExperiment
     private static Chart ToChart(List<(int VirtualNodes, Distribution KeysPerHost)> loads) =>
         new(
             "Keys per process with virtual nodes",
-            "1st and 99th percentile of the number of keys of a process over the number of its virtual nodes: the more there are the closer both come to the mean.",
+            "The 1st and 99th percentiles approach the mean as virtual nodes are added.",
             new ChartAxis(
-                "virtual nodes of each process, r",
+                "virtual nodes per process, r",
                 0,
                 VirtualNodeCounts[^1] + 1,
                 [
@@ -89,7 +94,7 @@ internal sealed class VirtualNodesExperiment : IExperiment
                     )),
                 ]
             ),
-            ChartAxis.FromZero("keys of a process", loads.Max(static load => load.KeysPerHost.Percentile(0.99))),
+            ChartAxis.FromZero("keys per process", loads.Max(static load => load.KeysPerHost.Percentile(0.99))),
             [
                 new ChartSeries(
                     "99th percentile",

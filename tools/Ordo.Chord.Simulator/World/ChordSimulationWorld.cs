@@ -7,8 +7,7 @@ using Ordo.Simulation;
 namespace Ordo.Chord.Simulator;
 
 /// <summary>
-/// Many nodes of the product in one process: time, network and processes are simulated, everything else is real. A seed
-/// says everything that happens.
+/// Runs production Chord nodes with simulated time, network and hosts. The seed fully determines a run.
 /// </summary>
 internal sealed class ChordSimulationWorld
 {
@@ -35,35 +34,29 @@ internal sealed class ChordSimulationWorld
         );
     }
 
-    /// <summary>What everything comes from.</summary>
     public ulong Seed { get; }
 
-    /// <summary>How the rings are kept.</summary>
     public ChordOptions Options { get; }
 
-    /// <summary>For whoever decides what happens in the world; nodes and network have their own.</summary>
+    /// <summary>The random source for scenarios. The nodes and the network have separate sources.</summary>
     public SeededRandom Random { get; }
 
-    /// <summary>What is to happen.</summary>
     public EventQueue Events { get; }
 
-    /// <summary>The story, when a seed is replayed.</summary>
+    /// <summary>The event trace that is printed when a seed is replayed.</summary>
     public SimulationTrace Trace { get; }
 
-    /// <summary>The wires.</summary>
     public SimulatedChordNetwork Network { get; }
 
-    /// <summary>The instant.</summary>
+    /// <summary>The current simulated time.</summary>
     public Instant Now => Events.Now;
 
-    /// <summary>All processes that there ever were, by number.</summary>
+    /// <summary>All hosts in creation order, including terminated ones.</summary>
     public IReadOnlyList<SimulatedChordHost> Hosts => _hosts;
 
-    /// <summary>
-    /// A node outside of every ring, in a process of its own, or one more of the process at this address.
-    /// </summary>
-    /// <param name="address">Its address; null for one that nobody has.</param>
-    /// <param name="id">Its place; null for the one that its address has by the hash of the ring.</param>
+    /// <summary>Adds a node that has not joined a ring. Its host is created or restarted if necessary.</summary>
+    /// <param name="address">The host's address, or null to create a new host.</param>
+    /// <param name="id">The node's ID, or null to derive it from the address.</param>
     public SimulatedChordNode AddNode(string? address = null, RingId? id = null)
     {
         address ??= GetHostAddress(_hosts.Count);
@@ -88,12 +81,13 @@ internal sealed class ChordSimulationWorld
         return node;
     }
 
-    /// <summary>The process at an address, running or not.</summary>
+    /// <summary>Finds the host at an address, even if it has terminated.</summary>
     public bool TryFindHost(string address, [NotNullWhen(true)] out SimulatedChordHost? host) =>
         _hostsByAddress.TryGetValue(address, out host);
 
     /// <summary>
-    /// All nodes whose process runs, on a ring or not. Slow: for the beginning and the end of an experiment.
+    /// Returns the nodes of all running hosts, whether or not they have joined. It scans every host, so avoid it on hot
+    /// paths.
     /// </summary>
     public List<SimulatedChordNode> GetLiveNodes()
     {
@@ -106,14 +100,14 @@ internal sealed class ChordSimulationWorld
         return nodes;
     }
 
-    /// <summary>Ends a process without a word.</summary>
+    /// <summary>Terminates a host without a graceful leave.</summary>
     /// <param name="host">The process.</param>
     /// <param name="resetsConnections">
-    /// Whether those who know it see their connections break; else they find out by its silence.
+    /// Whether peers see a connection reset. Otherwise, they detect the failure by timeout.
     /// </param>
     public void KillHost(SimulatedChordHost host, bool resetsConnections)
     {
-        Trace.WriteLine($"{host.Address} dies {(resetsConnections ? "with its connections" : "silently")}");
+        Trace.WriteLine($"{host.Address} terminates {(resetsConnections ? "and resets its connections" : "silently")}");
         host.Terminate(resetsConnections);
         if (!resetsConnections)
         {
@@ -133,31 +127,29 @@ internal sealed class ChordSimulationWorld
         }
     }
 
-    /// <summary>Lets a process stand still until <see cref="ResumeHost"/>.</summary>
+    /// <summary>Pauses a host until <see cref="ResumeHost"/>.</summary>
     public void PauseHost(SimulatedChordHost host)
     {
-        Trace.WriteLine($"{host.Address} stands still");
+        Trace.WriteLine($"{host.Address} pauses");
         host.Pause();
     }
 
-    /// <summary>Lets a process go on.</summary>
     public void ResumeHost(SimulatedChordHost host)
     {
-        Trace.WriteLine($"{host.Address} goes on");
+        Trace.WriteLine($"{host.Address} resumes");
         host.Resume();
     }
 
-    /// <summary>Lets all hosts talk with all others again.</summary>
     public void HealPartition()
     {
-        Trace.WriteLine($"the network is whole");
+        Trace.WriteLine($"the partition is healed");
         foreach (var host in _hosts)
         {
             host.PartitionSide = 0;
         }
     }
 
-    /// <summary>A host notices that its connection to an address broke, or that nobody listens there.</summary>
+    /// <summary>Notifies a host, after a network delay, that a connection was reset or refused.</summary>
     public void ScheduleConnectionLostEvent(SimulatedChordHost host, string address)
     {
         if (_pendingDisconnects.Add((host, address)))
@@ -176,15 +168,15 @@ internal sealed class ChordSimulationWorld
         }
     }
 
-    /// <summary>Lets time pass.</summary>
+    /// <summary>Runs the simulation for a span of simulated time.</summary>
     public void RunFor(TimeSpan duration)
     {
         var until = Now + duration;
         while (Events.RunNext(until)) { }
     }
 
-    /// <summary>Lets time pass until something is so.</summary>
-    /// <returns>False when it is not so within the limit.</returns>
+    /// <summary>Runs the simulation until a condition holds.</summary>
+    /// <returns>False if the timeout expired first.</returns>
     public bool RunUntil(Func<bool> condition, TimeSpan timeout, TimeSpan pollInterval)
     {
         var until = Now + timeout;
@@ -201,7 +193,7 @@ internal sealed class ChordSimulationWorld
         return true;
     }
 
-    /// <summary>An address for a number.</summary>
+    /// <summary>Returns the address of the host with the given index.</summary>
     public static string GetHostAddress(int number) =>
         string.Create(CultureInfo.InvariantCulture, $"10.{number >> 16}.{(number >> 8) & 255}.{number & 255}:4000");
 

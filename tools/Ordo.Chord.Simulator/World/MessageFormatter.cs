@@ -5,9 +5,7 @@ using Ordo.Chord.Core.Messages;
 
 namespace Ordo.Chord.Simulator;
 
-/// <summary>
-/// A message in one line of a trace: all that it says, places by their first digits, nodes by their addresses.
-/// </summary>
+/// <summary>Formats a message as one trace line, with shortened IDs and with nodes shown by address.</summary>
 internal static class MessageFormatter
 {
     private static readonly JsonSerializerOptions JsonOptions = new()
@@ -21,7 +19,6 @@ internal static class MessageFormatter
         DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault,
     };
 
-    /// <summary>The line.</summary>
     public static string Format(RingMessage message) =>
         $"{message.GetType().Name} {JsonSerializer.Serialize<object>(message, JsonOptions).Replace("\"", "", StringComparison.Ordinal)}";
 

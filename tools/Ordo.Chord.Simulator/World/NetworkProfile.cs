@@ -1,21 +1,20 @@
 namespace Ordo.Chord.Simulator;
 
-/// <summary>How messages travel between hosts.</summary>
+/// <summary>The latency, loss and ordering of the simulated network.</summary>
 internal sealed record NetworkProfile
 {
-    /// <summary>The shortest time on the way.</summary>
+    /// <summary>The minimum one-way latency.</summary>
     public TimeSpan MinLatency { get; init; } = TimeSpan.FromMicroseconds(500);
 
-    /// <summary>The longest time on the way of an ordinary message; between the two every time is as likely.</summary>
+    /// <summary>The maximum one-way latency without a spike. Latencies are uniformly distributed.</summary>
     public TimeSpan MaxLatency { get; init; } = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>How likely a message is lost, 0 to 1.</summary>
+    /// <summary>The probability that a message is lost, from 0 to 1.</summary>
     public double LossChance { get; init; }
 
-    /// <summary>How likely a message is a slow one, 0 to 1.</summary>
+    /// <summary>The probability that a message has a latency spike, from 0 to 1.</summary>
     public double LatencySpikeChance { get; init; }
 
-    /// <summary>The longest time on the way of a slow message.</summary>
     public TimeSpan MaxSpikeLatency { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>

@@ -5,44 +5,41 @@ using Ordo.Chord.Core.Messages;
 namespace Ordo.Chord.Simulator;
 
 /// <summary>
-/// One process: an address with one node or several (virtual nodes). It runs, stands still, or has ended, and may begin
-/// a new life.
+/// A simulated process with one address and one or more virtual nodes. It can be paused, terminated and restarted.
 /// </summary>
 internal sealed class SimulatedChordHost(ChordSimulationWorld world, int number, string address)
 {
     private readonly List<SimulatedChordNode> _nodes = [];
     private readonly Queue<Envelope> _messagesReceivedWhilePaused = new();
 
-    /// <summary>Its number in the world, from 0.</summary>
+    /// <summary>The position in the simulation's list of hosts.</summary>
     public int Index { get; } = number;
 
-    /// <summary>Where it is reached.</summary>
     public string Address { get; } = address;
 
-    /// <summary>Its nodes.</summary>
     public IReadOnlyList<SimulatedChordNode> Nodes => _nodes;
 
-    /// <summary>Whether the process exists; it may stand still.</summary>
+    /// <summary>Whether the process exists. This is also true while it is paused.</summary>
     public bool IsRunning { get; private set; } = true;
 
-    /// <summary>Whether it exists and does not get on: messages wait, time-outs pass.</summary>
+    /// <summary>Whether the process is paused. Incoming messages are queued while time continues to pass.</summary>
     public bool IsPaused { get; private set; }
 
     /// <summary>
-    /// Whether a message to the ended process comes back as a broken connection; else it is lost without a sign.
+    /// Whether a message to the terminated process causes a connection reset. Otherwise, it is dropped silently.
     /// </summary>
     public bool ResetsConnectionsWhenDown { get; private set; }
 
-    /// <summary>Which life it lives: what was sent to an earlier one does not arrive.</summary>
+    /// <summary>The number of restarts. Messages sent to an earlier incarnation are dropped.</summary>
     public int Incarnation { get; private set; }
 
     /// <summary>The side of a partition that it is on.</summary>
     public int PartitionSide { get; set; }
 
-    /// <summary>By how much everything that comes and goes is late, because the process hardly gets on.</summary>
+    /// <summary>The delay added to incoming and outgoing messages to simulate an overloaded process.</summary>
     public TimeSpan ExtraLatency { get; set; }
 
-    /// <summary>Takes a message.</summary>
+    /// <summary>Delivers a message, or queues it if the host is paused.</summary>
     public void Receive(in Envelope envelope)
     {
         if (IsPaused)
@@ -55,11 +52,10 @@ internal sealed class SimulatedChordHost(ChordSimulationWorld world, int number,
         }
     }
 
-    /// <summary>Gives the process one more node.</summary>
     public void AddNode(SimulatedChordNode node) => _nodes.Add(node);
 
     /// <summary>Ends the process.</summary>
-    /// <param name="resetsConnections">Whether others notice at once, by their connections.</param>
+    /// <param name="resetsConnections">Whether peers see a connection reset.</param>
     public void Terminate(bool resetsConnections)
     {
         IsRunning = false;
@@ -69,17 +65,18 @@ internal sealed class SimulatedChordHost(ChordSimulationWorld world, int number,
         _nodes.Clear();
     }
 
-    /// <summary>Begins a new life without nodes.</summary>
+    /// <summary>Starts a new incarnation that has no nodes.</summary>
     public void Restart()
     {
         Incarnation++;
         IsRunning = true;
     }
 
-    /// <summary>Lets the process stand still.</summary>
     public void Pause() => IsPaused = true;
 
-    /// <summary>Lets it go on: what came meanwhile comes first, as its sockets hold it.</summary>
+    /// <summary>
+    /// Resumes the process. Queued messages are delivered before timers fire, as if read from socket buffers.
+    /// </summary>
     public void Resume()
     {
         IsPaused = false;
@@ -95,8 +92,8 @@ internal sealed class SimulatedChordHost(ChordSimulationWorld world, int number,
     }
 
     /// <summary>
-    /// As the product does: to the node of that id; whoever knows only the address means any that is on the ring. A
-    /// node that is not here is on no ring.
+    /// Routes a message by node ID, as the real host does. A request without an ID goes to any ring member on this
+    /// host. A request for an unknown node gets a not-on-ring response.
     /// </summary>
     private void DispatchToNode(in Envelope envelope)
     {

@@ -4,12 +4,12 @@ using Ordo.Primitives;
 namespace Ordo.Chord.Simulator;
 
 /// <summary>
-/// The wires between hosts: latency, order on each link, loss, cuts. What is sent to a process that has ended comes
-/// back as a broken connection, or as nothing.
+/// Simulates latency, per-link ordering, loss and partitions. A message to a terminated host either causes a connection
+/// reset or is dropped silently.
 /// </summary>
 internal sealed class SimulatedChordNetwork(ChordSimulationWorld world, NetworkProfile profile, SeededRandom random)
 {
-    /// <summary>More than any world has hosts, so that each pair of hosts has its own link number.</summary>
+    /// <summary>Exceeds any host count, so that each pair of hosts has a unique link key.</summary>
     private const long LinkKeyMultiplier = 1_000_003;
 
     private static readonly TimeSpan LoopbackLatency = TimeSpan.FromMicroseconds(20);
@@ -17,29 +17,28 @@ internal sealed class SimulatedChordNetwork(ChordSimulationWorld world, NetworkP
     private readonly Dictionary<long, long> _lastArrivalTimeByLink = [];
     private readonly Stack<InFlightMessage> _messagePool = new();
 
-    /// <summary>How messages travel; it may change while the world runs.</summary>
+    /// <summary>The network conditions, which may change during a run.</summary>
     public NetworkProfile Profile { get; set; } = profile;
 
     /// <summary>How many messages were sent.</summary>
     public long SentCount { get; private set; }
 
-    /// <summary>How many of them were lost on the way, by chance or at a cut.</summary>
+    /// <summary>The number of messages dropped at random or by a partition.</summary>
     public long LostCount { get; private set; }
 
-    /// <summary>How many were slow.</summary>
     public long LatencySpikeCount { get; private set; }
 
-    /// <summary>How many came to a process that had ended.</summary>
+    /// <summary>The number of messages sent to a terminated or unknown host.</summary>
     public long UndeliverableCount { get; private set; }
 
-    /// <summary>Called with each message that is sent, for those who count or read them.</summary>
+    /// <summary>An optional observer of every sent message.</summary>
     public Action<Envelope>? OnMessageSent { get; set; }
 
-    /// <summary>Whether messages pass between two hosts.</summary>
+    /// <summary>Returns whether two hosts are on the same side of any partition.</summary>
     public static bool CanCommunicate(SimulatedChordHost from, SimulatedChordHost to) =>
         from == to || from.PartitionSide == to.PartitionSide;
 
-    /// <summary>Lets a message travel.</summary>
+    /// <summary>Schedules the delivery of a message, unless the network drops it.</summary>
     public void Send(SimulatedChordHost from, in Envelope envelope)
     {
         SentCount++;
@@ -68,7 +67,7 @@ internal sealed class SimulatedChordNetwork(ChordSimulationWorld world, NetworkP
         world.Events.ScheduleAt(ComputeArrivalTime(from, to), message.ArrivalCallback);
     }
 
-    /// <summary>The time a message needs now.</summary>
+    /// <summary>Returns a random latency according to the current profile.</summary>
     public TimeSpan PickLatency()
     {
         if (Profile.LatencySpikeChance > 0 && random.NextBool(Profile.LatencySpikeChance))
@@ -125,7 +124,7 @@ internal sealed class SimulatedChordNetwork(ChordSimulationWorld world, NetworkP
         }
     }
 
-    /// <summary>One message on its way; used again for the next one, since there are millions.</summary>
+    /// <summary>A message in transit. Instances are pooled because a run sends millions of messages.</summary>
     private sealed class InFlightMessage
     {
         private readonly SimulatedChordNetwork _network;

@@ -7,12 +7,10 @@ using Ordo.Simulation;
 
 namespace Ordo.Chord.Simulator;
 
-/// <summary>
-/// One node in the world: the machine of the product, driven by simulated time and the simulated network.
-/// </summary>
+/// <summary>Drives a production node state machine with simulated time and the simulated network.</summary>
 internal sealed class SimulatedChordNode
 {
-    /// <summary>A machine that wants this many ticks at one instant would never let time pass.</summary>
+    /// <summary>More ticks than this at one instant indicate a livelock that would stop simulated time.</summary>
     private const int MaxTicksPerInstant = 64;
 
     private readonly ChordSimulationWorld _world;
@@ -30,22 +28,18 @@ internal sealed class SimulatedChordNode
         _timerCallback = OnTimer;
     }
 
-    /// <summary>The process it is in.</summary>
     public SimulatedChordHost Host { get; }
 
-    /// <summary>The machine itself.</summary>
     public ChordNode ChordNode { get; }
 
-    /// <summary>Who it is.</summary>
     public NodeRef Self => ChordNode.Self;
 
-    /// <summary>Whether its process runs in the life in which this node began.</summary>
+    /// <summary>Whether the host is running and has not restarted since this node was created.</summary>
     public bool IsAlive => Host.IsRunning && Host.Incarnation == _hostIncarnationAtCreation;
 
-    /// <summary>Whether it is on the ring.</summary>
     public bool IsOnRing => IsAlive && ChordNode.State is NodeState.Member or NodeState.Leaving;
 
-    /// <summary>Begins a ring of one.</summary>
+    /// <summary>Creates a ring that contains only this node.</summary>
     public void CreateRing()
     {
         ChordNode.CreateRing(_world.Now);
@@ -60,7 +54,7 @@ internal sealed class SimulatedChordNode
         DrainOutbox();
     }
 
-    /// <summary>Leaves in order.</summary>
+    /// <summary>Starts a graceful leave.</summary>
     public void Leave()
     {
         _world.Trace.WriteLine($"{Self.Address} leaves");
@@ -69,10 +63,10 @@ internal sealed class SimulatedChordNode
     }
 
     /// <summary>Begins a client's operation.</summary>
-    /// <param name="kind">What is wanted.</param>
+    /// <param name="kind">The kind of operation.</param>
     /// <param name="key">The key.</param>
     /// <param name="text">The text to be saved.</param>
-    /// <param name="onCompleted">Called with the outcome; never, if the node ends before.</param>
+    /// <param name="onCompleted">Receives the outcome. It is not called if the node terminates first.</param>
     public void SubmitOperation(OperationKind kind, string key, string? text, Action<OperationOutcome> onCompleted)
     {
         var requestId = ChordNode.SubmitOperation(_world.Now, kind, key, text);
@@ -80,14 +74,13 @@ internal sealed class SimulatedChordNode
         DrainOutbox();
     }
 
-    /// <summary>Looks a place up step by step.</summary>
+    /// <summary>Starts an iterative lookup of an ID.</summary>
     public void FindSuccessor(RingId keyId, Action<LookupResult> onCompleted)
     {
         ChordNode.FindSuccessor(_world.Now, keyId, onCompleted);
         DrainOutbox();
     }
 
-    /// <summary>Takes a message.</summary>
     public void Receive(in Envelope envelope)
     {
         _world.Trace.WriteLine(
@@ -97,21 +90,20 @@ internal sealed class SimulatedChordNode
         DrainOutbox();
     }
 
-    /// <summary>The connection to an address broke.</summary>
     public void OnConnectionLost(string address)
     {
         ChordNode.OnConnectionLost(_world.Now, address);
         DrainOutbox();
     }
 
-    /// <summary>Lets the machine do whatever needs to be driven from outside, and takes what follows.</summary>
+    /// <summary>Runs an action on the state machine, and then dispatches the resulting messages and outcomes.</summary>
     public void InvokeAndDrainOutbox(Action<ChordNode, Instant> action)
     {
         action(ChordNode, _world.Now);
         DrainOutbox();
     }
 
-    /// <summary>Sees to it that the machine is called when it wants to be.</summary>
+    /// <summary>Sets the timer for the state machine's next deadline.</summary>
     public void ScheduleNextTick()
     {
         var next = Instant.Max(ChordNode.NextTickAt, _world.Now);
@@ -124,7 +116,7 @@ internal sealed class SimulatedChordNode
 
     private void OnTimer()
     {
-        // An earlier wake-up has replaced this one, or the process does not get on.
+        // Skip the tick if this timer was superseded, or if the host is terminated or paused.
         if (_timerDueAt != _world.Now || !IsAlive || Host.IsPaused)
         {
             return;
@@ -136,7 +128,7 @@ internal sealed class SimulatedChordNode
         {
             throw new InvariantViolationException(
                 "NoTimerLivelock",
-                $"{Self.Address} wants to be called for ever at {_world.Now}"
+                $"{Self.Address} keeps requesting ticks at {_world.Now}"
             );
         }
 

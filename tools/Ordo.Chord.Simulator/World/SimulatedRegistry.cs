@@ -1,8 +1,8 @@
 namespace Ordo.Chord.Simulator;
 
 /// <summary>
-/// The registry of specs/s08 as its nodes see it: each gets the table when it changes and every second, and who has
-/// ended is dropped after a while.
+/// Simulates the registry. Each node receives the table on every change and once per second. Terminated nodes are
+/// deregistered after a delay.
 /// </summary>
 internal sealed class SimulatedRegistry(ChordSimulationWorld world)
 {
@@ -12,11 +12,11 @@ internal sealed class SimulatedRegistry(ChordSimulationWorld world)
 
     private readonly List<SimulatedChordNode> _registeredNodes = [];
 
-    /// <summary>A node to which nobody in the table has answered yet; null when there is none.</summary>
+    /// <summary>The node, if any, that has not yet reached any of the peers in its table.</summary>
     public SimulatedChordNode? NodeWithUnreachablePeers { get; set; }
 
     /// <summary>
-    /// Gives a node its place. What others say to it waits until it has the table, as the ports of the product do it.
+    /// Registers a node. As in production, its incoming messages wait until it has received its first table.
     /// </summary>
     public void Register(SimulatedChordNode node, bool canReachPeers = true)
     {
@@ -28,12 +28,11 @@ internal sealed class SimulatedRegistry(ChordSimulationWorld world)
         ScheduleRegistryTablePoll(node);
     }
 
-    /// <summary>Takes a place back.</summary>
     public void Deregister(SimulatedChordNode node)
     {
         if (_registeredNodes.Remove(node))
         {
-            world.Trace.WriteLine($"{node.Self.Address} is in the registry no more");
+            world.Trace.WriteLine($"{node.Self.Address} is deregistered");
             BroadcastRegistryTable();
         }
     }

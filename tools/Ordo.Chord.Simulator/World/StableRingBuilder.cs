@@ -3,16 +3,16 @@ using Ordo.Chord.Core;
 namespace Ordo.Chord.Simulator;
 
 /// <summary>
-/// Rings that stand at once, every table as it is when a ring has long been at rest: ten thousand joins would take
-/// longer than what is to be seen.
+/// Builds converged rings by computing their routing tables directly. Simulating 10,000 joins would take longer than
+/// the experiment itself.
 /// </summary>
 internal static class StableRingBuilder
 {
-    /// <summary>Puts hosts onto one ring, each with as many virtual nodes as wanted, and starts their upkeep.</summary>
+    /// <summary>Creates the hosts of a converged ring, and starts their periodic maintenance.</summary>
     /// <param name="world">An empty world.</param>
-    /// <param name="hosts">How many processes.</param>
-    /// <param name="virtualNodes">How many nodes each of them has.</param>
-    /// <returns>The nodes in the order of their places.</returns>
+    /// <param name="hosts">The number of hosts.</param>
+    /// <param name="virtualNodes">The number of nodes on each host.</param>
+    /// <returns>The nodes, sorted by ID.</returns>
     public static SimulatedChordNode[] Build(ChordSimulationWorld world, int hosts, int virtualNodes = 1)
     {
         var nodes = new SimulatedChordNode[hosts * virtualNodes];
@@ -25,7 +25,7 @@ internal static class StableRingBuilder
         return nodes;
     }
 
-    /// <summary>Sorts nodes that are on no ring yet by their places, which differ, and puts them onto one.</summary>
+    /// <summary>Sorts unjoined nodes by ID, and forms a ring from them. The IDs must be distinct.</summary>
     public static void InitializeRoutingTables(ChordSimulationWorld world, SimulatedChordNode[] nodes)
     {
         Array.Sort(nodes, static (left, right) => left.Self.Id.CompareTo(right.Self.Id));
@@ -52,7 +52,7 @@ internal static class StableRingBuilder
         }
     }
 
-    /// <summary>The first node at a place or behind it.</summary>
+    /// <summary>Returns the first node at or clockwise after an ID.</summary>
     public static NodeRef FindOwner(NodeRef[] sorted, RingId keyId)
     {
         var (low, high) = (0, sorted.Length);

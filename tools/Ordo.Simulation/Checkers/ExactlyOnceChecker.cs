@@ -45,7 +45,8 @@ internal sealed class ExactlyOnceChecker
         if (envelope.Origin.CommandNumber != _lastCommandNumberByIncarnation.GetValueOrDefault(incarnation) + 1)
         {
             throw CreateViolation(
-                $"origin {envelope.Origin} took effect after number {_lastCommandNumberByIncarnation.GetValueOrDefault(incarnation)}"
+                $"origin {envelope.Origin} took effect after number "
+                    + $"{_lastCommandNumberByIncarnation.GetValueOrDefault(incarnation)}"
             );
         }
 
@@ -165,7 +166,8 @@ internal sealed class ExactlyOnceChecker
         )
         {
             throw CreateViolation(
-                $"key {key.Key} of {key.Name} took effect at position {_executionsByIdempotencyKey[key].Position} and again at {execution.Position}"
+                $"key {key.Key} of {key.Name} took effect at position {_executionsByIdempotencyKey[key].Position} "
+                    + $"and again at {execution.Position}"
             );
         }
 
@@ -197,7 +199,8 @@ internal sealed class ExactlyOnceChecker
         )
         {
             throw CreateViolation(
-                $"request {request.RequestNumber} of session {request.SessionId} took effect twice, again at position {execution.Position}"
+                $"request {request.RequestNumber} of session {request.SessionId} took effect twice, again at "
+                    + $"position {execution.Position}"
             );
         }
     }

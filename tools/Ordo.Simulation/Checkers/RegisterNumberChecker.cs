@@ -98,7 +98,8 @@ internal sealed class RegisterNumberChecker
         )
         {
             throw CreateViolation(
-                $"{issue} got {result.Ids.FirstId}..{result.Ids.LastId} dated {date:O} at position {position}, but the year's previous number was {last} dated {lastDate:O}"
+                $"{issue} got {result.Ids.FirstId}..{result.Ids.LastId} dated {date:O} at position {position}, but "
+                    + $"the year's previous number was {last} dated {lastDate:O}"
             );
         }
 

@@ -67,7 +67,8 @@ internal sealed class TopicOffsetChecker
             && execution.Result.Offsets.LastOffset == result.Offsets.LastOffset
             ? execution
             : throw CreateViolation(
-                $"a client received offsets {result.Offsets.FirstOffset}..{result.Offsets.LastOffset} of {publish.TopicName}, which its messages did not get"
+                $"a client received offsets {result.Offsets.FirstOffset}..{result.Offsets.LastOffset} of "
+                    + $"{publish.TopicName}, which its messages did not get"
             );
     }
 
@@ -119,7 +120,8 @@ internal sealed class TopicOffsetChecker
         )
         {
             throw CreateViolation(
-                $"{publish.TopicName} assigned {result.Offsets.FirstOffset}..{result.Offsets.LastOffset} at position {execution.Position}, but the previous offset was {messages.Count}"
+                $"{publish.TopicName} assigned {result.Offsets.FirstOffset}..{result.Offsets.LastOffset} at position "
+                    + $"{execution.Position}, but the previous offset was {messages.Count}"
             );
         }
 
@@ -129,7 +131,8 @@ internal sealed class TopicOffsetChecker
             if (!_executionsByMessage.TryAdd(text, execution))
             {
                 throw CreateViolation(
-                    $"message {text} took effect at position {_executionsByMessage[text].Position} and again at {execution.Position}"
+                    $"message {text} took effect at position {_executionsByMessage[text].Position} and again at "
+                        + $"{execution.Position}"
                 );
             }
 

@@ -15,7 +15,8 @@ internal sealed class TopicReadChecker(TopicOffsetChecker offsets)
             if (message.Offset != next || text != offsets.FindMessage(page.TopicId, next))
             {
                 throw CreateViolation(
-                    $"a reader at offset {next} of topic {page.TopicId} got {text} as {message.Offset} instead of {offsets.FindMessage(page.TopicId, next)}"
+                    $"a reader at offset {next} of topic {page.TopicId} got {text} as {message.Offset} instead of "
+                        + $"{offsets.FindMessage(page.TopicId, next)}"
                 );
             }
 
@@ -29,7 +30,8 @@ internal sealed class TopicReadChecker(TopicOffsetChecker offsets)
         )
         {
             throw CreateViolation(
-                $"a reader at {from} got {page.Messages.Count} messages of topic {page.TopicId} and the next cursor {page.NextCursor}"
+                $"a reader at {from} got {page.Messages.Count} messages of topic {page.TopicId} and the next cursor "
+                    + $"{page.NextCursor}"
             );
         }
     }

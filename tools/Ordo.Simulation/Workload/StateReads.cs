@@ -67,7 +67,9 @@ internal static class StateReads
         ),
         new("ICounterView.Value", (state, _) => $"{state.GetView<ICounterView>().Value}"),
         new("Counts", (state, _) =>
-            $"{state.Sequences.Count} {state.Registers.RetainedNumberCount} {state.IdempotencyKeyCount} {state.Topics.Count} {state.Topics.TotalSizeBytes} {state.Sessions.Count} {state.Sessions.StoredResponseCount}"
+            $"{state.Sequences.Count} {state.Registers.RetainedNumberCount} {state.IdempotencyKeyCount} "
+            + $"{state.Topics.Count} {state.Topics.TotalSizeBytes} {state.Sessions.Count} "
+            + $"{state.Sessions.StoredResponseCount}"
         ),
     ];
 

@@ -109,7 +109,8 @@ internal sealed class RunTotals
     }
 
     public string FormatProgress() =>
-        $"{CompletedSeedCount} seeds, {FailedSeedCount} failed, {SimulatedTime.TotalHours:F2} simulated hours, {SpeedupOverRealTime:F0} × real time";
+        $"{CompletedSeedCount} seeds, {FailedSeedCount} failed, {SimulatedTime.TotalHours:F2} simulated hours, "
+        + $"{SpeedupOverRealTime:F0} × real time";
 
     public IEnumerable<string> FormatReport()
     {
@@ -131,6 +132,7 @@ internal sealed class RunTotals
         }
 
         yield return $"{CompletedSeedCount} seeds, {FailedSeedCount} failed, {_counters.ClientOperations} operations, {_faultCounts.Values.Sum()} faults, "
-            + $"{SimulatedTime.TotalHours:F2} simulated hours in {Elapsed.TotalSeconds:F1} s: {SpeedupOverRealTime:F0} × real time";
+            + $"{SimulatedTime.TotalHours:F2} simulated hours in {Elapsed.TotalSeconds:F1} s: "
+            + $"{SpeedupOverRealTime:F0} × real time";
     }
 }

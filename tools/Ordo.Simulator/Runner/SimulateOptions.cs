@@ -56,7 +56,8 @@ internal sealed record SimulateOptions
                     break;
                 default:
                     error =
-                        $"simulate: invalid argument '{args[i]} {value}'. Expected --seeds N, --seed S, --hours H, --trace, --stop-at-failure, "
+                        $"simulate: invalid argument '{args[i]} {value}'. "
+                        + "Expected --seeds N, --seed S, --hours H, --trace, --stop-at-failure, "
                         + $"or --theme with one of: {string.Join(", ", FaultTheme.AllThemeNames)}.";
                     return null;
             }

@@ -1,24 +1,25 @@
 #!/usr/bin/env bash
-# Ids from Ordo with curl: one, a block, one by key, and some in a session. next.sh [how many in the session]
+# Requests IDs from Ordo singly, as a range, with an idempotency key, and in bulk. Usage: next.sh [COUNT]
 set -euo pipefail
 
 IFS=, read -r -a members <<< "${ORDO_SERVER:-127.0.0.1:7410,127.0.0.1:7420,127.0.0.1:7430}"
-limit_s=10 # how long a call goes on to further members
-call_s=8   # how long one member may take; it gives its own word after 5 s at most
+limit_s=10 # The time limit for retries.
+call_s=8   # The timeout of one attempt. A member responds within 5 s.
 
-# Asks one member after the other and prints the answer's body. $1 whether it may be asked again when it may have happened, $2 method, $3 path, the rest to curl.
+# Tries the members in turn, and prints the response body. Usage: call REPEATABLE METHOD PATH [CURL_OPTION...]
+# REPEATABLE is "yes" if the request is safe to retry after an unknown outcome, and "no" otherwise.
 call() {
   local index=0 repeatable=$1 method=$2 path=$3 in_doubt=no until=$((SECONDS + limit_s)) response status body
   shift 3
   while ((SECONDS < until)); do
-    # Some proxies refuse a POST that does not say how long its body is: -d '' says that there is none.
-    # The status, which is 000 when there was no answer, and what curl ended with stand on a line of their own behind the body.
+    # Some proxies reject a POST without Content-Length, so -d '' sends an empty body.
+    # -w appends a line with the HTTP status (000 without a response) and curl's exit code.
     response=$(curl -s --max-time "$call_s" -X "$method" -d '' "$@" -w '\n%{http_code} %{exitcode}' "http://${members[index]}$path") || true
     body=${response%$'\n'*} status=${response##*$'\n'}
     case $status in
       2??' 0') printf '%s\n' "$body" && return ;;
-      503* | '000 7') ;; # unavailable: rejected before it was submitted; or nobody took the connection
-      504* | 000* | 2*) in_doubt=yes ;; # outcome unknown: it may have happened, or may still happen; or the answer broke off
+      503* | '000 7') ;; # The request had no effect, or curl could not connect.
+      504* | 000* | 2*) in_doubt=yes ;; # The outcome is unknown, or the response was truncated.
       *) printf 'rejected: %s\n' "$body" >&2 && return 2 ;;
     esac
     if [[ $in_doubt == yes && $repeatable == no ]]; then
@@ -28,9 +29,9 @@ call() {
     sleep 0.1
   done
   if [[ $in_doubt == yes ]]; then
-    printf 'OutcomeUnknown: ask again with the same key. %s\n' "$body" >&2
+    printf 'OutcomeUnknown: Retry with the same idempotency key. %s\n' "$body" >&2
   else
-    printf 'Unavailable: ask again when you like. %s\n' "$body" >&2
+    printf 'Unavailable: It is safe to retry. %s\n' "$body" >&2
   fi
   return 1
 }
@@ -48,7 +49,7 @@ keyed=$(with_key 1)
 again=$(with_key 1)
 echo "by key: $(field first <<< "$keyed") and again $(field first <<< "$again")"
 
-# In a session a request is named by its number, so that no key need be kept for it.
+# In a session, the request number identifies a retry, so no idempotency key is needed.
 opened=$(call yes POST /v1/sessions)
 session=$(field session <<< "$opened")
 ids=()
@@ -57,6 +58,6 @@ for ((number = 1; number <= ${1:-10}; number++)); do
   ids+=("$(field first <<< "$response")")
 done
 echo "in a session: ${#ids[@]} ids, ${ids[0]} to ${ids[-1]}"
-call yes DELETE "/v1/sessions/$session" > /dev/null || true # Whether or not: an idle session ends by itself.
+call yes DELETE "/v1/sessions/$session" > /dev/null || true # If closing fails, the session expires later.
 
 with_key 2 2>&1 || true

@@ -1,4 +1,4 @@
-// Ids from Ordo in .NET: one, a block, one by key, and many at once. Next [how many at once]
+// Requests IDs from Ordo singly, as a range, with an idempotency key, and in bulk. Usage: Next [COUNT]
 using Ordo.Client;
 
 var endpoints = Environment.GetEnvironmentVariable("ORDO_SERVER") ?? "127.0.0.1:7410,127.0.0.1:7420,127.0.0.1:7430";
@@ -15,8 +15,8 @@ try
         $"by key: {await orders.NextAsync(idempotencyKey: "order-4711")} and again {await orders.NextAsync(idempotencyKey: "order-4711")}"
     );
 
-    // Callers that ask at the same time share a stream and a session: when a member fails, what it left open is asked
-    // again elsewhere, and counts once.
+    // Concurrent calls share a stream and a session. If a member fails, the client retries the pending requests on
+    // another member, and each takes effect once.
     var count = int.Parse(args.FirstOrDefault() ?? "1000");
     var ids = new HashSet<long>();
     foreach (var batch in Enumerable.Range(0, count).Chunk(1000))
@@ -28,16 +28,16 @@ try
 
     await orders.NextAsync(2, idempotencyKey: "order-4711");
 }
-catch (OrdoRejectedException rejection) // Nothing happened, and the same call is rejected again.
+catch (OrdoRejectedException rejection) // The request had no effect, and a retry would fail too.
 {
     Console.WriteLine($"rejected: {rejection.ErrorCode}: {rejection.Message}");
 }
-catch (OrdoUnavailableException failure) // Nothing happened; ask again when you like.
+catch (OrdoUnavailableException failure) // The request had no effect, so it is safe to retry.
 {
     await Console.Error.WriteLineAsync($"Unavailable: {failure.Message}");
     return 1;
 }
-catch (OrdoOutcomeUnknownException failure) // It may have happened, or may still happen: ask again with the same key.
+catch (OrdoOutcomeUnknownException failure) // The request may have taken effect. Retry with the same key.
 {
     await Console.Error.WriteLineAsync($"OutcomeUnknown: {failure.Message}");
     return 1;

@@ -1,4 +1,4 @@
-// Ids from Ordo in Go: one, a block, one by key, and many over a stream. next [how many over the stream]
+// Requests IDs from Ordo singly, as a range, with an idempotency key, and in bulk. Usage: next [COUNT]
 package main
 
 import (
@@ -19,22 +19,22 @@ import (
 )
 
 const (
-	limit   = 10 * time.Second // how long a call goes on to further members
-	oneCall = 8 * time.Second  // how long one member may take; it gives its own word after 5 s at most
-	window  = 1000             // requests under way on the stream; a session takes 1024
+	limit   = 10 * time.Second // The time limit for retries.
+	oneCall = 8 * time.Second  // The timeout of one attempt. A member responds within 5 s.
+	window  = 1000             // The limit for pending requests. A session allows 1,024.
 )
 
 var (
-	ErrRejected       = errors.New("rejected")       // Nothing happened, and the same call is rejected again.
-	ErrUnavailable    = errors.New("Unavailable")    // Nothing happened; ask again when you like.
-	ErrOutcomeUnknown = errors.New("OutcomeUnknown") // It may have happened, or may still happen: ask again with the same key.
+	ErrRejected       = errors.New("rejected")       // The request had no effect, and a retry would fail too.
+	ErrUnavailable    = errors.New("Unavailable")    // The request had no effect, so it is safe to retry.
+	ErrOutcomeUnknown = errors.New("OutcomeUnknown") // The request may have taken effect. Retry with the same key.
 )
 
 var stubs []ordo.SequencesClient
 
 type method[Req, Resp any] func(ordo.SequencesClient, context.Context, Req, ...grpc.CallOption) (Resp, error)
 
-// call asks one member after the other. What may have happened is asked again only if it is repeatable.
+// call tries the members in turn. After an unknown outcome, it retries only a repeatable request.
 func call[Req, Resp any](invoke method[Req, Resp], request Req, repeatable bool) (Resp, error) {
 	var failure *status.Status
 	inDoubt := false
@@ -52,7 +52,8 @@ func call[Req, Resp any](invoke method[Req, Resp], request Req, repeatable bool)
 		if reason != "" && reason != "unavailable" && reason != "outcome-unknown" {
 			return response, fmt.Errorf("%w: %v (%s): %s", ErrRejected, failure.Code(), reason, failure.Message())
 		}
-		// Unavailable means that nothing happened only when the member says so. Without its word it comes from grpc-go: the connection broke, perhaps behind the request.
+		// Only the reason "unavailable" guarantees that the request had no effect. An error without a reason
+		// comes from the gRPC library, and the connection may have failed after the request was sent.
 		inDoubt = inDoubt || reason != "unavailable"
 		if inDoubt && !repeatable {
 			break
@@ -70,7 +71,7 @@ func next(name string, count uint32, key string) (*ordo.NextReply, error) {
 	return call(ordo.SequencesClient.Next, &ordo.NextRequest{Name: name, Count: count, Key: key}, key != "")
 }
 
-// idStream is a session under way: each request has a number in it, and asked again, over any member, it still counts once.
+// idStream holds the state of a session. Its requests are numbered, so a retry on any member is safe.
 type idStream struct {
 	name                               string
 	session, lastNumber, lowest, total uint64
@@ -88,14 +89,15 @@ func nextMany(name string, total uint64) ([]int64, error) {
 		if err := m.runStream(stubs[attempt%len(stubs)]); errors.Is(err, ErrRejected) {
 			return nil, err
 		} else if err != nil {
-			time.Sleep(100 * time.Millisecond) // to the next member, with the same numbers
+			time.Sleep(100 * time.Millisecond) // Retry on the next member with the same request numbers.
 		}
 	}
-	_, _ = call(ordo.SequencesClient.CloseSession, &ordo.CloseSessionRequest{SessionId: m.session}, true) // An idle session ends by itself.
+	// If closing fails, the session expires later.
+	_, _ = call(ordo.SequencesClient.CloseSession, &ordo.CloseSessionRequest{SessionId: m.session}, true)
 	return m.ids, nil
 }
 
-// runStream asks over one stream, beginning with what the stream before left open.
+// runStream opens a stream, and sends pending requests before new ones.
 func (m *idStream) runStream(stub ordo.SequencesClient) error {
 	context, end := context.WithTimeout(context.Background(), 30*time.Second)
 	defer end()
@@ -138,7 +140,7 @@ func (m *idStream) runStream(stub ordo.SequencesClient) error {
 	return nil
 }
 
-// frame is what to ask next: some again, and new ones as far as the window goes.
+// frame builds a frame with the retries and as many new requests as the window allows.
 func (m *idStream) frame(retries []uint64) *ordo.NextFrame {
 	for m.lowest <= m.lastNumber && !m.pending[m.lowest] {
 		m.lowest++

@@ -1,4 +1,4 @@
-// Ids from Ordo in Java: one, a block, one by key, and many over a stream. java Next [how many over the stream]
+// Requests IDs from Ordo singly, as a range, with an idempotency key, and in bulk. Usage: java Next [COUNT]
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.Metadata;
@@ -19,21 +19,21 @@ import ordo.v1.SequencesOuterClass.*;
 
 public final class Next {
     static final Metadata.Key<String> REASON = Metadata.Key.of("ordo-reason", Metadata.ASCII_STRING_MARSHALLER);
-    static final long LIMIT_MS = 10_000; // how long a call goes on to further members
-    static final long CALL_MS = 8_000; // how long one member may take; it gives its own word after 5 s at most
-    static final int WINDOW = 1000; // requests under way on the stream; a session takes 1024
+    static final long LIMIT_MS = 10_000; // The time limit for retries.
+    static final long CALL_MS = 8_000; // The timeout of one attempt. A member responds within 5 s.
+    static final int WINDOW = 1000; // The limit for pending requests. A session allows 1,024.
     static final List<ManagedChannel> channels = new ArrayList<>();
 
-    /** Nothing happened, and the same call is rejected again. */
+    /** The request had no effect, and a retry would fail too. */
     static final class Rejected extends RuntimeException { Rejected(String message) { super(message); } }
 
-    /** Nothing happened; ask again when you like. */
+    /** The request had no effect, so it is safe to retry. */
     static final class Unavailable extends RuntimeException { Unavailable(String message) { super(message); } }
 
-    /** It may have happened, or may still happen: ask again with the same key. */
+    /** The request may have taken effect. Retry with the same key. */
     static final class OutcomeUnknown extends RuntimeException { OutcomeUnknown(String message) { super(message); } }
 
-    /** Asks one member after the other. What may have happened is asked again only if it is repeatable. */
+    /** Tries the members in turn. After an unknown outcome, retries only a repeatable request. */
     static <T> T call(boolean repeatable, Function<SequencesBlockingStub, T> invoke) throws InterruptedException {
         long until = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LIMIT_MS);
         boolean inDoubt = false;
@@ -47,7 +47,8 @@ public final class Next {
                 if (reason != null && !reason.equals("unavailable") && !reason.equals("outcome-unknown")) {
                     throw new Rejected(failure.getCode() + " (" + reason + "): " + failure.getDescription());
                 }
-                // UNAVAILABLE means that nothing happened only when the member says so. Without its word it comes from grpc-java: the connection broke, perhaps behind the request.
+                // Only the reason "unavailable" guarantees that the request had no effect. An error without a reason
+                // comes from the gRPC library, and the connection may have failed after the request was sent.
                 inDoubt |= !"unavailable".equals(reason);
             }
             if (inDoubt && !repeatable) {
@@ -64,7 +65,7 @@ public final class Next {
         return call(!key.isEmpty(), stub -> stub.next(request));
     }
 
-    /** Ids one by one over a stream. Each request has a number in a session: asked again, over any member, it still counts once. */
+    /** Requests IDs over a stream. Requests are numbered in a session, so a retry on any member is safe. */
     static final class IdStream {
         final String name;
         final int total;
@@ -81,17 +82,17 @@ public final class Next {
 
         List<Long> allocate() throws InterruptedException {
             for (int attempt = 0; !runStream(attempt); attempt++) {
-                Thread.sleep(100); // to the next member, with the same numbers
+                Thread.sleep(100); // Retry on the next member with the same request numbers.
             }
             try {
                 call(true, stub -> stub.closeSession(CloseSessionRequest.newBuilder().setSessionId(session).build()));
             } catch (Rejected | Unavailable | OutcomeUnknown ignored) {
-                // An idle session ends by itself.
+                // If closing fails, the session expires later.
             }
             return ids;
         }
 
-        /** Asks over one stream, beginning with what the stream before left open. False when it broke. */
+        /** Opens a stream, and sends pending requests before new ones. Returns false if the stream fails. */
         boolean runStream(int attempt) throws InterruptedException {
             ResponseQueue responses = new ResponseQueue();
             SequencesGrpc.newStub(channel(attempt)).withDeadlineAfter(30, TimeUnit.SECONDS).nextStream(responses);
@@ -117,7 +118,7 @@ public final class Next {
             }
         }
 
-        /** What to ask next: some again, and new ones as far as the window goes. */
+        /** Builds a frame with the retries and as many new requests as the window allows. */
         NextFrame frame(List<Long> retries) {
             long lowest = pending.isEmpty() ? lastNumber + 1 : pending.first();
             NextFrame.Builder frame = NextFrame.newBuilder().setSessionId(session).setLowestPending(lowest);
@@ -131,7 +132,7 @@ public final class Next {
             return frame.build();
         }
 
-        /** Takes answers; gives what is to be asked again. */
+        /** Records the responses, and returns the request numbers to retry. */
         List<Long> read(NextReplyFrame responses) {
             List<Long> retries = new ArrayList<>();
             for (NextItemReply item : responses.getItemsList()) {
@@ -148,7 +149,7 @@ public final class Next {
         }
     }
 
-    /** The answers of a stream in a queue, and behind them its end. */
+    /** Queues the responses of a stream, followed by an error or an end marker. */
     static final class ResponseQueue implements ClientResponseObserver<NextFrame, NextReplyFrame> {
         final BlockingQueue<Object> queue = new LinkedBlockingQueue<>();
         ClientCallStreamObserver<NextFrame> requests;

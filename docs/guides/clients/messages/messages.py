@@ -1,4 +1,4 @@
-"""Messages over Ordo in Python: published, published by key, read again, and read live."""
+"""Publishes messages, retries with an idempotency key, reads the topic, and waits for a new message."""
 import os
 import time
 
@@ -6,8 +6,8 @@ import grpc
 from ordo.v1 import sequences_pb2 as ordo, topics_pb2 as topics, topics_pb2_grpc
 
 MEMBERS = os.environ.get("ORDO_SERVER", "127.0.0.1:7410,127.0.0.1:7420,127.0.0.1:7430").split(",")
-LIMIT_S = 10  # how long a publication goes on to further members
-CALL_S = 8  # how long one member may take; it gives its own word after 5 s at most
+LIMIT_S = 10  # The time limit for retries.
+CALL_S = 8  # The timeout of one attempt. A member responds within 5 s.
 
 stubs = [topics_pb2_grpc.TopicsStub(grpc.insecure_channel(member)) for member in MEMBERS]
 
@@ -17,7 +17,7 @@ def reason(error):
 
 
 def publish(topic, text, key):
-    """Publishes under a key, and so may ask again until somebody answers: it counts once."""
+    """Publishes a message. The idempotency key makes it safe to retry until a member responds."""
     message = ordo.NewMessage(data=text.encode(), type="text/plain")
     request = topics.PublishRequest(topic=topic, publication=ordo.Publication(messages=[message]), key=key)
     until, attempt = time.monotonic() + LIMIT_S, 0
@@ -32,7 +32,7 @@ def publish(topic, text, key):
 
 
 def read(topic):
-    """Every message once, in order, and then each new one. The cursor is the next offset and the topic's id, at whichever member."""
+    """Yields each message once, in order. The cursor (next offset and topic ID) is valid on every member."""
     cursor, attempt = topics.SubscribeRequest(topic=topic), 0
     while True:
         try:
@@ -42,7 +42,7 @@ def read(topic):
                 cursor.next, cursor.topic_id = frame.messages[-1].offset + 1, frame.topic_id
         except grpc.RpcError as error:
             if reason(error) not in (None, "unavailable", "outcome-unknown"):
-                raise  # topic-not-found, or offset-out-of-range: then the metadata say where to go on.
+                raise  # For offset-out-of-range, the trailers contain the offset at which to resume.
         attempt += 1
         time.sleep(0.1)
 
@@ -52,6 +52,6 @@ print("by key:", publish("rates", "EUR 1.09", "rate-2"), "and again", publish("r
 for message in read("rates"):
     print("read:", message.offset, message.data.decode())
     if message.offset == 2:
-        publish("rates", "EUR 1.10", "rate-3")  # The reading goes on with it.
+        publish("rates", "EUR 1.10", "rate-3")  # The loop receives this message next.
     elif message.offset == 3:
         break

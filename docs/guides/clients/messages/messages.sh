@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Messages over Ordo with curl: published, published by key, read again, and waited for.
+# Publishes messages, retries with an idempotency key, reads the topic, and waits for a new message.
 set -euo pipefail
 
 IFS=, read -r -a members <<< "${ORDO_SERVER:-127.0.0.1:7410,127.0.0.1:7420,127.0.0.1:7430}"
@@ -13,6 +13,6 @@ page=$(curl -sS "$topic?from=1")
 grep -o '"offset":[0-9]*\|"data":"[^"]*"' <<< "$page"
 cursor=$(sed 's/.*"cursor":"\([^"]*\)".*/\1/' <<< "$page") # identifies the topic and the position
 
-(sleep 0.2 && publish 'EUR 1.10' > /dev/null) & # by somebody else, in a moment
-curl -sS "$topic?from=$cursor&wait=30s" | grep -o '"data":"[^"]*"' # answers as soon as there is one
+(sleep 0.2 && publish 'EUR 1.10' > /dev/null) & # Simulates another publisher.
+curl -sS "$topic?from=$cursor&wait=30s" | grep -o '"data":"[^"]*"' # Waits for the next message.
 wait

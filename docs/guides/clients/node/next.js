@@ -1,25 +1,25 @@
-// Ids from Ordo in Node: one, a block, one by key, and many over a stream. node next.js [how many over the stream]
+// Requests IDs from Ordo singly, as a range, with an idempotency key, and in bulk. Usage: node next.js [COUNT]
 const grpc = require('@grpc/grpc-js');
 const { loadSync } = require('@grpc/proto-loader');
 const { setTimeout: pause } = require('node:timers/promises');
 
-// An id is a BigInt here: it may be larger than what a Number holds exactly. 64-bit fields travel as decimal text.
+// IDs use BigInt because they can exceed the exact range of Number. The loader returns 64-bit fields as strings.
 const { ordo } = grpc.loadPackageDefinition(
   loadSync('ordo/v1/sequences.proto', { includeDirs: [process.env.ORDO_PROTO ?? 'proto'], keepCase: true, longs: String, defaults: true }));
 
 const members = (process.env.ORDO_SERVER ?? '127.0.0.1:7410,127.0.0.1:7420,127.0.0.1:7430').split(',');
 const stubs = members.map((member) => new ordo.v1.Sequences(member, grpc.credentials.createInsecure()));
-const LIMIT_MS = 10_000; // how long a call goes on to further members
-const CALL_MS = 8000; // how long one member may take; it gives its own word after 5 s at most
-const WINDOW = 1000; // requests under way on the stream; a session takes 1024
+const LIMIT_MS = 10_000; // The time limit for retries.
+const CALL_MS = 8000; // The timeout of one attempt. A member responds within 5 s.
+const WINDOW = 1000; // The limit for pending requests. A session allows 1,024.
 
-class Rejected extends Error {} // Nothing happened, and the same call is rejected again.
-class Unavailable extends Error {} // Nothing happened; ask again when you like.
-class OutcomeUnknown extends Error {} // It may have happened, or may still happen: ask again with the same key.
+class Rejected extends Error {} // The request had no effect, and a retry would fail too.
+class Unavailable extends Error {} // The request had no effect, so it is safe to retry.
+class OutcomeUnknown extends Error {} // The request may have taken effect. Retry with the same key.
 
 const nameOf = (code) => Object.keys(grpc.status).find((name) => grpc.status[name] === code);
 
-/** Asks one member after the other. What may have happened is asked again only if it is repeatable. */
+/** Tries the members in turn. After an unknown outcome, retries only a repeatable request. */
 async function call(method, request, repeatable) {
   const until = Date.now() + LIMIT_MS;
   let failure, inDoubt = false;
@@ -35,7 +35,8 @@ async function call(method, request, repeatable) {
     if (reason && reason !== 'unavailable' && reason !== 'outcome-unknown') {
       throw new Rejected(`${nameOf(failure.code)} (${reason}): ${failure.details}`);
     }
-    // UNAVAILABLE means that nothing happened only when the member says so. Without its word it comes from grpc-js: the connection broke, perhaps behind the request.
+    // Only the reason "unavailable" guarantees that the request had no effect. An error without a reason
+    // comes from the gRPC library, and the connection may have failed after the request was sent.
     inDoubt ||= reason !== 'unavailable';
     if (inDoubt && !repeatable) break;
     await pause(100);
@@ -48,13 +49,13 @@ async function next(name, count = 1, key = '') {
   return { first: BigInt(first), last: BigInt(last) };
 }
 
-/** Ids one by one over a stream. Each request has a number in a session: asked again, over any member, it still counts once. */
+/** Requests IDs over a stream. Requests are numbered in a session, so a retry on any member is safe. */
 async function nextMany(name, total) {
   const { session_id } = await call('OpenSession', {}, true);
-  const ids = [], pending = new Set(); // Sets keep their order: the first is the lowest.
+  const ids = [], pending = new Set(); // A Set keeps insertion order, so its first number is the lowest.
   let lastNumber = 0;
   for (let attempt = 0; ids.length < total; attempt++) {
-    let retries = [...pending]; // what the stream before left open
+    let retries = [...pending]; // Resend the pending requests of the previous stream.
     const stream = stubs[attempt % stubs.length].NextStream({ deadline: Date.now() + 30_000 });
     const send = () => {
       const lowest = pending.values().next().value ?? lastNumber + 1;
@@ -82,12 +83,12 @@ async function nextMany(name, total) {
       }
     } catch (error) {
       if (error instanceof Rejected) throw error;
-      await pause(100); // to the next member, with the same numbers
+      await pause(100); // Retry on the next member with the same request numbers.
     } finally {
       stream.on('error', () => {}).cancel();
     }
   }
-  await call('CloseSession', { session_id }, true).catch(() => {}); // An idle session ends by itself.
+  await call('CloseSession', { session_id }, true).catch(() => {}); // If closing fails, the session expires later.
   return ids;
 }
 

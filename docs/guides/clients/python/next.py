@@ -1,4 +1,4 @@
-"""Ids from Ordo in Python: one, a block, one by key, and many over a stream. python3 next.py [how many over the stream]"""
+"""Requests IDs from Ordo singly, as a range, with an idempotency key, and in bulk. Usage: python3 next.py [COUNT]"""
 import os
 import queue
 import sys
@@ -8,27 +8,27 @@ import grpc
 from ordo.v1 import sequences_pb2 as ordo, sequences_pb2_grpc
 
 MEMBERS = os.environ.get("ORDO_SERVER", "127.0.0.1:7410,127.0.0.1:7420,127.0.0.1:7430").split(",")
-LIMIT_S = 10  # how long a call goes on to further members
-CALL_S = 8  # how long one member may take; it gives its own word after 5 s at most
-WINDOW = 1000  # requests under way on the stream; a session takes 1024
+LIMIT_S = 10  # The time limit for retries.
+CALL_S = 8  # The timeout of one attempt. A member responds within 5 s.
+WINDOW = 1000  # The limit for pending requests. A session allows 1,024.
 
 stubs = [sequences_pb2_grpc.SequencesStub(grpc.insecure_channel(member)) for member in MEMBERS]
 
 
 class Rejected(Exception):
-    """Nothing happened, and the same call is rejected again."""
+    """The request had no effect, and a retry would fail too."""
 
 
 class Unavailable(Exception):
-    """Nothing happened; ask again when you like."""
+    """The request had no effect, so it is safe to retry."""
 
 
 class OutcomeUnknown(Exception):
-    """It may have happened, or may still happen: ask again with the same key."""
+    """The request may have taken effect. Retry with the same key."""
 
 
 def call(method, request, repeatable):
-    """Asks one member after the other. What may have happened is asked again only if it is repeatable."""
+    """Tries the members in turn. After an unknown outcome, retries only a repeatable request."""
     until = time.monotonic() + LIMIT_S
     failure, in_doubt, attempt = None, False, 0
     while time.monotonic() < until:
@@ -39,7 +39,8 @@ def call(method, request, repeatable):
         reason = dict(failure.trailing_metadata() or ()).get("ordo-reason")
         if reason not in (None, "unavailable", "outcome-unknown"):
             raise Rejected(f"{failure.code().name} ({reason}): {failure.details()}")
-        # UNAVAILABLE means that nothing happened only when the member says so. Without its word it comes from grpc: the connection broke, perhaps behind the request.
+        # Only the reason "unavailable" guarantees that the request had no effect. An error without a reason
+        # comes from the gRPC library, and the connection may have failed after the request was sent.
         in_doubt |= reason != "unavailable"
         if in_doubt and not repeatable:
             break
@@ -54,12 +55,12 @@ def next_ids(name, count=1, key=""):
 
 
 def next_many(name, total):
-    """Ids one by one over a stream. Each request has a number in a session: asked again, over any member, it still counts once."""
+    """Requests IDs over a stream. Requests are numbered in a session, so a retry on any member is safe."""
     session = call("OpenSession", ordo.OpenSessionRequest(), repeatable=True).session_id
     ids, pending, last_number, attempt = [], set(), 0, 0
     while len(ids) < total:
         frames = queue.SimpleQueue()
-        retries = sorted(pending)  # what the stream before left open
+        retries = sorted(pending)  # Resend the pending requests of the previous stream.
         try:
             responses = stubs[attempt % len(stubs)].NextStream(iter(frames.get, None), timeout=30)
             while len(ids) < total:
@@ -82,7 +83,7 @@ def next_many(name, total):
                 if retries:
                     time.sleep(0.1)
         except (grpc.RpcError, StopIteration):
-            attempt += 1  # to the next member, with the same numbers
+            attempt += 1  # Retry on the next member with the same request numbers.
             time.sleep(0.1)
         finally:
             frames.put(None)
@@ -94,7 +95,7 @@ def close_session(session):
     try:
         call("CloseSession", ordo.CloseSessionRequest(session_id=session), repeatable=True)
     except (Rejected, Unavailable, OutcomeUnknown):
-        pass  # An idle session ends by itself.
+        pass  # If closing fails, the session expires later.
 
 
 def main():

@@ -84,7 +84,8 @@ public sealed class StateSnapshot
         {
             throw new StateCorruptException(
                 $"The state at position {Position} does not match its hash, so this member's memory is corrupt. "
-                    + "Restart the member to recover from its last snapshot and its peers, and test the machine's memory."
+                    + "Restart the member to recover from its last snapshot and its peers, and test the "
+                    + "machine's memory."
             );
         }
     }

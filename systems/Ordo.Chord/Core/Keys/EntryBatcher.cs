@@ -1,9 +1,8 @@
 namespace Ordo.Chord.Core.Keys;
 
-/// <summary>Cuts entries into messages.</summary>
+/// <summary>Splits entries into batches that each fit into one message.</summary>
 internal static class EntryBatcher
 {
-    /// <summary>The entries in lists that a message takes each.</summary>
     public static IEnumerable<List<StoreEntry>> Split(IEnumerable<StoreEntry> entries)
     {
         var batch = new List<StoreEntry>();
@@ -33,7 +32,6 @@ internal static class EntryBatcher
         }
     }
 
-    /// <summary>The first message's worth.</summary>
     public static List<StoreEntry> GetFirstBatch(IEnumerable<StoreEntry> entries, out bool hasMore)
     {
         hasMore = false;

@@ -2,15 +2,13 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.Core.Keys;
 
-/// <summary>
-/// The ranges of other nodes that this one holds copies of, each as long as its owner keeps saying so.
-/// </summary>
+/// <summary>The ranges that this node replicates for other nodes. Each expires unless its owner renews it.</summary>
 internal sealed class HeldReplicaRanges(NodeContext context)
 {
     private readonly Dictionary<NodeRef, (RingId From, Instant ExpiresAt)> _rangesByOwner = [];
 
     /// <summary>
-    /// How long a charge holds when it is not renewed: some rounds of comparing, of which one may be lost.
+    /// How long an assignment lasts without renewal. It spans several synchronization rounds, so one round may be lost.
     /// </summary>
     public System.TimeSpan TimeToLive { get; } =
         (context.Options.ReplicaSyncInterval * 3)
@@ -29,7 +27,7 @@ internal sealed class HeldReplicaRanges(NodeContext context)
         }
     }
 
-    /// <summary>Whether some owner wants a copy of this place held here.</summary>
+    /// <summary>Returns whether this node replicates an ID for any owner.</summary>
     public bool CoversKeyId(RingId id)
     {
         foreach (var (owner, assignment) in _rangesByOwner)

@@ -2,11 +2,11 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.Core.Keys;
 
-/// <summary>How many entries lie on a way round the ring, and a number that differs when one of them does.</summary>
+/// <summary>The number of entries in a range, and the sum of the hashes of their keys and versions.</summary>
 internal readonly record struct RangeDigest(long Count, ulong HashSum);
 
-/// <summary>All entries that a node holds, in the order of their places, each in the newest state that came.</summary>
-/// <param name="tombstoneRetention">How long it is remembered that a key was removed.</param>
+/// <summary>A node's in-memory store. It holds the newest known version of each entry, sorted by key ID.</summary>
+/// <param name="tombstoneRetention">How long the tombstone of a removed key is kept.</param>
 internal sealed class KeyStore(TimeSpan tombstoneRetention)
 {
     private readonly SortedSet<StoreEntry> _entries = new(new EntryNameComparer());
@@ -15,24 +15,22 @@ internal sealed class KeyStore(TimeSpan tombstoneRetention)
 
     public long LiveKeyCount { get; private set; }
 
-    /// <summary>How many entries there are, removed keys included.</summary>
     public int EntryCountWithTombstones => _entries.Count;
 
-    /// <summary>What the entries take, in bytes.</summary>
+    /// <summary>The approximate memory use of all entries.</summary>
     public long SizeInBytes { get; private set; }
 
     /// <summary>
-    /// The highest count of a forgotten removal: new keys count on from here, to be newer than removals others
-    /// remember.
+    /// The highest version counter of any purged tombstone. New keys start above it, so that they supersede tombstones
+    /// that other nodes still hold.
     /// </summary>
     public ulong MaxPurgedVersionCounter { get; private set; }
 
-    /// <summary>The entry of a name; null when there is none.</summary>
     public StoreEntry? Find(EntryName name) =>
         _entries.TryGetValue(CreateSearchKeyEntry(name), out var entry) ? entry : null;
 
-    /// <summary>Takes an entry when it is newer than what is there.</summary>
-    /// <returns>Null when it was taken or is the one that is there; else the newer one that stays.</returns>
+    /// <summary>Stores an entry unless the store has the same or a newer version.</summary>
+    /// <returns>The stored entry if it is newer than the given one, or null otherwise.</returns>
     public StoreEntry? MergeEntry(StoreEntry entry, Instant now)
     {
         var existing = Find(entry.Name);
@@ -70,7 +68,7 @@ internal sealed class KeyStore(TimeSpan tombstoneRetention)
         }
     }
 
-    /// <summary>An entry as it is sent: with the age of a removal.</summary>
+    /// <summary>Prepares an entry for sending by setting its current age if it is a tombstone.</summary>
     public StoreEntry WithTombstoneAge(StoreEntry entry, Instant now) =>
         _tombstoneCreationTimes.TryGetValue(entry.Name, out var removedAt) && entry.IsTombstone
             ? entry with
@@ -91,7 +89,7 @@ internal sealed class KeyStore(TimeSpan tombstoneRetention)
         LiveKeyCount = 0;
     }
 
-    /// <summary>Forgets the removals that are old enough.</summary>
+    /// <summary>Deletes the tombstones whose retention has expired.</summary>
     public void PurgeTombstones(Instant now)
     {
         while (_tombstoneExpiryQueue.TryPeek(out var name, out var expiresAt) && expiresAt <= now.Microseconds)
@@ -112,9 +110,9 @@ internal sealed class KeyStore(TimeSpan tombstoneRetention)
         }
     }
 
-    /// <summary>The entries on a way round the ring, in its order. The store must not change meanwhile.</summary>
-    /// <param name="from">Where the way begins, excluded.</param>
-    /// <param name="to">Where it ends, included; the whole ring when it is where the way begins.</param>
+    /// <summary>Enumerates a range clockwise. The store must not change during the enumeration.</summary>
+    /// <param name="from">The exclusive start of the range.</param>
+    /// <param name="to">The inclusive end of the range. If it equals the start, the range is the whole ring.</param>
     public IEnumerable<StoreEntry> GetEntriesInRange(RingId from, RingId to) =>
         EnumerateCircularRange(
             new EntryName(from, MaxKeySentinel),
@@ -122,14 +120,14 @@ internal sealed class KeyStore(TimeSpan tombstoneRetention)
             wraps: to <= from
         );
 
-    /// <summary>The entries on a way round the ring that come after one of them.</summary>
+    /// <summary>Continues the enumeration of a range after the given entry.</summary>
     public IEnumerable<StoreEntry> GetEntriesAfter(EntryName after, RingId to)
     {
         var end = new EntryName(to, MaxKeySentinel);
         return EnumerateCircularRange(after, end, wraps: EntryNameComparer.Compare(end, after) < 0);
     }
 
-    /// <summary>How many keys on a way round the ring have a text.</summary>
+    /// <summary>Counts the keys in a range, excluding tombstones.</summary>
     public long CountLiveKeys(RingId from, RingId to)
     {
         long count = 0;
@@ -141,7 +139,7 @@ internal sealed class KeyStore(TimeSpan tombstoneRetention)
         return count;
     }
 
-    /// <summary>All entries in the order of the ring.</summary>
+    /// <summary>Returns all entries, sorted by key ID.</summary>
     public IEnumerable<StoreEntry> GetAll() => _entries;
 
     private IEnumerable<StoreEntry> EnumerateCircularRange(EntryName after, EntryName last, bool wraps)
@@ -174,7 +172,7 @@ internal sealed class KeyStore(TimeSpan tombstoneRetention)
         }
     }
 
-    /// <summary>The entries after one name up to another, in the order of numbers.</summary>
+    /// <summary>Enumerates the entries in (after, last] without wrapping around the ring.</summary>
     private IEnumerable<StoreEntry> EnumerateLinearRange(
         EntryName? after,
         EntryName last,
@@ -201,13 +199,13 @@ internal sealed class KeyStore(TimeSpan tombstoneRetention)
         }
     }
 
-    /// <summary>Comes after every key of its place.</summary>
+    /// <summary>A search bound that sorts after every key with the same ID. It is compared by reference.</summary>
     private static string MaxKeySentinel { get; } = new('\uffff', 1);
 
     private static StoreEntry CreateSearchKeyEntry(EntryName name) => new(name, null, default, []);
 
     /// <summary>
-    /// By place, then by key; the entry without a key comes first, and <see cref="MaxKeySentinel"/> itself last of all.
+    /// Sorts by key ID and then by key. A null key sorts first, and <see cref="MaxKeySentinel"/> sorts last.
     /// </summary>
     private sealed class EntryNameComparer : IComparer<StoreEntry>
     {

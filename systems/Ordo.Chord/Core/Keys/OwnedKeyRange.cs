@@ -2,12 +2,11 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.Core.Keys;
 
-/// <summary>
-/// The range of places that a node owns, from its predecessor to itself, and how far it may rely on that.
-/// </summary>
+/// <summary>The IDs that a node owns, (predecessor, self], with their lease and synchronization state.</summary>
 /// <remarks>
-/// It has a lease while its successor agrees: two nodes that both believe to own a place cannot both have the lease of
-/// the node behind them. It is settled once the node has heard from the other holders what it may not know yet.
+/// The successor grants the lease. It has only one predecessor, so two nodes that claim the same ID cannot both get a
+/// lease from it. A part of the range is synced once this node has fetched all newer entries from the replicas and the
+/// previous owner.
 /// </remarks>
 internal sealed class OwnedKeyRange(NodeContext context)
 {
@@ -15,20 +14,20 @@ internal sealed class OwnedKeyRange(NodeContext context)
     private Instant _leaseExpiresAt = Instant.DistantPast;
 
     /// <summary>
-    /// Where the range begins, excluded: the place of the predecessor. The node's own place when it owns the whole
-    /// ring.
+    /// The exclusive start of the range. It is the predecessor's ID, or this node's ID if it owns the whole ring.
     /// </summary>
     public RingId Start { get; private set; } = context.Self.Id;
 
     /// <summary>
-    /// The node that agreed after nobody had for a time, and may have served the range until then; null once settled.
+    /// The successor that granted a lease after a period without one. It may have served the range during that period.
+    /// The value is null once the range is synced.
     /// </summary>
     public NodeRef? PreviousOwner { get; private set; }
 
-    /// <summary>When places were last added to what this node may serve.</summary>
+    /// <summary>When this node last gained or regained IDs that another node may have served.</summary>
     public Instant LastExpandedAt { get; private set; } = Instant.DistantPast;
 
-    /// <summary>Grows with every change of the range.</summary>
+    /// <summary>Increases whenever the range changes or must be synchronized again.</summary>
     public int Version { get; private set; }
 
     /// <summary>The part of the range that is known to have no other owner.</summary>
@@ -38,17 +37,14 @@ internal sealed class OwnedKeyRange(NodeContext context)
 
     public bool Owns(RingId id) => id.IsInRange(Start, context.Self.Id);
 
-    /// <summary>Whether everything in the range is settled.</summary>
     public bool IsFullySynced =>
         _syncedRangeStart is { } from && (from == Start || Start.IsInRange(from, context.Self.Id));
 
-    /// <summary>Whether the node has what others may hold of a place it owns.</summary>
+    /// <summary>Returns whether this node has fetched the newest entries for an ID from its peers.</summary>
     public bool IsKeyIdSynced(RingId id) => _syncedRangeStart is { } from && id.IsInRange(from, context.Self.Id);
 
-    /// <summary>Whether the successor agreed lately enough.</summary>
     public bool HasLease => context.Now <= _leaseExpiresAt;
 
-    /// <summary>When it last agreed, and for how long from there.</summary>
     public Instant LeaseExpiresAt => _leaseExpiresAt;
 
     public void MoveStart(RingId start)
@@ -60,7 +56,7 @@ internal sealed class OwnedKeyRange(NodeContext context)
 
         if (_syncedRangeStart is { } from && start.IsInRange(from, context.Self.Id))
         {
-            // It shrank: what is left of a settled range is settled.
+            // The range has shrunk to a part that is already synced.
             _syncedRangeStart = start;
         }
 
@@ -74,7 +70,7 @@ internal sealed class OwnedKeyRange(NodeContext context)
         Version++;
     }
 
-    /// <summary>The others were heard for all places from here on.</summary>
+    /// <summary>Records that (from, self] has been synchronized with all peers.</summary>
     public void MarkSynced(RingId from)
     {
         _syncedRangeStart = from;
@@ -86,7 +82,7 @@ internal sealed class OwnedKeyRange(NodeContext context)
         var expiresAt = grantedAt + context.Options.LeaseDuration;
         if (_leaseExpiresAt < context.Now && _leaseExpiresAt != Instant.DistantFuture)
         {
-            // Nobody knows who served these places meanwhile.
+            // Another node may have accepted writes while this node had no lease.
             _syncedRangeStart = null;
             PreviousOwner = successor;
             LastExpandedAt = context.Now;
@@ -97,8 +93,8 @@ internal sealed class OwnedKeyRange(NodeContext context)
     }
 
     /// <summary>
-    /// The successor that agreed does not answer: what it knows and this node does not is no longer known to be
-    /// nothing.
+    /// Ends the lease of an unsynced range when the successor stops responding. That successor may hold writes that
+    /// this node has not fetched.
     /// </summary>
     public void ExpireLeaseIfNotFullySynced()
     {
@@ -108,7 +104,7 @@ internal sealed class OwnedKeyRange(NodeContext context)
         }
     }
 
-    /// <summary>There is nobody to ask: the range is the whole ring, and it is this node's.</summary>
+    /// <summary>Takes over the whole ring with an unlimited lease, because no other node is known.</summary>
     public void OwnWholeRing()
     {
         MoveStart(context.Self.Id);
@@ -116,14 +112,14 @@ internal sealed class OwnedKeyRange(NodeContext context)
         _leaseExpiresAt = Instant.DistantFuture;
     }
 
-    /// <summary>There are others again, and their word counts.</summary>
+    /// <summary>Replaces the unlimited lease with a normal one after another node has appeared.</summary>
     public void StopOwningWholeRing()
     {
         if (_leaseExpiresAt == Instant.DistantFuture)
         {
             _leaseExpiresAt = context.Now + context.Options.LeaseDuration;
 
-            // They may have served these places before this node heard of them.
+            // The other nodes may have served this range before this node discovered them.
             _syncedRangeStart = null;
             LastExpandedAt = context.Now;
             Version++;

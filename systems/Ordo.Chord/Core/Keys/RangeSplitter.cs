@@ -1,16 +1,16 @@
 namespace Ordo.Chord.Core.Keys;
 
 /// <summary>
-/// Cuts a way round the ring into equal parts, to find where two nodes' entries differ without telling all of them.
+/// Splits a range into equal parts, so that two nodes can find their differences without listing every entry.
 /// </summary>
 internal static class RangeSplitter
 {
-    /// <summary>How many parts a way is cut into: a power of two.</summary>
+    /// <summary>The number of parts. It must be a power of two.</summary>
     public const int SubrangeCount = 16;
 
     private const int SubrangeCountLog2 = 4;
 
-    /// <summary>The ends of each part.</summary>
+    /// <summary>Returns the bounds of each part, or the range itself if it is too small to split.</summary>
     public static List<(RingId From, RingId To)> Split(RingId from, RingId to)
     {
         var length = to - from;

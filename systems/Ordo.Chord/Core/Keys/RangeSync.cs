@@ -173,7 +173,7 @@ internal sealed class RangeSync(
         );
     }
 
-    /// <summary>How many of the wanted names go into one message.</summary>
+    /// <summary>Returns how many of the pending entry names fit into one fetch request.</summary>
     private int GetFetchBatchSize()
     {
         var chars = 0;

@@ -43,7 +43,9 @@ internal sealed class Replicator(
     /// <summary>Counts the times that entries in this node's range arrived from other nodes.</summary>
     private int _receivedEntriesChangeCounter;
 
-    /// <summary>The last <see cref="CurrentChangeCounters"/> in which all holders were known to have the whole range.</summary>
+    /// <summary>
+    /// The value of <see cref="CurrentChangeCounters"/> when all holders were last known to have the whole range.
+    /// </summary>
     private (int Range, int Successors, int Imports)? _changeCountersAtLastSync;
 
     private bool _isSyncing;
@@ -95,8 +97,8 @@ internal sealed class Replicator(
     }
 
     /// <summary>
-    /// Compares the whole range with <see cref="GetSyncPeers"/>. Once all have responded, the range is settled, which means
-    /// that this node has the newest version of every key in it.
+    /// Compares the whole range with <see cref="GetSyncPeers"/>. Once all have responded, the range is synced, which
+    /// means that this node has the newest version of every key in it.
     /// </summary>
     public void SyncOwnedRangeWithPeers()
     {
@@ -300,7 +302,7 @@ internal sealed class Replicator(
 
         if (!membership.IsOnRing || table.Successors.Count == 0 || _earliestStrayEntryMoveAt == Instant.DistantFuture)
         {
-            // The owners have not yet had time to tell this node which ranges it holds.
+            // The owners have not yet had time to assign their ranges to this replica.
             (_lastTimeWithoutStrayEntries, _earliestStrayEntryMoveAt) = (
                 context.Now,
                 context.Now + _heldReplicaRanges.TimeToLive

@@ -3,27 +3,24 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.Core.Keys;
 
-/// <summary>Which of two states of a key is the newer one, everywhere the same.</summary>
-/// <param name="Counter">One more than that of the state before it, modulo 2^64.</param>
+/// <summary>The version of an entry. All nodes order versions in the same way, and a greater one is newer.</summary>
+/// <param name="Counter">The previous version's counter plus one, modulo 2^64.</param>
 /// <param name="OperationId">
-/// The operation that made it, a random number; where two owners counted to the same number at once it decides.
+/// The random ID of the write. It breaks the tie if two owners use the same counter concurrently.
 /// </param>
 internal readonly record struct EntryVersion(ulong Counter, ulong OperationId) : IComparable<EntryVersion>
 {
-    /// <summary>Whether the left one is the newer one.</summary>
     public static bool operator >(EntryVersion left, EntryVersion right) => left.CompareTo(right) > 0;
 
-    /// <summary>Whether the left one is the older one.</summary>
     public static bool operator <(EntryVersion left, EntryVersion right) => left.CompareTo(right) < 0;
 
-    /// <summary>Whether the left one is not the older one.</summary>
     public static bool operator >=(EntryVersion left, EntryVersion right) => left.CompareTo(right) >= 0;
 
-    /// <summary>Whether the left one is not the newer one.</summary>
     public static bool operator <=(EntryVersion left, EntryVersion right) => left.CompareTo(right) <= 0;
 
     /// <remarks>
-    /// Behind the last number comes 0 (RFC 1982): whoever says a high one cannot make it the last that a key gets.
+    /// Counters wrap around as in serial number arithmetic (RFC 1982). A peer therefore cannot block further writes to
+    /// a key by sending the maximum counter.
     /// </remarks>
     public int CompareTo(EntryVersion other) =>
         unchecked((long)(Counter - other.Counter)) switch
@@ -34,17 +31,18 @@ internal readonly record struct EntryVersion(ulong Counter, ulong OperationId) :
         };
 }
 
-/// <summary>Which key: its place, and its text.</summary>
+/// <summary>Identifies an entry by its key and the key's ID.</summary>
 /// <param name="Key">
-/// Null for what a classic node handed over by place (<c>deligate_ids</c>): any key there.
+/// The key, or null if a classic node handed over the entry by ID only (<c>deligate_ids</c>). Such an entry matches any
+/// key with that ID.
 /// </param>
 internal readonly record struct EntryName(RingId KeyId, string? Key);
 
-/// <summary>A key with its text, or the fact that it was removed.</summary>
+/// <summary>A key with its value, or the tombstone of a removed key.</summary>
 /// <param name="Text">
-/// Its text; null when the key was removed: that is kept for a while, so that an old copy does not come back.
+/// The value, or null for a tombstone. A tombstone prevents a stale replica from restoring the key.
 /// </param>
-/// <param name="RecentOperationIds">The stamps of the last operations before: one of them that comes again was done.</param>
+/// <param name="RecentOperationIds">The IDs of the preceding writes, which are used to detect retries.</param>
 internal sealed record StoreEntry(
     EntryName Name,
     string? Text,
@@ -52,26 +50,27 @@ internal sealed record StoreEntry(
     IReadOnlyList<ulong> RecentOperationIds
 )
 {
-    /// <summary>How many operations are recognised when they come again after the key has changed owners.</summary>
+    /// <summary>How many earlier writes a new owner of the key can deduplicate.</summary>
     public const int MaxRecentOperationIds = 16;
 
-    /// <summary>What an entry takes in memory beside its key and its text, about.</summary>
+    /// <summary>The approximate memory use of an entry, excluding its key and value.</summary>
     private const int OverheadBytes = 160;
 
     private ulong _cachedHash;
 
     /// <summary>
-    /// How long ago the key was removed when this was sent, so that all nodes forget it together; else zero.
+    /// The age of a tombstone when it was sent, so that all nodes purge it at about the same time. It is zero for a
+    /// live entry.
     /// </summary>
     public TimeSpan TombstoneAge { get; init; }
 
     public bool IsTombstone => Text is null;
 
-    /// <summary>What it takes in memory and in a message, about, in bytes.</summary>
+    /// <summary>The approximate size of the entry in memory or in a message.</summary>
     public int SizeInBytes { get; } = OverheadBytes + GetByteCount(Name.Key) + GetByteCount(Text);
 
     /// <summary>
-    /// Whether there were more operations than are remembered: any other may have been done all the same.
+    /// Whether the history may be incomplete, so that a write missing from it may still have been applied.
     /// </summary>
     public bool IsOperationHistoryTruncated => Version.Counter != (ulong)RecentOperationIds.Count + 1;
 
@@ -93,11 +92,12 @@ internal sealed record StoreEntry(
         return false;
     }
 
-    /// <summary>The state after one more operation.</summary>
-    /// <param name="previous">The state before; null when there is none.</param>
-    /// <param name="text">Its text from now on; null when it goes.</param>
+    /// <summary>Creates the entry that results from a write.</summary>
+    /// <param name="previous">The current entry, or null if the store has no entry for the key.</param>
+    /// <param name="text">The new value, or null to remove the key.</param>
     /// <param name="maxPurgedCounter">
-    /// What was counted to for removed keys that are forgotten: this one may have been one of them.
+    /// The highest counter of any purged tombstone. A new entry starts above it, because that tombstone may have
+    /// belonged to this key.
     /// </param>
     public static StoreEntry CreateNextVersion(
         StoreEntry? previous,
@@ -126,7 +126,7 @@ internal sealed record StoreEntry(
         );
     }
 
-    /// <summary>A number that differs when the key or its version does. It is computed once.</summary>
+    /// <summary>Returns a hash of the key and the version. The result is cached.</summary>
     public ulong GetKeyAndVersionHash() => _cachedHash != 0 ? _cachedHash : _cachedHash = ComputeKeyAndVersionHash();
 
     private ulong ComputeKeyAndVersionHash()

@@ -9,7 +9,7 @@ namespace Ordo.Chord.Core.Maintenance;
 /// <remarks>
 /// <para>
 /// A leaving node finishes its writes, transfers its entries to its successor, and offers the successor its range with
-/// a <see cref="LeaveRequest"/> message. Once the offer is accepted, it informs its predecessor. Any number of nodes may do
+/// a <see cref="LeaveRequest"/>. Once the offer is accepted, it informs its predecessor. Any number of nodes may do
 /// this at the same time. Five rules ensure that the keys reach a node that stays:
 /// </para>
 /// <list type="number">
@@ -205,7 +205,9 @@ internal sealed class LeaveProtocol(
         }
     }
 
-    /// <summary>Starts one attempt to hand over. Every attempt ends in Finish or in RetryLater.</summary>
+    /// <summary>
+    /// Starts one handover attempt. Every attempt either finishes the departure or schedules a retry.
+    /// </summary>
     private void StartHandoverAttempt()
     {
         CollectKnownAddresses();

@@ -1,24 +1,24 @@
 namespace Ordo.Chord.Core.Messages;
 
-/// <summary>What a client wants of a key.</summary>
+/// <summary>The operations that a client can perform on a key.</summary>
 internal enum OperationKind
 {
-    /// <summary>Who owns its place?</summary>
+    /// <summary>Finds the owner of the key's ID.</summary>
     Locate,
 
-    /// <summary>Is there a text, and on which node?</summary>
+    /// <summary>Finds the owner and checks whether the key exists.</summary>
     Find,
 
-    /// <summary>The text.</summary>
+    /// <summary>Reads the value.</summary>
     Get,
 
-    /// <summary>A text for the key if it has none.</summary>
+    /// <summary>Stores a value only if the key does not exist.</summary>
     PutIfAbsent,
 
-    /// <summary>A text for the key, whatever it has.</summary>
+    /// <summary>Stores a value, replacing any existing one.</summary>
     Put,
 
-    /// <summary>The key goes.</summary>
+    /// <summary>Removes the key.</summary>
     Remove,
 }
 
@@ -28,15 +28,13 @@ internal static class OperationKindExtensions
         kind is OperationKind.PutIfAbsent or OperationKind.Put or OperationKind.Remove;
 }
 
-/// <summary>
-/// A client's operation on its way to the owner of the key, handed on from node to node (recursive lookup).
-/// </summary>
-/// <param name="OriginNode">The node that a client asked: the outcome goes straight to it.</param>
-/// <param name="OperationId">A random number that stays the same when the operation is sent again.</param>
-/// <param name="VisitedNodes">The nodes it passed, the origin first.</param>
-/// <param name="IsAddressedToOwner">Whether whoever sent it takes the receiver for the owner.</param>
+/// <summary>A client operation, which nodes forward until it reaches the key's owner (recursive lookup).</summary>
+/// <param name="OriginNode">The node that the client called. The outcome is sent directly to it.</param>
+/// <param name="OperationId">A random ID that stays the same across retries.</param>
+/// <param name="VisitedNodes">The path so far, starting with the origin.</param>
+/// <param name="IsAddressedToOwner">Whether the sender considers the receiver to be the owner.</param>
 /// <param name="IsRetry">
-/// Whether it may have been done already: it was sent before, or waited somewhere on its way.
+/// Whether the operation was resent or deferred, so that another attempt may already have been applied.
 /// </param>
 internal sealed record Operation(
     NodeRef OriginNode,
@@ -54,27 +52,27 @@ internal sealed record Operation(
 /// <summary>How an operation ended.</summary>
 internal enum OutcomeKind
 {
-    /// <summary>As wanted: found, saved, removed.</summary>
+    /// <summary>The key was found, saved or removed.</summary>
     Success,
 
-    /// <summary>Not saved: the key has a text.</summary>
+    /// <summary>The value was not saved because the key exists.</summary>
     AlreadyExists,
 
-    /// <summary>Not found, not removed: the key has no text.</summary>
+    /// <summary>The key does not exist.</summary>
     NotFound,
 
-    /// <summary>Not begun: refused, with the reason.</summary>
+    /// <summary>The operation was not started and had no effect.</summary>
     Rejected,
 
-    /// <summary>Nobody answered in time: whether a text was saved or removed is not known.</summary>
+    /// <summary>The operation may or may not have taken effect, for example after a timeout.</summary>
     Unknown,
 }
 
-/// <summary>The end of an operation.</summary>
-/// <param name="Owner">The node that owns the key; null when none was found.</param>
-/// <param name="Text">The text, for <see cref="OperationKind.Get"/>.</param>
-/// <param name="VisitedNodes">The nodes it passed, the origin first and the owner last.</param>
-/// <param name="Error">A sentence, for what was refused or is unknown.</param>
+/// <summary>The result of an operation.</summary>
+/// <param name="Owner">The node that owns the key, or null if no owner was found.</param>
+/// <param name="Text">The value, for <see cref="OperationKind.Get"/>.</param>
+/// <param name="VisitedNodes">The path from the origin to the owner.</param>
+/// <param name="Error">The reason for a rejected or unknown outcome.</param>
 internal sealed record OperationOutcome(
     ulong RequestId,
     OutcomeKind Kind,

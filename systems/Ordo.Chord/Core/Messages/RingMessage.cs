@@ -6,7 +6,7 @@ namespace Ordo.Chord.Core.Messages;
 /// <summary>A message between two nodes. Its <see cref="Envelope"/> names the sender and the receiver.</summary>
 internal abstract record RingMessage : PeerMessage;
 
-/// <summary>A request. It gets one <see cref="RingResponse"/> with the same number.</summary>
+/// <summary>A request. It gets one <see cref="RingResponse"/> with the same request ID.</summary>
 internal abstract record RingRequest(ulong RequestId) : RingMessage;
 
 /// <summary>The response to a <see cref="RingRequest"/>.</summary>
@@ -26,7 +26,7 @@ internal sealed record LookupStepRequest(ulong RequestId, RingId TargetId) : Rin
 
 /// <summary>What a node knows about the target of a lookup.</summary>
 /// <param name="OwnsTarget">Whether the node owns the target.</param>
-/// <param name="OwnerCandidates">Its successors at or after the target. The first one that is alive is the owner.</param>
+/// <param name="OwnerCandidates">Its successors at or after the target. The first live one is the owner.</param>
 /// <param name="ClosestPrecedingNodes">Its closest preceding fingers, best first.</param>
 internal sealed record LookupStepResponse(
     ulong RequestId,
@@ -64,7 +64,7 @@ internal sealed record NotifyRequest(ulong RequestId, RingId ClaimedRangeStart, 
 /// <param name="Predecessor">The responder's predecessor, or null if the request should be repeated later.</param>
 internal sealed record NotifyResponse(ulong RequestId, NodeRef? Predecessor) : RingResponse(RequestId);
 
-/// <summary>Tells a node that its successor has changed, so that it stabilizes at once.</summary>
+/// <summary>Notifies a node that its successor has changed, so that it stabilizes at once.</summary>
 internal sealed record SuccessorChangedMessage : RingMessage;
 
 /// <summary>
@@ -72,8 +72,8 @@ internal sealed record SuccessorChangedMessage : RingMessage;
 /// predecessor, it reports that the offer was accepted.
 /// </summary>
 /// <remarks>
-/// <see cref="LeaveResponse"/> accepts. <see cref="NotifyResponse"/> rejects an offer: it names a closer successor, or no node if
-/// the sender should try again later.
+/// <see cref="LeaveResponse"/> accepts an offer, and <see cref="NotifyResponse"/> rejects it. A rejection names a
+/// closer successor, or no node if the sender should try again later.
 /// </remarks>
 /// <param name="ConfirmedStart">The exclusive start of the part of the range that contains no other node.</param>
 /// <param name="KnownHosts">Hosts that may still be running. Only their addresses are set.</param>
@@ -103,7 +103,9 @@ internal sealed record StoreEntriesRequest(
 /// <param name="NewerEntries">The responder's newer versions of some of the entries.</param>
 /// <param name="ResponderRangeStart">The exclusive start of the responder's range.</param>
 /// <param name="IsResponderStoreFull">Whether some entries were rejected for lack of space.</param>
-/// <param name="SenderMustKeepCopies">Whether the sender must keep its strays, because they are not safely replicated yet.</param>
+/// <param name="SenderMustKeepCopies">
+/// Whether the sender must keep its copies, because the entries are not safely replicated yet.
+/// </param>
 internal sealed record StoreEntriesResponse(
     ulong RequestId,
     IReadOnlyList<StoreEntry> NewerEntries,
@@ -143,7 +145,9 @@ internal sealed record CompareDigestsResponse(ulong RequestId, IReadOnlyList<Sub
     : RingResponse(RequestId);
 
 /// <summary>A part whose digests differ.</summary>
-/// <param name="EntrySummaries">The responder's entries in it, or null if the part is too large and must be subdivided.</param>
+/// <param name="EntrySummaries">
+/// The responder's entries in the part, or null if the part is too large and must be subdivided.
+/// </param>
 internal sealed record SubrangeDifference(int SubrangeIndex, IReadOnlyList<EntrySummary>? EntrySummaries);
 
 /// <summary>An entry without its value.</summary>

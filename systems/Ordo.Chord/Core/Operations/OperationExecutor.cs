@@ -6,11 +6,11 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.Core.Operations;
 
-/// <summary>Does the operations on the keys that this node owns, one after the other for each key.</summary>
+/// <summary>Executes operations on the keys that this node owns, one at a time for each key.</summary>
 /// <remarks>
-/// Reads are answered from what it holds; writes are acknowledged once every node that should hold the key has it.
-/// Where its range is not settled yet it asks the other holders first, and every holder has what it then tells of a key
-/// before it is told: nothing that a client has seen is lost with one node.
+/// Reads are served from the local store. A write is acknowledged after every replica has stored it. If a key is not
+/// synced yet, the executor first fetches its newest version from the peers and replicates that version. A value that a
+/// client has seen therefore survives the failure of the owner.
 /// </remarks>
 internal sealed class OperationExecutor(
     NodeContext context,
@@ -21,13 +21,11 @@ internal sealed class OperationExecutor(
     KeyStore store
 )
 {
-    /// <summary>
-    /// How many operations may be under way at one owner. Each waits for round trips between nodes only.
-    /// </summary>
+    /// <summary>The maximum number of running and queued operations at one owner.</summary>
     private const int MaxInFlightOperations = 16 * 1024;
 
     /// <summary>
-    /// How many bytes of texts may be under way at one owner; the links to its holders take twice as much.
+    /// Limits the total length of the values in flight. The send queue to a replica is twice as large.
     /// </summary>
     private const int MaxInFlightBytes = 16 * 1024 * 1024;
 
@@ -40,7 +38,7 @@ internal sealed class OperationExecutor(
     private int _inFlightCount;
     private long _inFlightBytes;
 
-    /// <summary>Called with an operation whose key this node may not serve any more when it comes to it.</summary>
+    /// <summary>Called with an accepted operation whose key this node may no longer serve.</summary>
     public Action<Operation> OnReroute { get; set; } = _ => { };
 
     public Action<Operation, OutcomeKind, string?, string?> OnOperationOutcome { get; set; } = (_, _, _, _) => { };
@@ -54,7 +52,7 @@ internal sealed class OperationExecutor(
         operation.Kind == OperationKind.Locate
         || (operation.Kind.IsWrite() ? membership.CanServeWrites : membership.CanServeReads);
 
-    /// <summary>Takes an operation on a key of this node.</summary>
+    /// <summary>Executes, queues or rejects an operation on a key that this node owns.</summary>
     public void Submit(Operation operation)
     {
         if (operation.Kind == OperationKind.Locate)
@@ -84,12 +82,7 @@ internal sealed class OperationExecutor(
         )
         {
             var kind = operation.Kind.IsWrite() && operation.IsRetry ? OutcomeKind.Unknown : OutcomeKind.Rejected;
-            OnOperationOutcome(
-                operation,
-                kind,
-                null,
-                $"node {FormatNodeId(context.Self)} has too much to do: try again"
-            );
+            OnOperationOutcome(operation, kind, null, $"node {FormatNodeId(context.Self)} is overloaded. Try again");
             return;
         }
 
@@ -111,7 +104,7 @@ internal sealed class OperationExecutor(
         }
     }
 
-    /// <summary>Forgets the outcomes that nobody asks for again.</summary>
+    /// <summary>Discards cached outcomes whose operations are too old to be retried.</summary>
     public void ExpireCachedOutcomes()
     {
         while (_outcomeExpiryQueue.TryPeek(out var oldest) && oldest.ExpiresAt <= context.Now)
@@ -122,7 +115,8 @@ internal sealed class OperationExecutor(
     }
 
     /// <summary>
-    /// Begins the operations whose turn has come: at the end of a call, so that many waiting reads do not nest.
+    /// Starts the queued operations whose keys are now free. This runs at the end of a step, so that a long queue does
+    /// not cause deep recursion.
     /// </summary>
     public void RunReadyOperations()
     {
@@ -147,19 +141,17 @@ internal sealed class OperationExecutor(
         return true;
     }
 
-    /// <summary>
-    /// Whether nobody else may know a newer state of a key, and everybody knows the one that is known here.
-    /// </summary>
+    /// <summary>Returns whether the local version of a key is the newest one and is fully replicated.</summary>
     private bool IsKeySynced(EntryName name) =>
         range.IsKeyIdSynced(name.KeyId) && !_partiallyReplicatedKeys.Contains(name);
 
     /// <summary>
-    /// What is known of a key. What a classic node handed over has no key; whoever names its place means it.
+    /// Finds a key's entry. Falls back to an entry with the same ID that a classic node handed over without a key.
     /// </summary>
     private StoreEntry? FindCurrentEntry(EntryName name) =>
         store.Find(name) ?? store.Find(new EntryName(name.KeyId, null));
 
-    /// <summary>The turn of an operation has come: its key is made certain first, if it is not.</summary>
+    /// <summary>Starts an operation, first synchronizing its key if necessary.</summary>
     private void StartOperation(Operation operation, EntryName name)
     {
         if (FailIfExpired(operation, name))
@@ -182,7 +174,8 @@ internal sealed class OperationExecutor(
     }
 
     /// <summary>
-    /// Asks all who may know more of a key. Silence is no answer: whoever takes the place of a silent node is asked.
+    /// Fetches a key from every peer that may have a newer version. A timeout does not count as a response, so the node
+    /// that replaces an unresponsive peer is queried too.
     /// </summary>
     private void FetchKeyFromPeersThenExecute(
         Operation operation,
@@ -204,7 +197,7 @@ internal sealed class OperationExecutor(
             CompleteOperation(
                 operation,
                 OutcomeKind.Unknown,
-                "the other holders of the key did not answer in time: try again"
+                "timed out fetching the key from its replicas. Try again"
             );
             return;
         }
@@ -235,7 +228,7 @@ internal sealed class OperationExecutor(
         }
     }
 
-    /// <summary>Gives what was heard of a key to all who are to hold it, then goes on.</summary>
+    /// <summary>Sends the key's newest known version to all replicas, and then executes the operation.</summary>
     private void ReplicateThenExecute(Operation operation, EntryName name)
     {
         if (FindCurrentEntry(name) is { } entry)
@@ -302,7 +295,7 @@ internal sealed class OperationExecutor(
             CompleteOperation(
                 operation,
                 OutcomeKind.Unknown,
-                "the key has changed owners and was written often since: look whether it was done"
+                "the key's new owner cannot deduplicate this retry. Check whether the write was applied"
             );
         }
         else if (operation.Kind == OperationKind.PutIfAbsent && current is { IsTombstone: false })
@@ -321,7 +314,7 @@ internal sealed class OperationExecutor(
             CompleteOperation(
                 operation,
                 OutcomeKind.Rejected,
-                $"node {FormatNodeId(context.Self)} is full: remove keys or add nodes"
+                $"node {FormatNodeId(context.Self)} is full. Remove keys or add nodes"
             );
         }
         else
@@ -344,12 +337,13 @@ internal sealed class OperationExecutor(
         }
     }
 
-    /// <summary>Gives an entry to all who are to hold it.</summary>
+    /// <summary>Sends an entry to all replicas.</summary>
     /// <param name="callback">
-    /// Called when all have it; where one has a newer entry the operation begins again instead.
+    /// Called when all replicas have responded. If one has a newer version, the operation restarts instead.
     /// </param>
     /// <param name="failIfReplicaFull">
-    /// Whether a full holder ends the operation: not for old entries, or nobody could remove any there.
+    /// Whether a full replica fails the operation. This is false when an existing entry is synchronized, because
+    /// clients could otherwise not remove keys to free space.
     /// </param>
     private void Replicate(Operation operation, StoreEntry entry, Action callback, bool failIfReplicaFull)
     {
@@ -387,7 +381,7 @@ internal sealed class OperationExecutor(
             CompleteOperation(
                 operation,
                 OutcomeKind.Unknown,
-                "the copies were not taken in time: look whether it was done"
+                "replication timed out. Check whether the operation was applied"
             );
             return;
         }
@@ -447,7 +441,7 @@ internal sealed class OperationExecutor(
         }
 
         responses.ReplicaFullError ??= storeResponse.IsResponderStoreFull
-            ? $"node {FormatNodeId(replica)} is full: remove keys or add nodes"
+            ? $"node {FormatNodeId(replica)} is full. Remove keys or add nodes"
             : null;
         foreach (var newerEntry in storeResponse.NewerEntries)
         {
@@ -465,8 +459,7 @@ internal sealed class OperationExecutor(
     {
         if (responses.NewOwner is { } owner)
         {
-            // It owns the key by now, and this node has not heard of it yet: what the client is told is for that one to
-            // say.
+            // A replica has taken over the key without this node noticing. The new owner must decide the outcome.
             if (FailIfExpired(operation, GetEntryName(operation)))
             {
                 return;
@@ -494,8 +487,8 @@ internal sealed class OperationExecutor(
         var name = GetEntryName(operation);
         if (!range.Owns(operation.KeyId) || !membership.CanServeReads)
         {
-            // Somebody else may own it by now, and may have answered others already: it has to know of this before the
-            // client does.
+            // Another node may already be serving the key. It must see this operation before the client gets a
+            // response, or a later read could miss an acknowledged write.
             Reroute(operation, name, operation with { IsRetry = true });
             return;
         }
@@ -513,7 +506,8 @@ internal sealed class OperationExecutor(
     }
 
     /// <summary>
-    /// Ends a write that waited here until its origin gave up: it may be done elsewhere, and that forgotten.
+    /// Fails a write that has waited longer than the operation timeout. A retry may have been applied elsewhere and may
+    /// no longer be detectable, so executing the write now could apply it twice.
     /// </summary>
     private bool FailIfExpired(Operation operation, EntryName name)
     {
@@ -526,7 +520,12 @@ internal sealed class OperationExecutor(
         }
 
         ReleaseKeyForNextOperation(operation, name);
-        OnOperationOutcome(operation, OutcomeKind.Unknown, null, "it waited for too long: look whether it was done");
+        OnOperationOutcome(
+            operation,
+            OutcomeKind.Unknown,
+            null,
+            "the write timed out at the key's owner. Check whether it was applied"
+        );
         return true;
     }
 
@@ -539,14 +538,14 @@ internal sealed class OperationExecutor(
 
         if (!range.Owns(name.KeyId))
         {
-            _partiallyReplicatedKeys.Remove(name); // The new owner makes certain of it by itself, and so does this node should the place come back.
+            // The new owner synchronizes the key itself, and so does this node if it regains the range.
+            _partiallyReplicatedKeys.Remove(name);
         }
 
         ReleaseKeyForNextOperation(operation, name);
         OnReroute(next);
     }
 
-    /// <summary>The next operation on the key may begin.</summary>
     private void ReleaseKeyForNextOperation(Operation operation, EntryName name)
     {
         _inFlightCount--;
@@ -565,7 +564,7 @@ internal sealed class OperationExecutor(
 
     private string FormatNodeId(NodeRef other) => context.Options.IdSpace.FormatId(other.Id);
 
-    /// <summary>What the holders of a key have said while it was given to them.</summary>
+    /// <summary>The combined responses of the replicas in one round of replication.</summary>
     private sealed class ReplicationRoundResult
     {
         public NodeRef? NewOwner { get; set; }

@@ -7,10 +7,11 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.Core.Operations;
 
-/// <summary>Takes operations from clients and other nodes, and brings them to the owners of their keys.</summary>
+/// <summary>Routes operations from clients and other nodes to the owners of their keys.</summary>
 /// <remarks>
-/// What is not this node's goes to the next node on its way (recursive lookup). When no outcome comes back, the owner
-/// is looked up step by step (iterative lookup) and asked again, with the same stamp, until the time is over.
+/// An operation is first forwarded hop by hop (recursive lookup). If no outcome arrives, the origin finds the owner
+/// with an iterative lookup and resends the operation with the same operation ID. It retries until the operation times
+/// out.
 /// </remarks>
 internal sealed class OperationRouter(
     NodeContext context,
@@ -21,28 +22,29 @@ internal sealed class OperationRouter(
     OperationExecutor executor
 )
 {
-    /// <summary>How many operations of clients may be open at one node.</summary>
     private const int MaxPendingOperations = 16 * 1024;
 
     /// <summary>
-    /// How many bytes of texts may be open at one node: all of them may stand on one link, which takes twice as much.
+    /// Limits the total length of pending values. They may all be sent to one peer, whose send queue is twice as large.
     /// </summary>
     private const int MaxPendingBytes = 16 * 1024 * 1024;
 
-    /// <summary>How many operations may wait for this node to know whether they are its own.</summary>
+    /// <summary>How many operations may wait until this node can serve or forward them.</summary>
     private const int MaxDeferredOperations = 4096;
 
     private readonly Dictionary<ulong, PendingOperation> _pendingOperations = [];
     private readonly Queue<(Instant DueAt, ulong RequestId)> _retryQueue = new();
     private readonly Queue<(Instant Deadline, Operation Operation)> _deferredOperations = new();
     private long _pendingBytes;
-    private ulong _lastRequestId = context.Random.NextUInt64() >> 1; // Outcomes for an earlier life of this node find no operation.
 
-    /// <summary>When the next operation is to be tried again.</summary>
+    // A random start keeps outcomes addressed to an earlier incarnation from matching new operations.
+    private ulong _lastRequestId = context.Random.NextUInt64() >> 1;
+
+    /// <summary>When the next retry is due.</summary>
     public Instant NextDeadline => _retryQueue.TryPeek(out var first) ? first.DueAt : Instant.DistantFuture;
 
-    /// <summary>Begins an operation for a client.</summary>
-    /// <returns>Its number: the outcome carries it.</returns>
+    /// <summary>Starts a client's operation.</summary>
+    /// <returns>The request ID that its outcome will have.</returns>
     public ulong Submit(OperationKind kind, string key, string? text)
     {
         var requestId = ++_lastRequestId;
@@ -74,7 +76,7 @@ internal sealed class OperationRouter(
         return requestId;
     }
 
-    /// <summary>Takes an operation one step further: to its key here, or to the next node.</summary>
+    /// <summary>Executes an operation locally, forwards it, or defers it if neither is possible yet.</summary>
     public void Route(Operation operation)
     {
         operation = operation with { VisitedNodes = [.. operation.VisitedNodes, context.Self] };
@@ -82,7 +84,7 @@ internal sealed class OperationRouter(
         {
             RejectOperation(
                 operation,
-                $"the lookup passed {context.Options.MaxHops} nodes and found no owner: the ring is not whole, try again"
+                $"the lookup found no owner in {context.Options.MaxHops} hops. Try again after the ring stabilizes"
             );
         }
         else if (range.Owns(operation.KeyId))
@@ -124,7 +126,7 @@ internal sealed class OperationRouter(
         }
     }
 
-    /// <summary>Tells whoever began an operation how it ended.</summary>
+    /// <summary>Sends an operation's outcome to its origin.</summary>
     public void SendOutcome(Operation operation, OutcomeKind kind, string? text, string? error)
     {
         var outcome = new OperationOutcome(
@@ -145,14 +147,17 @@ internal sealed class OperationRouter(
         }
     }
 
-    /// <summary>Ends what was not begun. Of a write that came more than once nobody can say that.</summary>
+    /// <summary>
+    /// Rejects an operation. A retried write gets an unknown outcome instead, because another attempt may have been
+    /// applied.
+    /// </summary>
     public void RejectOperation(Operation operation, string error)
     {
         var mayHaveBeenApplied = operation.IsRetry && operation.Kind.IsWrite();
         SendOutcome(operation, mayHaveBeenApplied ? OutcomeKind.Unknown : OutcomeKind.Rejected, null, error);
     }
 
-    /// <summary>Looks again at what waits for this node's range to become clear.</summary>
+    /// <summary>Routes the deferred operations that can now proceed, and drops the expired ones.</summary>
     public void RetryDeferredOperations()
     {
         for (var remaining = _deferredOperations.Count; remaining > 0; remaining--)
@@ -165,7 +170,7 @@ internal sealed class OperationRouter(
         }
     }
 
-    /// <summary>Tries again what has no outcome, and ends what has had its time.</summary>
+    /// <summary>Retries operations that have no outcome yet, and fails those that have timed out.</summary>
     public void Tick()
     {
         while (_retryQueue.TryPeek(out var first) && first.DueAt <= context.Now)
@@ -197,7 +202,7 @@ internal sealed class OperationRouter(
         isOwner = true;
         if (operation.IsAddressedToOwner)
         {
-            // Whoever sent it does not know the node before this one yet.
+            // The sender has not yet learned about this node's predecessor.
             return table.Predecessor;
         }
 
@@ -246,7 +251,8 @@ internal sealed class OperationRouter(
     {
         var isRead = operation.Kind is OperationKind.Find or OperationKind.Get or OperationKind.Locate;
         var error =
-            $"no owner of place {context.Options.IdSpace.FormatId(operation.KeyId)} answered within {context.Options.OperationTimeout.TotalSeconds} s";
+            $"the owner of ID {context.Options.IdSpace.FormatId(operation.KeyId)} did not respond within "
+            + $"{context.Options.OperationTimeout.TotalSeconds} s";
         CompleteOperation(
             new OperationOutcome(
                 operation.RequestId,
@@ -254,7 +260,7 @@ internal sealed class OperationRouter(
                 null,
                 null,
                 [context.Self],
-                isRead ? $"{error}: try again" : $"{error}: look whether it was done"
+                isRead ? $"{error}. Try again" : $"{error}. Check whether the write was applied"
             )
         );
     }
@@ -263,7 +269,7 @@ internal sealed class OperationRouter(
     {
         if (_deferredOperations.Count >= MaxDeferredOperations)
         {
-            RejectOperation(operation, "the ring is being mended: try again");
+            RejectOperation(operation, "too many operations are waiting for the ring to stabilize. Try again");
         }
         else
         {
@@ -279,7 +285,8 @@ internal sealed class OperationRouter(
                 : FindNextHop(operation, out _) is not null
         )
         {
-            // Its last step was here. It has waited, and its origin may have sent it again meanwhile.
+            // Route adds this node to the path again. The operation counts as a retry, because its origin may have
+            // resent it while it was deferred.
             Route(operation with { VisitedNodes = [.. GetPathWithoutLastHop(operation)], IsRetry = true });
         }
         else
@@ -302,7 +309,7 @@ internal sealed class OperationRouter(
     {
         if (!membership.IsOnRing)
         {
-            return "this node is on no ring";
+            return "this node is not in a ring. Try another node";
         }
 
         if (
@@ -310,18 +317,18 @@ internal sealed class OperationRouter(
             || (_pendingBytes > 0 && _pendingBytes + GetOperationTextLength(operation) > MaxPendingBytes)
         )
         {
-            return "this node has too much to do: try again";
+            return "this node is overloaded. Try again";
         }
 
         if (Encoding.UTF8.GetByteCount(operation.Key) is var keyBytes and > ChordOptions.MaxKeyBytes)
         {
-            return $"the key has {keyBytes} bytes, allowed are {ChordOptions.MaxKeyBytes}";
+            return $"the key has {keyBytes} bytes, but the limit is {ChordOptions.MaxKeyBytes}";
         }
 
         return
             operation.Text is { } text
             && Encoding.UTF8.GetByteCount(text) is var textBytes and > ChordOptions.MaxTextBytes
-            ? $"the text has {textBytes} bytes, allowed are {ChordOptions.MaxTextBytes}"
+            ? $"the value has {textBytes} bytes, but the limit is {ChordOptions.MaxTextBytes}"
             : null;
     }
 

@@ -2,11 +2,10 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.Core.Registry;
 
-/// <summary>Decides which nodes of the table are to be asked whether they live, and which ones are dead.</summary>
+/// <summary>Decides when to probe each registered node and when to declare it dead.</summary>
 /// <remarks>
-/// A node is dead when nobody listens at its address, when it does not answer, or when the process there is another
-/// node: one that was killed and came again with another id. It counts only once it has answered before, or had its
-/// time to begin.
+/// A node is dead if consecutive probes fail, or if its address reports a different ID because the process was
+/// restarted. Failed probes remove a node only after it has responded once or its startup grace period has ended.
 /// </remarks>
 internal sealed class FailureDetector(FailureDetectorOptions options)
 {
@@ -16,7 +15,7 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
     private Instant _lastTickAt = Instant.DistantPast;
     private Instant _lastLocalPauseAt = Instant.DistantPast;
 
-    /// <summary>Watches the nodes of this table, and those only, from now on.</summary>
+    /// <summary>Replaces the set of monitored nodes with the nodes of a table.</summary>
     public void UpdateRegistryTable(RegistryTable table, Instant now)
     {
         if (ReferenceEquals(table, _registryTable))
@@ -40,7 +39,7 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
             .ToHashSet();
         foreach (var monitored in existing.Where(monitored => added.Contains(monitored.Node.Address)))
         {
-            // Who registers at the address of another node has probably taken its place.
+            // A new registration at the same address suggests a restart, so probe the old entry early.
             monitored.NextProbeAt = Instant.Min(
                 monitored.NextProbeAt,
                 Instant.Max(now, monitored.LastProbeAt + options.ProbeRetryDelay)
@@ -48,7 +47,9 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
         }
     }
 
-    /// <summary>Takes the nodes that are to be asked now; each is to be followed by <see cref="CompleteProbe"/>.</summary>
+    /// <summary>
+    /// Returns the nodes to probe now. The caller must call <see cref="CompleteProbe"/> for each of them.
+    /// </summary>
     public IReadOnlyList<RegisteredNode> StartDueProbes(Instant now)
     {
         DetectLocalProcessPause(now);
@@ -66,8 +67,8 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
         return [.. due.Select(monitored => monitored.Node)];
     }
 
-    /// <summary>Takes what came of asking a node.</summary>
-    /// <returns>Why the node is dead, as the rest of a sentence; null when it is not, or not yet.</returns>
+    /// <summary>Records the outcome of a probe.</summary>
+    /// <returns>The reason to log if the node is now considered dead, or null otherwise.</returns>
     public string? CompleteProbe(RegisteredNode node, ProbeOutcome outcome, Instant now)
     {
         DetectLocalProcessPause(now);
@@ -91,9 +92,9 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
                 now
             ),
             ProbeOutcome.RespondedWithId or ProbeOutcome.RespondedWithoutId => OnProbeSucceeded(monitored),
-            ProbeOutcome.ConnectionFailed => OnProbeFailed(monitored, now, "nobody listens at its address"),
+            ProbeOutcome.ConnectionFailed => OnProbeFailed(monitored, now, "the connection failed"),
             _ when probedAt < _lastLocalPauseAt => null,
-            _ => OnProbeFailed(monitored, now, "it does not answer"),
+            _ => OnProbeFailed(monitored, now, "the probe timed out"),
         };
     }
 
@@ -107,7 +108,8 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
     }
 
     /// <summary>
-    /// An id that the table has at this address has taken it over; any other may be about to begin, and gets some time.
+    /// Handles a response with an unexpected ID. If that ID is registered at the same address, the node has been
+    /// replaced. Otherwise the node may still be starting, so the mismatch is tolerated briefly.
     /// </summary>
     private string? OnIdMismatch(MonitoredNode monitored, int reportedId, Instant now)
     {
@@ -117,7 +119,7 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
             || now - since >= options.ResponseTimeout
         )
         {
-            return $"the node at its address is {reportedId} now";
+            return $"its address now belongs to node {reportedId}";
         }
 
         (monitored.HasResponded, monitored.ConsecutiveFailures, monitored.IdMismatchSince) = (true, 0, since);
@@ -159,7 +161,7 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
 
         public Instant NextProbeAt { get; set; } = since;
 
-        /// <summary>When it was asked what it has not answered yet.</summary>
+        /// <summary>When the outstanding probe started, or null if no probe is outstanding.</summary>
         public Instant? ProbeStartedAt { get; set; }
 
         public Instant LastProbeAt { get; set; } = Instant.DistantPast;

@@ -1,38 +1,37 @@
 namespace Ordo.Chord.Core.Registry;
 
-/// <summary>When a node is asked whether it lives, and when it is taken for dead.</summary>
+/// <summary>The intervals and thresholds of the registry's failure detector.</summary>
 internal sealed record FailureDetectorOptions
 {
-    /// <summary>
-    /// How often a node is asked. Default 0.5 s, so that a killed one is out of the table within a second.
-    /// </summary>
+    /// <summary>How often each node is probed. The default removes a killed node within a second.</summary>
     public TimeSpan ProbeInterval { get; init; } = TimeSpan.FromSeconds(0.5);
 
-    /// <summary>
-    /// After how long a node that seems gone is asked again. Default 0.1 s: longer than a listener takes to restart.
-    /// </summary>
+    /// <summary>The delay before a failed probe is retried. The default lets a listener restart.</summary>
     public TimeSpan ProbeRetryDelay { get; init; } = TimeSpan.FromSeconds(0.1);
 
     /// <summary>
-    /// How long an answer may take, or a node give a wrong id. Default 2 s: longer than a garbage collection.
+    /// How long a probe may take, and how long a node may report the wrong ID. The default outlasts a garbage
+    /// collection pause.
     /// </summary>
     public TimeSpan ResponseTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// How long after registering a node may first answer. Default 10 s: foreign nodes register before they listen.
+    /// How long a new node has to respond for the first time. Classic nodes register before they listen.
     /// </summary>
     public TimeSpan StartupGracePeriod { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// How many times in a row a node may refuse or not answer until it is dead. Default 2: busy machines need time.
+    /// How many consecutive probes must fail before a node is dead. A single failure may only mean that its machine is
+    /// busy.
     /// </summary>
     public int MaxConsecutiveFailures { get; init; } = 2;
 
-    /// <summary>How many nodes are asked at the same time. Default 256: a connection and a few KB each.</summary>
+    /// <summary>How many probes may run at once. Each uses a connection and a few kilobytes.</summary>
     public int MaxConcurrentProbes { get; init; } = 256;
 
     /// <summary>
-    /// After how long without a look at the clock this process stood still, and silence says nothing. Default 1 s.
+    /// A longer interval between two calls means that the registry itself was paused. Probes that time out across such
+    /// a pause are ignored.
     /// </summary>
     public TimeSpan LocalPauseThreshold { get; init; } = TimeSpan.FromSeconds(1);
 }

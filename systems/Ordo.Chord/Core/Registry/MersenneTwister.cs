@@ -1,6 +1,6 @@
 namespace Ordo.Chord.Core.Registry;
 
-/// <summary>The Mersenne Twister, from whose numbers the ids of the teaching ring are drawn.</summary>
+/// <summary>The MT19937 random number generator, from which the registry draws node IDs.</summary>
 /// <remarks>
 /// Its period is 2^19937 − 1 (Matsumoto and Nishimura, "Mersenne Twister: A 623-dimensionally equidistributed uniform
 /// pseudo-random number generator", 1998); it is seeded by an array as in their version of 2002.
@@ -16,19 +16,19 @@ internal sealed class MersenneTwister
     private readonly uint[] _state = new uint[StateLength];
     private int _nextIndex = StateLength;
 
-    /// <summary>Seeds it with a key of at least one number.</summary>
+    /// <summary>Seeds the generator with a nonempty array.</summary>
     public MersenneTwister(params ReadOnlySpan<uint> key)
     {
         if (key.IsEmpty)
         {
-            throw new ArgumentException("A key has at least one number.", nameof(key));
+            throw new ArgumentException("The seed must contain at least one number.", nameof(key));
         }
 
         SeedByNumber(19650218);
         SeedByArray(key);
     }
 
-    /// <summary>The next 32 bits.</summary>
+    /// <summary>Returns the next 32 random bits.</summary>
     public uint Next()
     {
         if (_nextIndex == StateLength)
@@ -77,7 +77,7 @@ internal sealed class MersenneTwister
         );
 
     /// <summary>
-    /// The word after this one; the first takes over the value of the last whenever the seeding comes round.
+    /// Returns the next state index. At the end, copies the last word to the first and restarts at 1.
     /// </summary>
     private int AdvanceSeedingIndex(int index)
     {

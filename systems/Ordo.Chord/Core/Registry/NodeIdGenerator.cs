@@ -1,11 +1,9 @@
 namespace Ordo.Chord.Core.Registry;
 
-/// <summary>
-/// The ids that a registry offers to nodes: uniform from 0 to 2^m − 1, the same in every registry.
-/// </summary>
+/// <summary>Generates uniformly distributed node IDs from 0 to 2^m − 1, in the same order in every registry.</summary>
 /// <remarks>
-/// An id may come again; whoever gives ids to nodes passes over those that are taken. A number of m + 1 bits is drawn
-/// until it fits, which is how CPython's <c>randint</c> draws below a power of two.
+/// IDs can repeat, so the caller must skip those in use. Like CPython's <c>randint</c>, the generator draws m + 1 bits
+/// until the value is in range. See "Node IDs" in Chord's docs/PROTOCOL.md.
 /// </remarks>
 internal sealed class NodeIdGenerator
 {
@@ -14,7 +12,7 @@ internal sealed class NodeIdGenerator
     private readonly MersenneTwister _random = new(Seed);
     private readonly int _idBits;
 
-    /// <summary>Begins the sequence of a ring of 2^<paramref name="bits"/> places, 1 to 31.</summary>
+    /// <summary>Creates a generator for IDs of 1 to 31 bits.</summary>
     public NodeIdGenerator(int bits)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(bits, 1);
@@ -22,10 +20,10 @@ internal sealed class NodeIdGenerator
         _idBits = bits;
     }
 
-    /// <summary>How many numbers were drawn, those included that did not fit: where the sequence stands.</summary>
+    /// <summary>The generator's position, which counts all draws, including those that were out of range.</summary>
     public long RandomDrawCount { get; private set; }
 
-    /// <summary>The sequence as it stands after so many numbers.</summary>
+    /// <summary>Restores a generator from a saved <see cref="RandomDrawCount"/>.</summary>
     public static NodeIdGenerator FromPosition(int bits, long position)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(position);

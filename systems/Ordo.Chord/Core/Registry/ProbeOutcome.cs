@@ -1,18 +1,17 @@
 namespace Ordo.Chord.Core.Registry;
 
-/// <summary>What came of asking a node who it is.</summary>
+/// <summary>The result of requesting a node's ID.</summary>
 internal abstract record ProbeOutcome
 {
     private ProbeOutcome() { }
 
     public sealed record RespondedWithId(int Id) : ProbeOutcome;
 
-    /// <summary>Somebody answered and did not say an id.</summary>
+    /// <summary>A server responded with an error instead of an ID.</summary>
     public sealed record RespondedWithoutId : ProbeOutcome;
 
-    /// <summary>Nobody listens there, or the connection broke.</summary>
+    /// <summary>The connection could not be established or was lost.</summary>
     public sealed record ConnectionFailed : ProbeOutcome;
 
-    /// <summary>No answer within the time for it.</summary>
     public sealed record TimedOut : ProbeOutcome;
 }

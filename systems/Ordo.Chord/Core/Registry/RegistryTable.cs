@@ -2,21 +2,20 @@ using System.Collections.Immutable;
 
 namespace Ordo.Chord.Core.Registry;
 
-/// <summary>A node as the registry knows it.</summary>
-/// <param name="Id">Its place, 0 to 2^m − 1.</param>
-/// <param name="Address">Host and port, as others reach it.</param>
+/// <summary>An entry in the registry's table.</summary>
+/// <param name="Id">The node's ID, from 0 to 2^m − 1.</param>
+/// <param name="Address">The host and port at which other nodes reach it.</param>
 internal sealed record RegisteredNode(int Id, string Address);
 
-/// <summary>All nodes of a ring and who follows whom.</summary>
+/// <summary>An immutable table of all registered nodes.</summary>
 /// <remarks>
-/// A table never changes: a node that comes or goes makes another one of the next version, so that anybody may read
-/// this one meanwhile. An address may stand in it several times, since a process that was killed may register again
-/// before its end is seen.
+/// Each change creates a new table with the next version, so readers need no lock. An address can appear more than
+/// once, because a restarted process may register before its old entry is removed.
 /// </remarks>
 internal sealed class RegistryTable
 {
     /// <summary>
-    /// The most nodes of one table: each change writes and sends all of it, some 30 bytes a node and 2 MB at most.
+    /// Limits the table to about 2 MB, at 30 bytes per node. The table is always written and sent in full.
     /// </summary>
     public const int MaxNodes = 1 << 16;
 
@@ -35,14 +34,12 @@ internal sealed class RegistryTable
         (_nodesInRegistrationOrder, _nodesSortedById) = (inRegistrationOrder, byId);
     }
 
-    /// <summary>m: the ring has 2^m places.</summary>
+    /// <summary>The ID length m. The ring has 2^m IDs.</summary>
     public int IdBits { get; }
 
     public ulong Version { get; }
 
-    /// <summary>
-    /// Where the sequence of ids stands after the last node that came (<see cref="NodeIdGenerator.RandomDrawCount"/>).
-    /// </summary>
+    /// <summary>The <see cref="NodeIdGenerator.RandomDrawCount"/> after the latest registration.</summary>
     public long IdGeneratorPosition { get; }
 
     /// <summary>The nodes in the order in which they registered.</summary>
@@ -50,7 +47,6 @@ internal sealed class RegistryTable
 
     public bool IsFull => _nodesSortedById.Length == GetCapacity(IdBits);
 
-    /// <summary>The table of a ring without nodes.</summary>
     public static RegistryTable CreateEmpty(int bits)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(bits, 1);
@@ -58,9 +54,9 @@ internal sealed class RegistryTable
         return new RegistryTable(bits, 0, 0, [], []);
     }
 
-    /// <summary>A table that was written down.</summary>
+    /// <summary>Rebuilds a table from its stored fields.</summary>
     /// <returns>
-    /// Null when it cannot have been one: ids off the ring or given twice, or more of them than there may be.
+    /// The table, or null if a field is out of range, an ID is duplicated, or there are too many nodes.
     /// </returns>
     public static RegistryTable? Restore(
         int bits,
@@ -86,14 +82,14 @@ internal sealed class RegistryTable
         return new RegistryTable(bits, version, idGeneratorPosition, [.. nodes], byId);
     }
 
-    /// <summary>The table with one more node, which gets the next free id.</summary>
-    /// <param name="idGenerator">The sequence of ids; it stands where this table says.</param>
+    /// <summary>Returns a table with an additional node, which gets the next free ID.</summary>
+    /// <param name="idGenerator">A generator whose position is <see cref="IdGeneratorPosition"/>.</param>
     /// <exception cref="InvalidOperationException">The table is full.</exception>
     public RegistryTable WithNode(NodeIdGenerator idGenerator, string address, out RegisteredNode added)
     {
         if (IsFull)
         {
-            throw new InvalidOperationException("The table is full: ask before a node is added.");
+            throw new InvalidOperationException("The table is full. Check IsFull before adding a node.");
         }
 
         int id;
@@ -111,7 +107,7 @@ internal sealed class RegistryTable
         );
     }
 
-    /// <summary>The table without a node; null when it has no such node.</summary>
+    /// <summary>Returns a table without the given node, or null if the node is not registered.</summary>
     public RegistryTable? WithoutNode(int id) =>
         Find(id) is { } node
             ? new RegistryTable(
@@ -123,27 +119,24 @@ internal sealed class RegistryTable
             )
             : null;
 
-    /// <summary>The node with this id; null when there is none.</summary>
     public RegisteredNode? Find(int id) =>
         IndexAtOrAfter(id) is var index && index < _nodesSortedById.Length && _nodesSortedById[index].Id == id
             ? _nodesSortedById[index]
             : null;
 
-    /// <summary>
-    /// The node to which a place belongs: the first at the place, or clockwise from it. The table has a node.
-    /// </summary>
+    /// <summary>Returns the first node at or clockwise after an ID. The table must not be empty.</summary>
     public RegisteredNode FindSuccessor(int id) => _nodesSortedById[IndexAtOrAfter(id) % _nodesSortedById.Length];
 
-    /// <summary>The next node clockwise from this one; a lone node follows itself.</summary>
+    /// <summary>Returns the next node clockwise. A single node is its own successor.</summary>
     public RegisteredNode GetSuccessor(RegisteredNode node) =>
         _nodesSortedById[(IndexAtOrAfter(node.Id) + 1) % _nodesSortedById.Length];
 
-    /// <summary>The next node counter-clockwise from this one; a lone node precedes itself.</summary>
+    /// <summary>Returns the next node counterclockwise. A single node is its own predecessor.</summary>
     public RegisteredNode GetPredecessor(RegisteredNode node) =>
         _nodesSortedById[(IndexAtOrAfter(node.Id) + _nodesSortedById.Length - 1) % _nodesSortedById.Length];
 
     /// <summary>
-    /// The owners of the places 1, 2, 4, … 2^(m−1) after a node, in this order, each once; a lone node has itself.
+    /// Returns the owners of the IDs at distances 1, 2, 4, … 2^(m−1) from a node, in that order and without duplicates.
     /// </summary>
     public IReadOnlyList<RegisteredNode> GetFingers(RegisteredNode node)
     {
@@ -166,7 +159,9 @@ internal sealed class RegistryTable
 
     private static int CompareIds(RegisteredNode left, RegisteredNode right) => left.Id.CompareTo(right.Id);
 
-    /// <summary>Where the first node stands whose id is not smaller; behind all when there is none.</summary>
+    /// <summary>
+    /// Returns the index of the first node with at least this ID, or the node count if all are smaller.
+    /// </summary>
     private int IndexAtOrAfter(int id)
     {
         var (low, high) = (0, _nodesSortedById.Length);

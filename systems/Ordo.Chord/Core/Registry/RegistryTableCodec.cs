@@ -2,11 +2,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.Core.Registry;
 
-/// <summary>The table as bytes, which are read whole or not at all.</summary>
-/// <remarks>
-/// In this order: magic, version of the format, checksum (CRC-32C) of all that follows, m, the table's version, where
-/// the sequence of ids stands, and the nodes in the order of registration.
-/// </remarks>
+/// <summary>Encodes and decodes the registry's table. Chord's docs/REGISTRY.md describes the format.</summary>
 internal static class RegistryTableCodec
 {
     private const ulong Magic = 0x47455244_52484341; // "ACHRDREG" in the file.
@@ -37,28 +33,26 @@ internal static class RegistryTableCodec
         return writer.ToArray();
     }
 
-    /// <summary>Reads a table.</summary>
-    /// <param name="error">
-    /// What is wrong with the bytes, as the rest of a sentence; null when the table is there.
-    /// </param>
+    /// <summary>Decodes a table, or returns null if any part of the data is invalid.</summary>
+    /// <param name="error">Why the data is invalid, or null on success.</param>
     public static RegistryTable? TryDecode(ReadOnlySpan<byte> bytes, out string? error)
     {
         var reader = new ByteReader(bytes);
         var (magic, format, checksum) = (reader.ReadUInt64(), reader.ReadUInt32(), reader.ReadUInt32());
         if (reader.HasFailed || magic != Magic)
         {
-            error = "it does not begin as such a file does";
+            error = "the file header is invalid";
             return null;
         }
 
         if (format != FormatVersion)
         {
-            error = $"its format is {format} and this program knows {FormatVersion}";
+            error = $"the format version is {format}, but only version {FormatVersion} is supported";
             return null;
         }
 
         var table = Crc32C.Compute(bytes[HeaderBytes..]) == checksum ? ReadTable(ref reader) : null;
-        error = table is null ? "its checksum does not fit its content" : null;
+        error = table is null ? "the checksum or content is invalid" : null;
         return table;
     }
 

@@ -2,18 +2,17 @@ using Ordo.Chord.Core.Messages;
 
 namespace Ordo.Chord.Core.Routing;
 
-/// <summary>What a lookup found.</summary>
-/// <param name="Owner">The first living node at the place or behind it; null when the way ended nowhere.</param>
-/// <param name="Path">The nodes that answered, in order, the owner last.</param>
-/// <param name="TimeoutCount">How many nodes on the way did not answer.</param>
+/// <summary>The result of an iterative lookup.</summary>
+/// <param name="Owner">The first live node at or after the target, or null if the lookup failed.</param>
+/// <param name="Path">The nodes that responded, in order, ending with the owner.</param>
+/// <param name="TimeoutCount">How many queried nodes did not respond.</param>
 internal sealed record LookupResult(NodeRef? Owner, IReadOnlyList<NodeRef> Path, int TimeoutCount);
 
-/// <summary>Finds the owner of a place step by step (iterative lookup, Stoica et al. 2001, §4.3).</summary>
+/// <summary>Finds the owner of an ID by querying one node at a time (Stoica et al. 2001, §4.3).</summary>
 /// <remarks>
-/// Each node asked names nearer ones, until one that lies just before the place tells who is behind it and that one
-/// answers. A silent node is passed over for the next best that is known. What a node far before the place knows of its
-/// successors is old: as long as a dead node stands between the place and the one that would be the owner, the nodes
-/// nearer to the place are asked as well, since somebody may have joined there.
+/// Each response lists nodes that are closer to the target, and possible owners. If a node does not respond, the lookup
+/// tries the next best candidate. A distant node's successor list may be stale. If a possible owner does not claim the
+/// target, the lookup therefore also queries nodes just before the target, which may know about a recent join.
 /// </remarks>
 internal sealed class IterativeLookup(
     NodeContext context,
@@ -22,7 +21,7 @@ internal sealed class IterativeLookup(
     Action<LookupResult> callback
 )
 {
-    /// <summary>Where a lookup ends that finds more and more nodes and no owner: a ring whose nodes lie.</summary>
+    /// <summary>Ends a lookup in which faulty peers keep returning new nodes but no owner.</summary>
     private const int MaxQueries = 512;
 
     private readonly HashSet<NodeRef> _seenNodes = [];
@@ -51,7 +50,7 @@ internal sealed class IterativeLookup(
         QueryNextNode();
     }
 
-    /// <summary>Begins at whichever node there is at an address.</summary>
+    /// <summary>Starts the lookup at any node of the given address.</summary>
     public void StartAtAddress(string address)
     {
         _queryCount++;
@@ -75,7 +74,7 @@ internal sealed class IterativeLookup(
     }
 
     /// <summary>
-    /// Asks the best node not asked yet: one that may be the owner, else the one nearest before the place.
+    /// Queries the closest remaining owner candidate, or otherwise the closest node before the target.
     /// </summary>
     private void QueryNextNode()
     {
@@ -135,8 +134,8 @@ internal sealed class IterativeLookup(
         }
         else if (_seenOwnerCandidates.Contains(responder))
         {
-            // The nearest one known to live. Only one that joined before it can be nearer: its predecessor or,
-            // if that has died, one that those before both may know.
+            // This is the closest live node known after the target. A closer owner is either its predecessor or, if
+            // that has failed, a node that only the nodes before the target know about.
             _bestOwnerSoFar = responder;
             _ownerCandidatesToQuery.Clear();
             _mayHaveCloserOwner =

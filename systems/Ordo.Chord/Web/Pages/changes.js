@@ -1,8 +1,8 @@
-// What happened in the ring between two pictures, in words.
+// Describes the changes between two snapshots of the ring for the event log.
 
 import { byId, formatCount, html } from './dom.js';
 
-const maxListedNodes = 5; // More of a kind at once are counted.
+const maxListedNodes = 5; // If more nodes change in the same way, only their count is logged.
 const maxLines = 40;
 
 const describe = (nodes, change) => nodes.length > maxListedNodes ? [`${formatCount(nodes.length, 'node')} ${change}`] : nodes.map(each => `node ${each.label} ${change}`);
@@ -13,9 +13,9 @@ export const changesBetween = (before, after) => {
   const changed = after.nodes.filter(each => old.has(each.id) && old.get(each.id).state !== each.state);
   return [
     ...describe(after.nodes.filter(each => !old.has(each.id)), 'joined'),
-    ...describe(before.nodes.filter(each => !now.has(each.id)), 'went'),
+    ...describe(before.nodes.filter(each => !now.has(each.id)), 'left'),
     ...describe(changed.filter(each => each.state === 'unresponsive'), 'became unresponsive'),
-    ...describe(changed.filter(each => each.state === 'live'), 'answers again'),
+    ...describe(changed.filter(each => each.state === 'live'), 'became responsive again'),
   ];
 };
 

@@ -1,4 +1,4 @@
-// Elements of the page. Every text goes in as text: keys and addresses are never markup.
+// DOM helpers. Strings are always inserted as text, so keys and addresses cannot inject markup.
 
 const svgNamespace = 'http://www.w3.org/2000/svg';
 
@@ -18,14 +18,14 @@ export const html = (tag, attributes = {}, ...children) => fill(document.createE
 
 export const svg = (tag, attributes = {}, ...children) => fill(document.createElementNS(svgNamespace, tag), attributes, children);
 
-// Sets a text only when it differs: what did not change is not read out again.
+// Sets the text only if it has changed, so that screen readers do not announce it again.
 export const setText = (element, text) => {
   if (element.textContent !== text) {
     element.textContent = text;
   }
 };
 
-// `1 key`, `2 keys`, `12 040 keys`.
+// Formats a count with its noun, such as `1 key` or `2 keys`.
 export const formatCount = (number, one, many = `${one}s`) => `${formatNumber(number)} ${number === 1 ? one : many}`;
 
 export const formatNumber = number => String(number).replace(/\B(?=(\d{3})+$)/g, '\u202f');

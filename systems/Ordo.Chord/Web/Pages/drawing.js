@@ -1,11 +1,11 @@
-// The picture of the ring: keeps its parts up to date, and knows which node the pointer is on.
+// Draws the ring diagram and handles pointer input on it.
 
 import { distanceToRay, dot, nearest, point, ringFractionOf } from './geometry.js';
 import { maxIndividualNodes, measure } from './layout.js';
 import { byId, formatCount, html, prefersReducedMotion, svg } from './dom.js';
 import * as shapes from './shapes.js';
 
-const hitRadius = 18; // So near to a node counts as on it.
+const hitRadius = 18; // The pointer hits a node within this many pixels.
 
 const layers = ['circle', 'owned', 'bars', 'fingers', 'path', 'dots', 'nodes', 'marks', 'labels'];
 
@@ -13,12 +13,12 @@ export class Drawing {
   #figure = byId('ring');
   #tip = byId('tip');
   #layers = Object.fromEntries(layers.map(name => [name, svg('g', { class: name })]));
-  #drawn = {}; // What each layer was drawn from.
+  #drawn = {}; // The inputs from which each layer was last drawn.
   #drawnLookup = null;
   #nodes = new Map();
   #layout = null;
   #state = null;
-  #animatesNewNodes = false; // Whether nodes were drawn one by one before: only then a new one has just joined.
+  #animatesNewNodes = false; // A new element indicates a join only if the last drawing had one element per node.
   #onSelect;
 
   constructor(onSelect) {
@@ -30,14 +30,14 @@ export class Drawing {
     new ResizeObserver(() => this.#state && this.draw(this.#state)).observe(this.#figure);
   }
 
-  // state: { ring, node (what is known of the selected one, or null), selected (its id), lookup (or null) }
+  // state: { ring, node (the selected node's details, or null), selected (its ID), lookup (or null) }
   draw(state) {
     const { ring, node, lookup, selected } = state;
     const layout = measure(this.#figure, ring);
     this.#state = state;
     this.#layout = layout;
     this.#figure.setAttribute('viewBox', `${-layout.half.x} ${-layout.half.y} ${2 * layout.half.x} ${2 * layout.half.y}`);
-    this.#figure.setAttribute('aria-label', `A ring of ${formatCount(ring.nodes.length, 'node')}; the list of all nodes says the same in words`);
+    this.#figure.setAttribute('aria-label', `A ring of ${formatCount(ring.nodes.length, 'node')}. The node list provides the same information as text.`);
 
     const nodes = new Map(ring.nodes.map(each => [each.id, each]));
     const selectedSummary = node && nodes.get(node.id);
@@ -55,7 +55,7 @@ export class Drawing {
     this.#layer('labels', [layout, ring.nodes, selected, node, lookup], () => shapes.labels(state, nodes, layout));
   }
 
-  // Draws a layer anew only when what it shows has changed, so that movements are not started again.
+  // Redraws a layer only if its inputs have changed, so that animations do not restart.
   #layer(name, inputs, build) {
     const drawn = JSON.stringify(inputs);
     if (this.#drawn[name] !== drawn) {
@@ -101,7 +101,7 @@ export class Drawing {
       element.setAttribute('cy', position.y);
       element.setAttribute('r', isSelected ? Math.max(size * 1.25, 6) : isLargeRing ? 4 : size);
       if (isSelected && element !== this.#layers.nodes.lastChild) {
-        this.#layers.nodes.append(element); // Above its neighbours.
+        this.#layers.nodes.append(element); // Draw the selected node on top of its neighbors.
       }
     }
     this.#animatesNewNodes = !isLargeRing;
@@ -125,7 +125,7 @@ export class Drawing {
     }
   }
 
-  // Calls back with the node that the pointer is on, its dot or its bar.
+  // Invokes the callback with the node whose dot or bar is under the pointer.
   #withNodeAtPointer(event, callback) {
     if (!this.#state?.ring.nodes.length) {
       return false;

@@ -1,4 +1,4 @@
-// Places on the ring as points of the drawing. A ring fraction is 0 at the top and grows clockwise to 1; the centre is (0, 0).
+// Converts ring positions to coordinates around (0, 0). A ring fraction is 0 at the top and increases clockwise to 1.
 
 const fullCircle = 2 * Math.PI;
 const round = number => Math.round(number * 10) / 10;
@@ -6,10 +6,10 @@ const formatPoint = ({ x, y }) => `${round(x)} ${round(y)}`;
 
 export const point = (fraction, radius) => ({ x: radius * Math.sin(fraction * fullCircle), y: -radius * Math.cos(fraction * fullCircle) });
 
-// The way clockwise from one fraction to another, 0 to 1.
+// Returns the clockwise distance between two fractions, from 0 to 1.
 export const clockwiseDistance = (from, to) => ((to - from) % 1 + 1) % 1;
 
-// A full circle where both fractions are the same: a lone node owns everything.
+// Returns a clockwise arc. Equal fractions give a full circle, because a single node owns the whole ring.
 export const arc = (from, to, radius) => {
   const length = clockwiseDistance(from, to) || 1;
   const middle = from + length / 2;
@@ -17,7 +17,8 @@ export const arc = (from, to, radius) => {
   return `M${formatPoint(point(from, radius))}${quarter} ${formatPoint(point(middle, radius))}${quarter} ${formatPoint(point(from + length, radius))}`;
 };
 
-// A line through the inside of the ring: shallow between neighbours, through the centre between opposites. It ends `gap` before the second node.
+// Returns a curve inside the ring that ends `gap` pixels before its target. The farther apart its ends are, the closer
+// it passes to the center.
 export const chord = (from, to, radius, gap = 0) => {
   const length = clockwiseDistance(from, to);
   const middle = length <= 0.5 ? from + length / 2 : from + (length + 1) / 2;
@@ -29,14 +30,14 @@ export const chord = (from, to, radius, gap = 0) => {
   return { d: `M${formatPoint(point(from, radius))}Q${formatPoint(control)} ${formatPoint(end)}`, end, direction };
 };
 
-// The head of an arrow whose tip is at `end`.
+// Returns an arrowhead with its tip at `end`.
 export const arrowHead = ({ end, direction }, size) => {
   const back = { x: end.x - direction.x * size, y: end.y - direction.y * size };
   const sideways = { x: -direction.y * size * 0.5, y: direction.x * size * 0.5 };
   return `M${formatPoint(end)}L${formatPoint({ x: back.x + sideways.x, y: back.y + sideways.y })}L${formatPoint({ x: back.x - sideways.x, y: back.y - sideways.y })}Z`;
 };
 
-// How far a point is from a line outwards from the ring.
+// Returns the distance from a point to a radial line segment.
 export const distanceToRay = ({ x, y }, fraction, from, to) => {
   const direction = point(fraction, 1);
   const along = Math.min(to, Math.max(from, x * direction.x + y * direction.y));
@@ -45,18 +46,18 @@ export const distanceToRay = ({ x, y }, fraction, from, to) => {
 
 export const ringFractionOf = ({ x, y }) => (Math.atan2(x, -y) / fullCircle + 1) % 1;
 
-// A line outwards from the ring.
+// Returns a radial line segment between two radii.
 export const ray = (fraction, from, to) => `M${formatPoint(point(fraction, from))}L${formatPoint(point(fraction, to))}`;
 
-// A dot, as a line of no length with round ends.
+// Returns a zero-length line, which round line caps render as a dot.
 export const dot = (fraction, radius) => `M${formatPoint(point(fraction, radius))}h0`;
 
-// A ring fraction as an ID: its number, or the first eight digits of a long one.
+// Formats the ID at a ring fraction in decimal, or as eight hexadecimal digits if IDs are long.
 export const formatIdAt = (fraction, bits) => bits <= 32
   ? String(Math.round(fraction * 2 ** bits) % 2 ** bits)
   : Math.floor(fraction * 2 ** 32).toString(16).padStart(8, '0');
 
-// The node nearest to a fraction, of nodes that are sorted clockwise.
+// Returns the node nearest to a fraction. The nodes must be sorted clockwise.
 export const nearest = (nodes, fraction) => {
   let low = 0;
   let high = nodes.length;

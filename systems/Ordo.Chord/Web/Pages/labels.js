@@ -1,4 +1,4 @@
-// Which nodes get a label, and where: none covers another, the important ones first.
+// Positions node labels in order of priority, and omits labels that would overlap.
 
 import { point } from './geometry.js';
 
@@ -10,7 +10,7 @@ const overlaps = (one, other, margin) =>
 
 export const widthOf = (text, font) => text.length * letterWidth * font;
 
-// The box of a label outside of the ring, as near to it as it can be without touching the circle of that radius.
+// Returns the bounding box of a label just outside the circle of the given radius.
 const boxAt = (ringFraction, radius, width, height) => {
   const direction = point(ringFraction, 1);
   const offset = Math.abs(direction.x) * width / 2 + Math.abs(direction.y) * height / 2;
@@ -19,8 +19,9 @@ const boxAt = (ringFraction, radius, width, height) => {
 
 const isInside = (box, half) => Math.abs(box.x) + box.width / 2 <= half.x && Math.abs(box.y) + box.height / 2 <= half.y;
 
-// entries: [{ id, ringFraction, radius, lines, margin }], the important ones first; margin is what a label wants free around it. half: half of the drawing's sides.
-// attempts: how many steps outwards a label may go to find room.
+// entries: [{ id, ringFraction, radius, lines, margin }] in order of priority. margin is the space around a label.
+// half: half the width and height of the drawing.
+// attempts: how many positions to try for each label, moving outward.
 export const placeLabels = (entries, { font, half, attempts }) => {
   const placed = [];
   for (const entry of entries) {

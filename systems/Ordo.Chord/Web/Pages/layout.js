@@ -1,18 +1,18 @@
-// How large everything is: it depends on the size of the window and of the ring. One unit of the drawing is one pixel of the page.
+// Computes the diagram's dimensions from the window size and the node count. One SVG unit is one CSS pixel.
 
 import { lineHeight, widthOf } from './labels.js';
 import { formatCount, formatNumber } from './dom.js';
 
-export const maxIndividualNodes = 400; // Above that the dots are one path: a thousand elements cost a browser more than the picture is worth.
+export const maxIndividualNodes = 400; // Larger rings are drawn as one path, because many elements render slowly.
 
-const narrow = 230; // Half a drawing below that: a phone.
+const narrow = 230; // The phone layout applies if half the drawing's width is less than this.
 const sizes = { wide: { font: 13, dot: 1, bar: 0.16, maxNodesWithKeyCounts: 24 }, narrow: { font: 11, dot: 0.7, bar: 0.12, maxNodesWithKeyCounts: 12 } };
 
 const dotRadius = nodes => nodes <= 12 ? 10 : nodes <= 40 ? 7.5 : nodes <= 120 ? 5 : nodes <= maxIndividualNodes ? 3.5 : nodes <= 1500 ? 2.2 : 1.4;
 
 export const totalKeyCount = node => (node.keyCount ?? 0) + (node.replicaCount ?? 0);
 
-// What is written beside a node; numbers of keys only where there is room for them.
+// Returns the lines of a node's label. Key counts appear only in small rings.
 export const labelLinesOf = (node, { showsKeyCounts, isNarrow }) => !showsKeyCounts ? [node.label]
   : node.state === 'unresponsive' ? [node.label, 'unresponsive']
     : node.keyCount === null ? [node.label]

@@ -1,8 +1,8 @@
-// All nodes as a list of buttons: the picture for those who do not see it, or have no mouse.
+// Lists the nodes as buttons, which makes the diagram accessible to keyboards and screen readers.
 
 import { byId, formatCount, html, setText } from './dom.js';
 
-const maxRows = 120; // More are found with the filter.
+const maxRows = 120; // Users can find further nodes with the filter.
 const minNodesForFilter = 13;
 
 export class NodeList {
@@ -26,12 +26,13 @@ export class NodeList {
     const matches = ring.nodes.filter(each => each.label.toLowerCase().startsWith(query) || each.id.startsWith(query) || each.address.toLowerCase().includes(query));
     const shown = matches.slice(0, maxRows);
     this.#filter.hidden = ring.nodes.length < minNodesForFilter && query === '';
-    setText(this.#more, shown.length < matches.length ? `The first ${shown.length} of ${matches.length}; the filter finds the others.` : matches.length ? '' : 'No node is like that.');
-    const tabStop = shown.some(each => each.id === selected) ? selected : shown[0]?.id; // One stop of the tab key for the whole list.
+    setText(this.#more, shown.length < matches.length ? `Showing the first ${shown.length} of ${matches.length} nodes. Use the filter to find others.` : matches.length ? '' : 'No nodes match the filter.');
+    // The whole list has a single tab stop.
+    const tabStop = shown.some(each => each.id === selected) ? selected : shown[0]?.id;
     this.#updateRows(shown, ring, selected, tabStop);
   }
 
-  // Rows stay the elements that they are: the focus does not get lost when the ring changes.
+  // Reuses the row elements, so that the focus is preserved when the ring changes.
   #updateRows(shown, ring, selected, tabStop) {
     const ids = new Set(shown.map(each => each.id));
     for (const [id, row] of this.#rows) {

@@ -1,4 +1,4 @@
-// Looks a key up and says in words where the way ended.
+// Handles the lookup form and displays the result as text.
 
 import { byId, formatCount, html, truncate } from './dom.js';
 
@@ -16,7 +16,7 @@ export class Lookup {
   #onSelect;
   #labelOf;
 
-  // onResult takes the picture of the way, or null when there is none to show.
+  // onResult receives the lookup to draw, or null to clear it.
   constructor(onResult, onSelect, labelOf) {
     this.#onResult = onResult;
     this.#onSelect = onSelect;
@@ -34,7 +34,7 @@ export class Lookup {
   async #search(key) {
     const requestId = ++this.#requestId;
     const result = await fetchLookup(key);
-    if (requestId === this.#requestId) { // Else the next one was asked meanwhile.
+    if (requestId === this.#requestId) { // Ignore the response to a superseded request.
       this.#show(result);
     }
   }
@@ -55,9 +55,9 @@ export class Lookup {
     const summary = html('p', { class: 'summary' }, html('bdi', {}, key === '' ? '(the empty key)' : truncate(key, maxKeyLength)),
       ` → ID ${keyId} → node ${labelOf(owner)}, ${formatCount(path.length - 1, 'hop')}`);
     const steps = path.flatMap((id, index) => index ? [' → ', this.#step(id, labelOf(id))] : [this.#step(id, labelOf(id))]);
-    const value = !found ? [html('span', { class: 'note' }, 'No text is saved under it.')]
-      : text === null ? [html('span', { class: 'note' }, 'A text is saved under it.')]
-        : [html('span', { class: 'note' }, 'Text: '), html('bdi', { class: 'value' }, truncate(text, maxTextLength))];
+    const value = !found ? [html('span', { class: 'note' }, 'The key does not exist.')]
+      : text === null ? [html('span', { class: 'note' }, 'The key exists, but its value could not be read.')]
+        : [html('span', { class: 'note' }, 'Value: '), html('bdi', { class: 'value' }, truncate(text, maxTextLength))];
     return [summary, html('p', { class: 'steps' }, ...steps), html('p', { class: 'found' }, ...value)];
   }
 
@@ -74,6 +74,6 @@ const fetchLookup = async key => {
     const body = await response.json();
     return response.ok ? { lookup: body } : { error: body.detail };
   } catch {
-    return { error: 'The node does not answer. Try again when the page is live.' };
+    return { error: 'The node is not responding. Try again after the page reconnects.' };
   }
 };

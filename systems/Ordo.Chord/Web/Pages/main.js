@@ -1,4 +1,4 @@
-// The page of one node: what it shows, and what changes it.
+// The page's entry point. It holds the state and connects the components.
 
 import { changesBetween, logEvent } from './changes.js';
 import { byId, formatCount, formatNumber, html } from './dom.js';
@@ -8,7 +8,7 @@ import { Lookup } from './lookup.js';
 import { Panel } from './panel.js';
 import { watch } from './polling.js';
 
-const refreshMs = 2000; // A finger table changes without the ring's changing.
+const refreshMs = 2000; // A finger table can change even if the list of nodes does not.
 const timeoutMs = 5000;
 
 const state = { ring: null, selected: /^#([0-9a-f]{40})$/.exec(location.hash)?.[1] ?? null, node: null, lookup: null };
@@ -31,7 +31,7 @@ const select = id => {
   return refresh();
 };
 
-// Asks for what is known of the selected node; an answer for one that is no longer selected is dropped.
+// Fetches the selected node's details. The response is ignored if the selection has changed.
 const refresh = async () => {
   const id = state.selected;
   if (!state.ring.nodes.some(each => each.id === id)) {
@@ -45,7 +45,7 @@ const refresh = async () => {
       show();
     }
   } catch {
-    // The line about the connection says so already; the picture keeps what was known.
+    // The status line already reports connection failures. Keep showing the last known details.
   }
 };
 

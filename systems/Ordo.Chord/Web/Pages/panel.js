@@ -1,4 +1,4 @@
-// What is known of the selected node, in words and as a table.
+// Displays the properties and the finger table of the selected node.
 
 import { formatIdAt, clockwiseDistance } from './geometry.js';
 import { byId, formatCount, html } from './dom.js';
@@ -13,7 +13,7 @@ export class Panel {
     this.#onSelect = onSelect;
   }
 
-  // state: as that of the drawing. Redrawn only when something changed, so that the focus stays where it is.
+  // Takes the same state as Drawing.draw. The panel is rebuilt only after a change, to preserve the focus.
   show({ ring, selected, node }) {
     const shown = JSON.stringify([selected, node, ring.nodes.map(each => [each.id, each.state])]);
     if (shown === this.#shown) {
@@ -32,10 +32,10 @@ export class Panel {
 
   #content(ring, listed, node, labels) {
     if (!listed) {
-      return [html('p', { class: 'note' }, 'It is no longer in the ring. Select another one in the picture or in the list.')];
+      return [html('p', { class: 'note' }, 'This node has left the ring. Select another in the diagram or list.')];
     }
     if (!node || node.kind === null) {
-      return [html('p', { class: 'note' }, node || listed.state === 'unresponsive' ? 'It does not answer.' : 'Asking it …')];
+      return [html('p', { class: 'note' }, node || listed.state === 'unresponsive' ? 'The node is not responding.' : 'Loading …')];
     }
     return [this.#properties(ring, listed, node, labels), this.#fingers(ring, node, labels)];
   }
@@ -45,10 +45,10 @@ export class Panel {
     const ownedFraction = clockwiseDistance(node.rangeStartFraction, listed.ringFraction) || 1;
     const properties = [
       ['Address', [node.address]],
-      ['State', [`${listed.state}${node.kind === 'classic' ? ' · foreign, speaks the teaching protocol' : ''}${selfSuffix}`]],
-      ['Id', [html('code', {}, node.id)]],
+      ['State', [`${listed.state}${node.kind === 'classic' ? ' · classic protocol only' : ''}${selfSuffix}`]],
+      ['ID', [html('code', {}, node.id)]],
       ['Owns', [ownedFraction === 1 ? 'the whole ring' : `${Number((ownedFraction * 100).toPrecision(3))} % of the ring, after ${formatIdAt(node.rangeStartFraction, ring.bits)} up to ${node.label}`]],
-      ['Holds', [node.keyCount === null ? 'it does not tell' : `${formatCount(node.keyCount, 'key')}${node.replicaCount === null ? '' : ` and ${formatCount(node.replicaCount, 'copy', 'copies')}`}`]],
+      ['Holds', [node.keyCount === null ? 'not reported' : `${formatCount(node.keyCount, 'key')}${node.replicaCount === null ? '' : ` and ${formatCount(node.replicaCount, 'copy', 'copies')}`}`]],
       ['Predecessor', [node.predecessor ? this.#link(node.predecessor, labels, 'predecessor') : 'none known']],
       [node.successors.length === 1 ? 'Successor' : 'Successors',
         node.successors.length ? node.successors.map((id, index) => this.#link(id, labels, `successor-${index}`)) : ['none known']],
@@ -64,10 +64,10 @@ export class Panel {
     const head = html('tr', {}, html('th', { scope: 'col', class: 'number' }, 'Finger'), html('th', { scope: 'col', class: 'number' }, 'From ID'), html('th', { scope: 'col' }, 'Node'));
     return rows.length
       ? html('table', { id: 'fingers' }, html('caption', {}, 'Finger table'), html('thead', {}, head), html('tbody', {}, ...rows))
-      : html('p', { class: 'note' }, 'It has no fingers: the successors lead everywhere.');
+      : html('p', { class: 'note' }, 'The node reported no fingers.');
   }
 
-  // A node that is named somewhere; one that has left meanwhile is only a word.
+  // Returns a button that selects a node, or plain text if the node has left.
   #link(id, labels, focus) {
     if (!labels.has(id)) {
       return html('span', { class: 'departed' }, `${id.slice(0, 8)} (gone)`);

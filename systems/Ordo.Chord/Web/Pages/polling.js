@@ -1,4 +1,4 @@
-// The ring as it changes: asked for twice a second, also after the connection was lost.
+// Polls the ring twice a second, and keeps trying after a connection failure.
 
 const pollIntervalMs = 500;
 const timeoutMs = 5000;
@@ -12,7 +12,7 @@ const fetchRing = async () => {
   }
 };
 
-// onRing takes each new picture, onState whether the node answers.
+// onRing receives each changed snapshot. onState receives whether the latest poll succeeded.
 export const watch = (onRing, onState) => {
   let previousJson = null;
   const poll = async () => {

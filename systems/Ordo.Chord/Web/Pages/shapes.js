@@ -1,4 +1,4 @@
-// The parts of the picture but for the nodes themselves, each as a list of elements.
+// Builds the SVG elements for every part of the diagram except the nodes.
 
 import { arc, chord, arrowHead, point, ray } from './geometry.js';
 import { placeLabels } from './labels.js';
@@ -8,7 +8,7 @@ import { prefersReducedMotion, svg } from './dom.js';
 const headSizes = { finger: 9, hop: 14 };
 const hopMs = 500;
 
-// An arrow's head is never longer than half of its line.
+// An arrowhead is limited to half the length of its line, with a minimum of 3 pixels.
 const headSize = (from, to, radius, maxSize) => {
   const [start, end] = [point(from, radius), point(to, radius)];
   return Math.max(3, Math.min(maxSize, Math.hypot(start.x - end.x, start.y - end.y) / 2));
@@ -19,10 +19,10 @@ const arrow = (from, to, { radius, size }, maxSize) => {
   return [svg('path', { class: 'line', d: line.d, pathLength: 1 }), svg('path', { class: 'head', d: arrowHead(line, headSize(from, to, radius, maxSize)) })];
 };
 
-// The ring itself, with a mark where its places begin.
+// Draws the ring, with a tick mark at ID zero.
 export const circle = ({ radius }) => [svg('circle', { r: radius }), svg('path', { d: ray(0, radius - 4, radius + 4) })];
 
-// What each node holds: its keys, and behind them its copies of others' keys.
+// Draws a stacked bar for each node that shows its own keys and its replicas.
 export const bars = ({ nodes }, { radius, size, bar, maxKeyCount }) => {
   const from = radius + size + 3;
   const width = Math.max(1, Math.min(8, 2 * Math.PI * radius / nodes.length * 0.6));
@@ -32,17 +32,17 @@ export const bars = ({ nodes }, { radius, size, bar, maxKeyCount }) => {
   return [svg('path', { class: 'copies', d: copies.join(''), 'stroke-width': width }), svg('path', { class: 'keys', d: keys.join(''), 'stroke-width': width })];
 };
 
-// The places that the selected node owns.
+// Draws the range that the selected node owns.
 export const owned = (node, summary, { radius, size }) => [svg('path', { d: arc(node.rangeStartFraction, summary.ringFraction, radius), 'stroke-width': 2 * size })];
 
-// Where the fingers of the selected node begin, and the nodes that they lead to.
+// Draws the start and the target of each finger of the selected node.
 export const fingers = (node, summary, byId, layout) => [
   ...node.fingers.map(finger => svg('path', { class: 'start', d: ray(finger.startFraction, layout.radius - 5, layout.radius + 5) })),
   ...node.fingers.filter(finger => byId.has(finger.node) && finger.node !== node.id).map(finger =>
     svg('g', { class: 'finger', 'data-node': finger.node }, ...arrow(summary.ringFraction, byId.get(finger.node).ringFraction, layout, headSizes.finger))),
 ];
 
-// The way of a lookup, hop by hop, and the place that it looks for.
+// Draws the hops of a lookup and the position of its key.
 export const lookupPath = ({ path, ringFraction, error }, byId, layout, isNew) => {
   const pathNodes = path.map(id => byId.get(id)).filter(Boolean);
   const hops = pathNodes.slice(1).map((pathNode, index) => {
@@ -63,13 +63,13 @@ const keyMarker = (ringFraction, { radius, size }) => {
   return svg('path', { class: 'key-marker', d: `M${x} ${y - side}l${side} ${side}l${-side} ${side}l${-side} ${-side}Z` });
 };
 
-// The mark of the node whose page this is.
+// Marks the node that serves this page.
 export const self = ({ ringFraction }, { radius, size }) => {
   const { x, y } = point(ringFraction, radius);
   return [svg('circle', { cx: x, cy: y, r: Math.max(1.6, size * 0.36) })];
 };
 
-// The labels that find room; those of the selected node, of the way and of the neighbours come first.
+// Draws the labels that fit. The selected node, the lookup path and the neighbors have priority.
 export const labels = ({ ring, node, selected, lookup }, byId, layout) => {
   const { radius, size, bar, maxKeyCount, showsKeyCounts } = layout;
   const first = new Set([selected, ...(lookup?.path ?? []).toReversed(), ring.self, node?.predecessor, node?.successors[0]].filter(id => byId.has(id)));

@@ -20,7 +20,7 @@ internal sealed class FilesNodeContext(int self, IReadOnlyList<int> servers, lon
     /// </remarks>
     public long LeaderToken => leaderToken;
 
-    /// <summary>Decides which epochs of other servers are plausible. Using them up takes more than 30 years.</summary>
+    /// <summary>Decides which epochs of other servers are plausible. Exhausting them takes over 30 years.</summary>
     public RateLimitedCeiling EpochJumpLimiter { get; } = new(step: 1L << 32, interval: TimeSpan.FromSeconds(1));
 
     public IReadOnlyList<int> PeerNumbers { get; } = [.. servers.Where(server => server != self)];

@@ -251,7 +251,8 @@ internal sealed class ZabLeader
     private void PrintEmptyFollowerWarning(FollowerSession session)
     {
         _context.Print(
-            $"LEADER: Server {session.ServerNumber} is new or has lost its data, so it cannot vote until a quorum of servers "
+            $"LEADER: Server {session.ServerNumber} is new or has lost its data, so it cannot vote until a "
+                + "quorum of servers "
                 + "with data has brought it up to date"
         );
         var emptyCount = _followerSessions.Values.Count(other => !CanFollowerCountInQuorum(other));
@@ -331,7 +332,8 @@ internal sealed class ZabLeader
     private void RejectFollower(FollowerSession session)
     {
         _context.Print(
-            $"LEADER: ERROR: Server {session.ServerNumber} has committed a different history. {ZabHistory.ConflictRecoveryHint}"
+            $"LEADER: ERROR: Server {session.ServerNumber} has committed a different history. "
+                + $"{ZabHistory.ConflictRecoveryHint}"
         );
         _context.Send(session.ServerNumber, new HistoryConflict());
         _followerSessions.Remove(session.ServerNumber);
@@ -609,7 +611,7 @@ internal sealed class ZabFollower(
     {
         if (_phase == Phase.Connecting && message != new LeaderInfo(sessionId))
         {
-            return; // It was sent in an earlier session.
+            return; // The message was sent in an earlier session.
         }
 
         _leaderLastSeenAt = context.Now;

@@ -52,7 +52,7 @@ internal sealed class ZabHistory
     /// <summary>The epoch of the last leader whose history this server has adopted (f.a in the paper), or 0.</summary>
     public long CurrentEpoch { get; private set; }
 
-    /// <summary>The highest epoch that this server knows. That of an imported file has never been accepted.</summary>
+    /// <summary>The highest epoch that this server knows. An imported file's epoch was never accepted.</summary>
     public long HighestEpoch => Math.Max(AcceptedEpoch, _transactions is [.., var last] ? last.Zxid.Epoch : 0);
 
     /// <summary>All logged transactions. The first <see cref="CommittedCount"/> of them are committed.</summary>

@@ -14,7 +14,7 @@ namespace Ordo.Classics.Core.Primary;
 internal sealed class CounterJumpFilter(INode<Message> node, int self, PersistedServerState? storedState)
     : INode<Message>
 {
-    /// <summary>The highest number in a valid message. It is far enough from the end of 64 bits to add to.</summary>
+    /// <summary>The highest number in a valid message. It leaves room to add without 64-bit overflow.</summary>
     public const long MaxCounterValue = 4_000_000_000_000_000_000;
 
     /// <summary>A working cluster needs hours to advance this far, so the limit does not slow it down.</summary>
@@ -68,7 +68,7 @@ internal sealed class CounterJumpFilter(INode<Message> node, int self, Persisted
         {
             _nextWarningAt = now + WarningInterval;
             effects.Print(
-                $"Server {self} dropped a message in the name of server {from.Number}, because its number {number} is "
+                $"Server {self} dropped a message from server {from.Number}, because its number {number} is "
                     + $"too high. If server {from.Number} is really that far ahead, server {self} will catch up"
             );
         }

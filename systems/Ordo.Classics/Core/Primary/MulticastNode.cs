@@ -293,7 +293,7 @@ internal sealed class MulticastNode(IdServerNodeSettings settings, PersistedServ
         effects.Print($"Server {OwnServerNumber} is waiting for {servers}, because multicast needs all servers");
     }
 
-    /// <summary>Passes over the IDs of earlier epochs. Another server may or may not have delivered them.</summary>
+    /// <summary>Skips the IDs of earlier epochs. Another server may or may not have delivered them.</summary>
     private void SkipIdsOfEarlierEpochs(Effects<Message> effects)
     {
         if (_epoch.BaseId <= _lastDeliveredId)

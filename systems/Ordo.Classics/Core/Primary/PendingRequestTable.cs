@@ -60,7 +60,7 @@ internal sealed class PendingRequestTable(IdServerNodeSettings settings)
 
     internal sealed record PendingRequest(long Id, Address Client, Instant ExpiresAt)
     {
-        /// <summary>When the request was last passed on to be ordered, or null if that is still to do.</summary>
+        /// <summary>When the request was last passed on to be ordered, or null if it still has to be sent.</summary>
         public Instant? ForwardedOrMulticastAt { get; set; }
     }
 }

@@ -113,7 +113,8 @@ internal sealed partial class PrimaryBackupNode
             update.Id > _lastIssuedId
                 ? new IdIssuedResponse(update.Id)
                 : new UnavailableResponse(
-                    $"The primary issued ID {update.Id}, but server {OwnServerNumber} has already seen ID {_lastIssuedId}. "
+                    $"The primary issued ID {update.Id}, but server {OwnServerNumber} has already seen ID "
+                        + $"{_lastIssuedId}. "
                         + "To accept repeated IDs, delete the data directory of this server."
                 );
         RaiseLastIssuedId(update.Id, effects);

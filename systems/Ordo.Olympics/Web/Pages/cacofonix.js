@@ -1,4 +1,4 @@
-// The page by which Cacofonix changes scores.
+// The page on which Cacofonix enters scores and medals.
 
 import { request, byId, element, watch } from './live.js';
 
@@ -14,10 +14,10 @@ const showResult = (text, isError = false) => {
   byId('result').textContent = text;
 };
 
-// A request that is sent only once gets more time than one that can be repeated on another front-end.
+// A request that is sent only once gets more time than one that can be repeated on another front end.
 const longTimeout = () => ({ signal: AbortSignal.timeout(10000) });
 
-// Asks until a front-end answers; what must not be done twice is asked once.
+// Sends an update. Only idempotent updates are retried if no response arrives.
 const sendUpdate = async (pathSegments, successMessage, isIdempotent) => {
   showResult('…');
   for (let attempt = 0; attempt < maxAttempts; attempt++) {
@@ -27,11 +27,11 @@ const sendUpdate = async (pathSegments, successMessage, isIdempotent) => {
       return;
     }
     if (!isIdempotent) {
-      showResult('No answer came, and it may be done: look at the number before you press again.', true);
+      showResult('No response arrived, so the outcome is unknown. Check the count before you retry.', true);
       return;
     }
   }
-  showResult('No front-end answers: nothing was changed, as far as this page knows.', true);
+  showResult('No front end responded, so the outcome is unknown. Try again.', true);
 };
 
 const medalButtons = team => element('p', { class: 'row' }, element('b', {}, team), ...['Gold', 'Silver', 'Bronze'].map(medal => {
@@ -52,7 +52,7 @@ const scoreForm = event => {
   return form;
 };
 
-// Shows the numbers of now, but for those that somebody is changing.
+// Shows the current values, except in fields that the user has edited.
 const refresh = () => document.querySelectorAll('[data-cell]').forEach(control => {
   const [row, column] = control.dataset.cell.split('/');
   const current = `${(status.medals[row] ?? status.scores[row])[column]}`;
@@ -82,7 +82,7 @@ byId('sign-in').addEventListener('submit', async submitEvent => {
     showResult('Signed in.');
     showEditor();
   } else {
-    showResult(reply === null ? 'No front-end answers. Try again.' : 'That is not the secret.', true);
+    showResult(reply === null ? 'No front end is reachable. Try again.' : 'Incorrect secret.', true);
   }
 });
 

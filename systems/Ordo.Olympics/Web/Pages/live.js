@@ -1,6 +1,6 @@
-// The way to the games: this page's own front-end, and another one when that is gone.
+// Shared helpers. Requests go to the front end that served the page, and fail over to the others.
 
-const requestTimeoutMs = 2500; // A front-end that lives answers every second.
+const requestTimeoutMs = 2500; // A live front end answers a long poll within one second.
 const retryDelayMs = 200;
 
 let servers = [location.host];
@@ -16,7 +16,7 @@ export const element = (tag, attributes = {}, ...children) => {
   return node;
 };
 
-// Sets a text only when it differs: what did not change is not read out again.
+// Sets the text only if it has changed, so that screen readers do not repeat it.
 export const setText = (target, text) => {
   if (target.textContent !== text) {
     target.textContent = text;
@@ -27,13 +27,13 @@ const waitBeforeRetry = () => new Promise(resolve => setTimeout(resolve, retryDe
 
 const waitUntilVisible = () => new Promise(resolve => document.hidden ? document.addEventListener('visibilitychange', resolve, { once: true }) : resolve());
 
-// Asks the front-end in use; null when it does not answer, and then the next one is in use.
+// Calls the current front end. On failure, returns null and switches to the next front end.
 export const request = async (path, options = {}) => {
   const [server, ...others] = servers;
   try {
     const response = await fetch(`http://${server}/${path}`, { signal: AbortSignal.timeout(requestTimeoutMs), ...options });
     if (response.status >= 500) {
-      throw new Error(response.statusText); // It lives, but has nothing to show yet.
+      throw new Error(response.statusText); // Treat a server error like an unreachable server.
     }
     return response.headers.get('Content-Type')?.includes('json') ? await response.json() : {};
   } catch {
@@ -42,7 +42,7 @@ export const request = async (path, options = {}) => {
   }
 };
 
-// Shows what there is as soon as it changes, for as long as any front-end lives.
+// Long-polls the status while the page is visible, and calls onUpdate for each change.
 export const watch = async onUpdate => {
   let version = '-';
   let failureCount = 0;
@@ -51,7 +51,7 @@ export const watch = async onUpdate => {
     const response = await request(`watch/${version}`);
     if (response === null) {
       failureCount++;
-      setText(byId('state'), failureCount >= servers.length ? 'No front-end answers. Trying again …' : 'Going on with another front-end …');
+      setText(byId('state'), failureCount >= servers.length ? 'No front end is reachable. Trying again …' : 'Switching to another front end …');
       byId('state').className = 'error';
       await waitBeforeRetry();
       continue;

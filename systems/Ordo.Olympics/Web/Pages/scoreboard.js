@@ -4,17 +4,17 @@ import { request, byId, element, setText, watch } from './live.js';
 
 const medals = ['Gold', 'Silver', 'Bronze'];
 const teams = ['Gaul', 'Rome'];
-const tierNames = { FrontEnd: 'Front-end', Database: 'Database', Dispatcher: 'Dispatcher' };
+const tierNames = { FrontEnd: 'Front end', Database: 'Database', Dispatcher: 'Dispatcher' };
 const clockHistorySeconds = 30;
 const sampleIntervalMs = 250;
 const maxSamples = 60;
 const requestIntervalMs = 40;
 
 let status = null;
-const clockHistory = new Map(); // For each server, where its clock was at some times.
-const requestCountHistory = [[], []]; // For each order, how far it was every quarter of a second.
+const clockHistory = new Map(); // The recent [time, offset] samples of each server.
+const requestCountHistory = [[], []]; // The sampled request counts of the multicast and of the cluster's log.
 
-// A cell that lights up when its text changes.
+// Sets the text of a cell, and highlights the cell if the text has changed.
 const updateCell = (cell, text) => {
   if (cell.textContent !== `${text}`) {
     const isNew = cell.textContent === '';
@@ -26,7 +26,7 @@ const updateCell = (cell, text) => {
   }
 };
 
-// The row of a table for a key, made when it is first needed.
+// Returns the table row for a key, and creates it if necessary.
 const getOrAddRow = (table, key, cells) => {
   const body = byId(table).tBodies[0];
   let row = [...body.rows].find(other => other.dataset.key === key);
@@ -50,7 +50,7 @@ const showBoard = ({ medals: tallies, scores, lastChange }) => {
   }
 };
 
-const displayName = server => server.tier === 'FrontEnd' ? `Front-end ${server.number}` : tierNames[server.tier];
+const displayName = server => server.tier === 'FrontEnd' ? `Front end ${server.number}` : tierNames[server.tier];
 
 const toggleServer = async (server, button) => {
   button.disabled = true;
@@ -65,9 +65,9 @@ const showServers = () => {
     if (name.childElementCount === 0) {
       name.replaceChildren(element('i', { class: `dot color-${server.tier === 'FrontEnd' ? server.number % 8 : server.tier}` }), displayName(server), element('small', {}, server.address));
     }
-    const mayBeDown = server.isUnresponsive || !status.isCurrent; // Without a majority nobody knows: any may be started.
+    const mayBeDown = server.isUnresponsive || !status.isCurrent; // Without a quorum, the state is unknown.
     row.classList.toggle('unresponsive', mayBeDown);
-    setText(state, server.isUnresponsive ? 'does not answer' : mayBeDown ? 'not known' : server.isLeader ? 'leads' : 'there');
+    setText(state, server.isUnresponsive ? 'unresponsive' : mayBeDown ? 'unknown' : server.isLeader ? 'leader' : 'running');
     setText(clients, server.tier === 'FrontEnd' && !server.isUnresponsive ? `${server.clients}` : '');
     setText(clock, server.tier === 'Dispatcher' || server.isUnresponsive ? '' : `${server.offset < 0 ? '−' : '+'}${Math.abs(server.offset).toFixed(2)} s`);
     if (status.canControlServers) {
@@ -106,11 +106,11 @@ const showClocks = () => {
 
 const showOrders = () => status.orders.forEach((order, position) => {
   const box = byId(`order-${position}`);
-  setText(box.querySelector('.count'), `${(order.count ?? 0).toLocaleString('en')} requests${position === status.raffleOrderIndex ? ', by which the raffle goes' : ''}`);
+  setText(box.querySelector('.count'), `${(order.count ?? 0).toLocaleString('en')} requests${position === status.raffleOrderIndex ? ', used for the raffle' : ''}`);
   box.querySelector('.tiles').replaceChildren(...order.recentSenders.map(pid => element('li', { class: `color-${pid % 8}` }, `${pid}`)));
 });
 
-// How many requests were ordered in each quarter of a second: a gap is a server's death.
+// Plots the number of requests ordered per sample. A server failure appears as a dip.
 const showRequestRate = () => {
   if (status === null) {
     return;
@@ -133,7 +133,7 @@ const show = next => {
   byId('stale').hidden = status.isCurrent;
   byId('store-error').hidden = !status.storeError;
   setText(byId('store-error'), status.storeError ?? '');
-  setText(byId('winners'), status.winners.length > 0 ? `Every 100th request may win. The last winners: ${status.winners.join(' ')}` : 'Every 100th request may win. No winner yet.');
+  setText(byId('winners'), status.winners.length > 0 ? `Every 100th request enters the raffle. The last winners: ${status.winners.join(' ')}` : 'Every 100th request enters the raffle. No winner yet.');
 };
 
 let requestTimer = 0;

@@ -2,52 +2,49 @@ using System.Text;
 
 namespace Ordo.Transfer.Core.Names;
 
-/// <summary>What a stranger may call a file: one component of a path that stays where it is put.</summary>
+/// <summary>Validates untrusted file names, so that they cannot escape the target directory.</summary>
 internal static class FileNameValidator
 {
-    /// <summary>
-    /// The longest name: what file systems take (NAME_MAX), less <c>.</c> and a number for when it is taken.
-    /// </summary>
+    /// <summary>The file system limit (NAME_MAX), minus five bytes for a suffix such as <c>.9999</c>.</summary>
     public const int MaxNameBytes = 255 - 5;
 
-    /// <summary>How the names of unfinished files end, which no finished file bears.</summary>
+    /// <summary>The suffix that is reserved for incomplete files.</summary>
     public const string PartialFileSuffix = ".ordo-part";
 
-    /// <summary>What separates components, on every system alike.</summary>
+    /// <summary>The characters that count as path separators on every platform.</summary>
     public const string PathSeparators = "/\\";
 
-    /// <summary>Takes the last component of a name, as the classic protocol has it.</summary>
-    /// <param name="error">Why it is none, as the end of a sentence.</param>
-    /// <param name="allowHidden">Whether it may begin with a dot.</param>
+    /// <summary>Extracts and validates the last path component, as the stop-and-wait protocol requires.</summary>
+    /// <param name="error">The reason for a rejection, as a lowercase clause.</param>
     public static bool TryExtractValidFileName(string text, out string name, out string error, bool allowHidden = false)
     {
         name = text[(text.AsSpan().LastIndexOfAny(PathSeparators) + 1)..];
-        error = IsAbsolute(text) ? "it begins at the root" : Validate(name, allowHidden) ?? "";
+        error = IsAbsolute(text) ? "the path is absolute" : Validate(name, allowHidden) ?? "";
         return error.Length == 0;
     }
 
-    /// <summary>Why a text is no name of a file; null when it is one.</summary>
+    /// <summary>Returns the reason why a name is invalid, or null if it is valid.</summary>
     /// <param name="allowHidden">
-    /// Whether it may begin with a dot: such files change what programs do (<c>.bashrc</c>).
+    /// Allows a leading dot. This is risky, because files such as <c>.bashrc</c> configure other programs.
     /// </param>
     public static string? Validate(ReadOnlySpan<char> name, bool allowHidden = false) =>
         name switch
         {
-            "" => "it is empty",
-            "." or ".." => "it leads to another folder",
-            _ when name.ContainsAny(PathSeparators) => "it has several components",
+            "" => "the name is empty",
+            "." or ".." => "the names '.' and '..' are not allowed",
+            _ when name.ContainsAny(PathSeparators) => "the name contains a path separator",
             _ when name.ContainsAnyInRange('\0', '\u001f') || name.ContainsAnyInRange('\u007f', '\u009f') =>
-                "it has control characters",
-            _ when Encoding.UTF8.GetByteCount(name) > MaxNameBytes => $"it is longer than {MaxNameBytes} bytes",
+                "the name contains control characters",
+            _ when Encoding.UTF8.GetByteCount(name) > MaxNameBytes => $"the name is longer than {MaxNameBytes} bytes",
             _ when name.EndsWith(PartialFileSuffix, StringComparison.OrdinalIgnoreCase) =>
-                $"it ends in {PartialFileSuffix}, as unfinished files do",
-            _ when HasLoneSurrogate(name) => "it is no UTF-8",
+                $"the suffix {PartialFileSuffix} is reserved for partial files",
+            _ when HasLoneSurrogate(name) => "the name is not valid Unicode",
             ['.', ..] when !allowHidden =>
-                "its name begins with a dot, or that of a folder, which only a receiver with --allow-hidden takes",
+                "a file or directory name begins with a dot, which requires --allow-hidden on the receiver",
             _ => null,
         };
 
-    /// <summary>Whether a path begins at a root: that of this system, or a drive.</summary>
+    /// <summary>Checks whether a path starts with a separator or a Windows drive root.</summary>
     internal static bool IsAbsolute(ReadOnlySpan<char> text) =>
         text is ['/' or '\\', ..] || text is [var drive, ':', '/' or '\\', ..] && char.IsAsciiLetter(drive);
 

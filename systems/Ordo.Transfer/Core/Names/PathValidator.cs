@@ -1,20 +1,18 @@
 namespace Ordo.Transfer.Core.Names;
 
-/// <summary>
-/// What a stranger may call a file in a folder: a path of a few components that stays below the directory it is put in.
-/// </summary>
+/// <summary>Validates untrusted relative paths, so that they cannot escape the target directory.</summary>
 internal static class PathValidator
 {
-    /// <summary>Components of one path. Trees of sources are some 10 to 20 deep.</summary>
+    /// <summary>The maximum number of path components. Source trees are typically 10 to 20 levels deep.</summary>
     public const int MaxDepth = 32;
 
-    /// <summary>The longest path: with the directory before it, systems take 4096 bytes (PATH_MAX).</summary>
+    /// <summary>The maximum length in characters. Linux limits the full path to 4,096 bytes (PATH_MAX).</summary>
     public const int MaxPathLength = 1024;
 
-    /// <summary>Cuts a path into its components.</summary>
-    /// <param name="text">What the network brought; components are separated by <c>/</c> or <c>\</c>.</param>
-    /// <param name="components">At least one; each is a name that <see cref="FileNameValidator"/> takes.</param>
-    /// <param name="error">Why it is no such path, as the end of a sentence.</param>
+    /// <summary>
+    /// Splits a path at slashes and backslashes, and checks each component with <see cref="FileNameValidator"/>.
+    /// </summary>
+    /// <param name="error">The reason for a rejection, as a lowercase clause.</param>
     /// <param name="allowHidden">Whether a component may begin with a dot.</param>
     public static bool TryValidateAndSplit(
         string text,
@@ -27,18 +25,18 @@ internal static class PathValidator
         error = "";
         if (text.Length > MaxPathLength)
         {
-            error = $"it is longer than {MaxPathLength} characters";
+            error = $"the path is longer than {MaxPathLength} characters";
         }
         else if (FileNameValidator.IsAbsolute(text))
         {
-            error = "it begins at the root";
+            error = "the path is absolute";
         }
         else
         {
             components = text.Split(FileNameValidator.PathSeparators.ToCharArray(), MaxDepth + 1);
             error =
                 components.Length > MaxDepth
-                    ? $"it is deeper than {MaxDepth} folders"
+                    ? $"the path has more than {MaxDepth} components"
                     : ValidateComponents(components, allowHidden);
         }
 

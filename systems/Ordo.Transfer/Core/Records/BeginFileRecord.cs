@@ -2,10 +2,8 @@ using Ordo.Primitives;
 
 namespace Ordo.Transfer.Core.Records;
 
-/// <summary>The bytes of a file follow.</summary>
-/// <param name="StartOffset">
-/// The offset of the first byte: 0, or what the receiver's <see cref="FileReplyKind.Proceed"/> has named.
-/// </param>
+/// <summary>Identifies the file to which the following content records belong.</summary>
+/// <param name="StartOffset">Either 0 or the resume offset from the <see cref="FileReplyKind.Proceed"/> reply.</param>
 internal readonly record struct BeginFileRecord(int FileIndex, long StartOffset)
 {
     public static bool TryRead(ReadOnlySpan<byte> body, out BeginFileRecord record)

@@ -3,14 +3,12 @@ using Ordo.Primitives;
 
 namespace Ordo.Transfer.Core.Records;
 
-/// <summary>A file that could be sent.</summary>
-/// <param name="FileIndex">Its place among the files of the session, from 0.</param>
-/// <param name="RemotePath">What it is to be called, components separated by <c>/</c>.</param>
-/// <param name="ModifiedAtUnixMs">
-/// When it was changed last, in milliseconds since 1970; with path and size it tells files apart.
-/// </param>
+/// <summary>Announces a file that the sender wants to transfer.</summary>
+/// <param name="FileIndex">The zero-based index of the file in the session.</param>
+/// <param name="RemotePath">The requested path on the receiver, with <c>/</c> as the separator.</param>
+/// <param name="ModifiedAtUnixMs">The modification time. The path, size and time identify a file for resuming.</param>
 /// <param name="PreviouslySentDigest">
-/// The SHA-256 of all of it, if an earlier session sent it all without hearing what became of it; else empty.
+/// The file's SHA-256 if an earlier session sent the whole file but received no result. Otherwise, it is empty.
 /// </param>
 internal sealed record FileOffer(
     int FileIndex,
@@ -20,26 +18,28 @@ internal sealed record FileOffer(
     ReadOnlyMemory<byte> PreviouslySentDigest = default
 )
 {
-    /// <summary>The bytes of a digest.</summary>
     public const int DigestSize = 32;
 
-    /// <summary>The longest path, in bytes of UTF-8: what Linux takes (PATH_MAX).</summary>
+    /// <summary>The maximum path length in UTF-8 bytes (PATH_MAX on Linux).</summary>
     public const int MaxPathBytes = 4096;
 
-    /// <summary>Files of one session; each waits with some hundred bytes at both ends.</summary>
+    /// <summary>Limits memory use, because each file needs a few hundred bytes of state.</summary>
     public const int MaxFilesPerSession = 1_000_000;
 
-    /// <summary>Smaller files are not resumed: their bytes follow at once, and save a round trip.</summary>
+    /// <summary>
+    /// Smaller files are not resumable. They are sent without waiting for a reply, which saves a round trip.
+    /// </summary>
     public const long MinResumableSize = 1 << 20;
 
-    /// <summary>Whether what has come of it stays when it breaks off.</summary>
+    /// <summary>Whether the receiver keeps the partial file after an interruption.</summary>
     public bool IsResumable => Size >= MinResumableSize;
 
-    /// <summary>Whether the sender waits for the offset to begin at, or for the word that the file is there.</summary>
+    /// <summary>
+    /// Whether the sender must wait for a resume offset, or for confirmation that the file is already stored.
+    /// </summary>
     public bool RequiresReplyBeforeContent => IsResumable || !PreviouslySentDigest.IsEmpty;
 
-    /// <summary>Reads it from a body.</summary>
-    /// <returns>Null when it is none.</returns>
+    /// <summary>Parses a record body, or returns null if it is malformed.</summary>
     public static FileOffer? TryRead(ReadOnlySpan<byte> body)
     {
         var reader = new ByteReader(body);

@@ -2,32 +2,33 @@ using Ordo.Primitives;
 
 namespace Ordo.Transfer.Core.Records;
 
-/// <summary>What the receiver says of a file.</summary>
 internal enum FileReplyKind : byte
 {
     /// <summary>
-    /// Send it from an offset, as what lies before is there; only for files that can be resumed or have a digest.
+    /// Requests the content from an offset. Only resumable offers and offers with a digest get this reply.
     /// </summary>
     Proceed = 1,
 
-    /// <summary>It stands under the name of its offer, with the text behind it.</summary>
+    /// <summary>The file was stored under the offered name plus the suffix in the reply.</summary>
     Stored = 2,
 
-    /// <summary>It is not taken, for a reason.</summary>
+    /// <summary>The receiver rejected the file. The reply contains the reason.</summary>
     Rejected = 3,
 
-    /// <summary>What came is not what the sender has: nothing of it is kept.</summary>
+    /// <summary>The content did not match the sender's digest and was discarded.</summary>
     DigestMismatch = 4,
 
     SessionEnded = 5,
 }
 
-/// <summary>What the receiver says of a file.</summary>
+/// <summary>The receiver's reply to a record. Replies are carried in acknowledgments.</summary>
 /// <param name="ResumeOffset">With <see cref="FileReplyKind.Proceed"/>, the offset to begin at.</param>
 /// <param name="NameSuffixOrReason">
-/// What was added to the name (<see cref="FileReplyKind.Stored"/>), such as <c>.1</c>, or why it is refused.
+/// The suffix of a stored file's name, such as <c>.1</c>, or the reason for a rejection.
 /// </param>
-/// <param name="ExistingPrefixDigest">With <see cref="FileReplyKind.Proceed"/>, the SHA-256 of what is there; empty from offset 0.</param>
+/// <param name="ExistingPrefixDigest">
+/// The SHA-256 of the bytes before the resume offset. It is empty if the offset is 0.
+/// </param>
 internal sealed record FileReply(
     FileReplyKind Kind,
     int FileIndex,
@@ -36,11 +37,10 @@ internal sealed record FileReply(
     ReadOnlyMemory<byte> ExistingPrefixDigest = default
 )
 {
-    /// <summary>The longest text, in characters: with all else a reply still fits in an acknowledgement.</summary>
+    /// <summary>The maximum text length in characters, chosen so that a reply fits in one acknowledgment.</summary>
     public const int MaxSuffixOrReasonLength = 180;
 
-    /// <summary>Reads it.</summary>
-    /// <returns>Null when it is none.</returns>
+    /// <summary>Parses a reply, or returns null if it is malformed.</summary>
     public static FileReply? TryRead(ReadOnlySpan<byte> bytes)
     {
         var reader = new ByteReader(bytes);

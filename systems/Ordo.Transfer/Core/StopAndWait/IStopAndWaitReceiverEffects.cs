@@ -1,31 +1,28 @@
 namespace Ordo.Transfer.Core.StopAndWait;
 
-/// <summary>What a <see cref="StopAndWaitReceiver"/> has done by its shell.</summary>
-/// <remarks>
-/// Each session has its own number, so that a late answer of the disk never meets the session after it.
-/// </remarks>
+/// <summary>The I/O that a <see cref="StopAndWaitReceiver"/> requests from its host.</summary>
+/// <remarks>Session IDs are never reused, so a late disk result cannot affect a newer session.</remarks>
 internal interface IStopAndWaitReceiverEffects
 {
     void SendDatagram(PeerEndPoint to, ReadOnlySpan<byte> datagram);
 
     /// <summary>
-    /// Takes on a file: its name is one that may be stored, and there is room for it. Nothing is created yet.
+    /// Accepts a file if its name is valid and the disk has enough space. The file is not created yet.
     /// </summary>
-    /// <returns>
-    /// False when it is refused or too much waits for the disk; the client is not told, but begins again.
-    /// </returns>
+    /// <returns>False if the file is rejected or the host is busy. The client then times out and retries.</returns>
     bool TryBeginFile(long sessionId, PeerEndPoint from, StopAndWaitStartMessage start);
 
-    /// <summary>Takes over the next bytes of a file.</summary>
-    /// <returns>False when there is no room for them now; the client sends them again.</returns>
+    /// <summary>Queues the next bytes of a file for writing.</summary>
+    /// <returns>False if the queue or the disk is full. The client then retransmits the bytes.</returns>
     bool TryWriteFileData(long sessionId, ReadOnlySpan<byte> bytes);
 
     /// <summary>
-    /// Names the file, then calls <see cref="StopAndWaitReceiver.OnFileStored"/> or <see cref="StopAndWaitReceiver.OnStoreFailed"/>.
+    /// Starts to commit a complete file. The host must later call <see cref="StopAndWaitReceiver.OnFileStored"/> or
+    /// <see cref="StopAndWaitReceiver.OnStoreFailed"/>.
     /// </summary>
     void FinishFile(long sessionId);
 
-    /// <summary>Gives up a file and all that is kept of it.</summary>
+    /// <summary>Deletes an incomplete file.</summary>
     void DiscardFile(long sessionId);
 
     void ReportSessionEvent(
@@ -35,27 +32,26 @@ internal interface IStopAndWaitReceiverEffects
         long received
     );
 
-    /// <summary>Somebody begins a file while as many are served as may be; there is no answer.</summary>
+    /// <summary>Reports that a start message was ignored because of the session limit.</summary>
     void ReportSessionLimitReached(PeerEndPoint from);
 
-    /// <summary>A data message came from somebody who has no session.</summary>
+    /// <summary>Reports a data message from a peer that has no session.</summary>
     void ReportUnknownPeer(PeerEndPoint from);
 }
 
-/// <summary>What people are told about a session.</summary>
+/// <summary>A session event that is reported to the user.</summary>
 internal enum StopAndWaitSessionEvent
 {
     Started,
 
-    /// <summary>A message came a second time.</summary>
     DuplicateReceived,
 
-    /// <summary>Bytes were taken.</summary>
+    /// <summary>The receiver accepted more data.</summary>
     Progress,
 
-    /// <summary>The client was silent too long; the session and its bytes are gone.</summary>
+    /// <summary>The session and its data were discarded because the client was idle.</summary>
     TimedOut,
 
-    /// <summary>The client began something else; the session and its bytes are gone.</summary>
+    /// <summary>The session and its data were discarded because the client started another transfer.</summary>
     Replaced,
 }

@@ -2,15 +2,13 @@ using Ordo.Primitives;
 
 namespace Ordo.Transfer.Core.StopAndWait;
 
-/// <summary>
-/// Which refusals were told just now: a client repeats a start that has no answer, and one word about it is enough.
-/// </summary>
+/// <summary>Tracks recent rejections, so that a retransmitted start message is reported only once.</summary>
 internal sealed class RejectionReportDeduplicator
 {
-    /// <summary>How many are known: more in this time are somebody's game, and are told again.</summary>
+    /// <summary>Limits memory use during a flood. An evicted rejection may be reported again.</summary>
     private const int MaxEntries = 256;
 
-    /// <summary>Clients repeat a start for two and a half seconds.</summary>
+    /// <summary>Longer than the 2.5 seconds for which a client retries a start message.</summary>
     private static readonly TimeSpan EntryLifetime = TimeSpan.FromSeconds(3);
 
     private readonly HashSet<(PeerEndPoint From, StopAndWaitStartMessage Start)> _entries = [];

@@ -6,24 +6,20 @@ using System.Text.Unicode;
 namespace Ordo.Transfer.Core.StopAndWait;
 
 /// <summary>
-/// Reads and writes the datagrams of the classic protocol: fields with <c> | </c> between.
+/// Reads and writes the stop-and-wait messages described in <c>systems/Ordo.Transfer/docs/PROTOCOL.md</c>.
 /// </summary>
-/// <remarks>
-/// What is not exactly such a datagram is none; nothing that comes from the network makes this code throw.
-/// </remarks>
+/// <remarks>The parsers return false for malformed input and never throw.</remarks>
 internal static class StopAndWaitCodec
 {
     /// <summary>
-    /// The largest sequence number or size that is read: above every file, and adding to it never overflows.
+    /// The largest accepted sequence number or size. It is low enough that additions cannot overflow.
     /// </summary>
     public const long MaxNumericFieldValue = 1_000_000_000_000_000_000;
 
-    /// <summary>
-    /// The longest datagram that is no data: a start with the longest name and two of the longest numbers.
-    /// </summary>
+    /// <summary>The buffer size for a start message with the longest name and numbers.</summary>
     public const int MaxStartMessageSize = 512;
 
-    /// <summary>The longest acknowledgement: two of the longest numbers.</summary>
+    /// <summary>The buffer size for an acknowledgment with the longest numbers.</summary>
     public const int MaxAckSize = 64;
 
     private static readonly UTF8Encoding StrictUtf8 = new(
@@ -34,7 +30,7 @@ internal static class StopAndWaitCodec
     private static ReadOnlySpan<byte> FieldDelimiter => " | "u8;
 
     /// <summary>
-    /// Reads a start: type and number from the left, the size from the right, so that a name may hold the delimiter.
+    /// Parses a start message. The size is read from the right, because the name may contain the delimiter.
     /// </summary>
     public static bool TryReadStartMessage(ReadOnlySpan<byte> datagram, out StopAndWaitStartMessage start)
     {
@@ -64,7 +60,7 @@ internal static class StopAndWaitCodec
     }
 
     /// <summary>
-    /// Reads a data message, cut at the first two delimiters only: the bytes of the file may hold more.
+    /// Parses a data message. Only the first two delimiters count, because the payload may contain more.
     /// </summary>
     public static bool TryReadData(ReadOnlySpan<byte> datagram, out long sequence, out ReadOnlySpan<byte> bytes) =>
         TryReadHeader(datagram, (byte)'d', out sequence, out bytes);
@@ -101,12 +97,12 @@ internal static class StopAndWaitCodec
         return true;
     }
 
-    /// <summary>Writes a start.</summary>
+    /// <summary>Writes a start message.</summary>
     /// <param name="destination">At least <see cref="MaxStartMessageSize"/> bytes.</param>
     /// <param name="start">
-    /// The start; its name has at most <see cref="MaxStartMessageSize"/> - <see cref="MaxAckSize"/> bytes.
+    /// The message. Its name must fit in <see cref="MaxStartMessageSize"/> - <see cref="MaxAckSize"/> bytes.
     /// </param>
-    /// <returns>How many bytes it has.</returns>
+    /// <returns>The number of bytes written.</returns>
     public static int WriteStartMessage(Span<byte> destination, StopAndWaitStartMessage start)
     {
         var prefix = start.SupportsFastMode ? "0" : "";
@@ -119,7 +115,6 @@ internal static class StopAndWaitCodec
         return length;
     }
 
-    /// <summary>Writes what stands before the bytes of a data message.</summary>
     public static int WriteDataHeader(Span<byte> destination, long sequence)
     {
         Utf8.TryWrite(destination, CultureInfo.InvariantCulture, $"d | {sequence} | ", out var length);
@@ -138,7 +133,6 @@ internal static class StopAndWaitCodec
         return length;
     }
 
-    /// <summary>Writes the acknowledgement of a data message.</summary>
     public static int WriteDataAck(Span<byte> destination, long nextSequence)
     {
         Utf8.TryWrite(destination, CultureInfo.InvariantCulture, $"a | {nextSequence}", out var length);
@@ -169,7 +163,7 @@ internal static class StopAndWaitCodec
         return true;
     }
 
-    /// <summary>Passes over the type and the delimiter behind it.</summary>
+    /// <summary>Skips the message type and the following delimiter.</summary>
     private static bool TrySkipMessageType(ref ReadOnlySpan<byte> datagram, byte type)
     {
         if (datagram.IsEmpty || datagram[0] != type || !datagram[1..].StartsWith(FieldDelimiter))
@@ -181,7 +175,9 @@ internal static class StopAndWaitCodec
         return true;
     }
 
-    /// <summary>Reads a number of decimal digits and nothing else.</summary>
+    /// <summary>
+    /// Parses decimal digits, and detects the single leading zero that signals support for fast mode.
+    /// </summary>
     private static bool TryReadNumber(ReadOnlySpan<byte> text, out long number, out bool hasLeadingZero)
     {
         hasLeadingZero = text is [(byte)'0', _] or [(byte)'0', not (byte)'0', ..];

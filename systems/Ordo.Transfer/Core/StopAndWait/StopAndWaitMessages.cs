@@ -1,11 +1,9 @@
 namespace Ordo.Transfer.Core.StopAndWait;
 
 /// <summary>The first message of a file.</summary>
-/// <param name="SequenceNumber">Its number; the k-th data message has this number and k.</param>
-/// <param name="FileName">What the client calls the file, unchecked.</param>
-/// <param name="SupportsFastMode">
-/// Whether the size has a leading zero: it reads the same, and shows that the sender can do more.
-/// </param>
+/// <param name="SequenceNumber">The initial sequence number. Data messages continue with the next number.</param>
+/// <param name="FileName">The requested name, which has not been validated.</param>
+/// <param name="SupportsFastMode">Whether the size has one leading zero, which signals support for fast mode.</param>
 internal sealed record StopAndWaitStartMessage(
     long SequenceNumber,
     string FileName,
@@ -13,14 +11,10 @@ internal sealed record StopAndWaitStartMessage(
     bool SupportsFastMode
 );
 
-/// <summary>An acknowledgement.</summary>
-/// <param name="NextSequenceNumber">The number of the message that the server waits for.</param>
-/// <param name="ReceiverMaxDatagramSize">
-/// The largest datagram that the server takes; only the acknowledgement of a start has it.
-/// </param>
-/// <param name="SupportsFastMode">
-/// Whether that size is written with one leading zero, as <see cref="StopAndWaitStartMessage.SupportsFastMode"/>.
-/// </param>
+/// <summary>Acknowledges a start or data message.</summary>
+/// <param name="NextSequenceNumber">The sequence number that the server expects next.</param>
+/// <param name="ReceiverMaxDatagramSize">The server's datagram size limit, or null in a data acknowledgment.</param>
+/// <param name="SupportsFastMode">Whether the size has one leading zero, which signals support for fast mode.</param>
 internal readonly record struct StopAndWaitAck(
     long NextSequenceNumber,
     long? ReceiverMaxDatagramSize,

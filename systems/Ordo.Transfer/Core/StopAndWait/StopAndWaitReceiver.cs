@@ -2,13 +2,12 @@ using Ordo.Primitives;
 
 namespace Ordo.Transfer.Core.StopAndWait;
 
-/// <summary>The receiving half of the classic protocol, for many clients at once.</summary>
+/// <summary>The state machine of a stop-and-wait receiver. It keeps one session per client address and port.</summary>
 /// <remarks>
-/// There is a session for each address and port. The shell calls <see cref="HandleDatagram"/> with each datagram,
-/// <see cref="Tick"/> at the <see cref="NextTickAt"/>, and tells what became of each file it was to finish. The last
-/// message of a file, and the start of an empty one, is acknowledged once the file stands under its name; every message
-/// before once the shell has taken its bytes over. No answer is longer than what it answers, but for one byte that the
-/// acknowledgement of a start may have more: forging addresses gains nothing.
+/// The host calls <see cref="HandleDatagram"/> for each datagram, calls <see cref="Tick"/> at <see cref="NextTickAt"/>,
+/// and reports the result of storing each file. Data is acknowledged once it is queued for writing. The last message of
+/// a file is acknowledged only after the file has its final name. A response is at most one byte longer than its
+/// request, which prevents amplification attacks. See <c>systems/Ordo.Transfer/docs/PROTOCOL.md</c>.
 /// </remarks>
 internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IStopAndWaitReceiverEffects effects)
 {
@@ -19,40 +18,38 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
     public static readonly TimeSpan FinishedSessionLingerTime = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// Two starts at least this far apart, without data between, come from a client that began anew at its old port.
+    /// If two repeated start messages arrive this far apart with no data between them, the client has restarted on the
+    /// same port.
     /// </summary>
-    /// <remarks>Clients repeat a start after 0.5 s; what the network doubles comes at nearly the same time.</remarks>
+    /// <remarks>Clients retry after 0.5 seconds, whereas network duplicates arrive almost together.</remarks>
     public static readonly TimeSpan MinStartGapForClientRestart = TimeSpan.FromSeconds(0.4);
 
-    /// <summary>
-    /// With too many sessions, one without data gives way after this time: a client that is there is heard sooner.
-    /// </summary>
+    /// <summary>At the session limit, a session without data can be evicted after being idle this long.</summary>
     public static readonly TimeSpan HalfOpenEvictionAge = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<PeerEndPoint, StopAndWaitSession> _sessionsByPeer = [];
     private readonly Dictionary<long, StopAndWaitSession> _sessionsById = [];
 
     /// <summary>
-    /// When to look at which session: one entry for each that waits for its client, put back when it comes too early.
+    /// One timer per session that waits for its client. Activity does not move a timer. Instead, a timer that fires
+    /// before the session expires is rescheduled.
     /// </summary>
     private readonly SortedSet<(long DueAt, long Id)> _deadlines = [];
 
     private long _lastSessionId;
 
-    /// <summary>When <see cref="Tick"/> is due: then or somewhat later a session is over.</summary>
+    /// <summary>The time at which the host must next call <see cref="Tick"/>.</summary>
     public Instant NextTickAt => _deadlines.Count > 0 ? new Instant(_deadlines.Min.DueAt) : Instant.DistantFuture;
 
     public int SessionCount => _sessionsByPeer.Count;
 
-    /// <summary>How many senders another protocol serves: they count against the same limit.</summary>
+    /// <summary>The number of fast-mode sessions, which also count toward the session limit.</summary>
     public int FastModeSessionCount { get; set; }
 
-    /// <summary>
-    /// How many of them are looked at when their time has come: those whose file is not just being stored.
-    /// </summary>
+    /// <summary>The number of timers. A session has no timer while its file is being committed.</summary>
     public int ScheduledDeadlineCount => _deadlines.Count;
 
-    /// <summary>Takes a datagram. What is no message, or too long, is ignored.</summary>
+    /// <summary>Handles a datagram. Malformed and oversized datagrams are ignored.</summary>
     public void HandleDatagram(Instant now, PeerEndPoint from, ReadOnlySpan<byte> datagram)
     {
         if (datagram.Length > options.MaxDatagramSize)
@@ -70,12 +67,12 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
         }
     }
 
-    /// <summary>The file of a session stands under its name.</summary>
+    /// <summary>Sends the final acknowledgment after the host has stored a session's file.</summary>
     public void OnFileStored(Instant now, long id)
     {
         if (!_sessionsById.TryGetValue(id, out var session))
         {
-            return; // Replaced meanwhile.
+            return; // The session was replaced while its file was being stored.
         }
 
         session.State = StopAndWaitSessionState.Finished;
@@ -91,7 +88,7 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
         }
     }
 
-    /// <summary>The disk could not take the file of a session; the shell has dropped what it had of it.</summary>
+    /// <summary>Removes a session after a disk error. The host has already discarded its file.</summary>
     public void OnStoreFailed(long id)
     {
         if (_sessionsById.TryGetValue(id, out var session))
@@ -101,7 +98,7 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
     }
 
     /// <summary>
-    /// Forgets this client's session if it has no data yet, without a word: another protocol goes on with it.
+    /// Silently removes the session of a client that switched to fast mode, unless it has received data.
     /// </summary>
     public void DropHalfOpenSessionForFastMode(PeerEndPoint from)
     {
@@ -158,7 +155,7 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
     }
 
     /// <summary>
-    /// The start of a session came again, from a client that missed the answer, or from one that began anew.
+    /// Handles a repeated start message, caused by a lost acknowledgment, a duplicate or a client restart.
     /// </summary>
     private void HandleRepeatedStartMessage(Instant now, StopAndWaitSession session)
     {
@@ -219,7 +216,7 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
         {
             if (canUpgrade)
             {
-                SendStartAck(session); // The other protocol has words for what is wrong.
+                SendStartAck(session); // Let the client switch to fast mode, which can report the error.
             }
 
             return null;
@@ -241,7 +238,7 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
         return session;
     }
 
-    /// <summary>Removes a session of which only a start came, and that a while ago.</summary>
+    /// <summary>Evicts one idle session that has received only its start message.</summary>
     private bool TryEvictHalfOpenSession(Instant now)
     {
         foreach (var session in _sessionsByPeer.Values)
@@ -276,7 +273,7 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
                 HandleInOrderData(now, session, bytes);
             }
 
-            return; // The last message again, while the disk is at it: there is no answer yet.
+            return; // A repeated last message is not acknowledged until the file is stored.
         }
 
         if (sequence < session.ExpectedSequenceNumber)
@@ -328,7 +325,7 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
     private void BeginStoringFile(StopAndWaitSession session)
     {
         session.State = StopAndWaitSessionState.Storing;
-        UnscheduleDeadline(session); // The disk takes its time, and answers in any case.
+        UnscheduleDeadline(session); // No timeout is needed, because the host always reports a result.
         effects.FinishFile(session.Id);
     }
 

@@ -1,25 +1,25 @@
 namespace Ordo.Transfer.Core.StopAndWait;
 
-/// <summary>What a <see cref="StopAndWaitReceiver"/> may be told otherwise.</summary>
 internal sealed record StopAndWaitReceiverOptions
 {
-    /// <summary>The published server's buffer.</summary>
+    /// <summary>The buffer size of the original lab's server.</summary>
     public const int DefaultMaxDatagramSize = 1024;
 
-    /// <summary>Senders at a time: each costs some hundred bytes here and an open file.</summary>
+    /// <summary>Each session uses a few hundred bytes and one open file.</summary>
     public const int DefaultMaxSessions = 256;
 
-    /// <summary>The largest datagram that is taken, header and data together.</summary>
+    /// <summary>The size of the largest accepted datagram, including its header.</summary>
     public int MaxDatagramSize { get; init; } = DefaultMaxDatagramSize;
 
-    /// <summary>How many sessions there may be, with those of another protocol.</summary>
+    /// <summary>The maximum number of sessions, including fast-mode sessions.</summary>
     public int MaxSessions { get; init; } = DefaultMaxSessions;
 
-    /// <summary>Whether the mark of a start is answered by a mark: the shell can then go on in fast mode.</summary>
+    /// <summary>Whether to accept a client's request to switch to fast mode.</summary>
     public bool SupportsFastMode { get; init; }
 
     /// <summary>
-    /// Whether files are taken only in the fast mode, as this protocol has no keys; marked senders are told to use it.
+    /// Whether to reject all stop-and-wait transfers because they are unencrypted. Clients can still switch to fast
+    /// mode.
     /// </summary>
     public bool RequiresEncryptionKey { get; init; }
 }

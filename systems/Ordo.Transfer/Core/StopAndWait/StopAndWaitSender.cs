@@ -2,7 +2,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Transfer.Core.StopAndWait;
 
-/// <summary>What the shell of a <see cref="StopAndWaitSender"/> does next.</summary>
+/// <summary>The action that the host of a <see cref="StopAndWaitSender"/> must perform next.</summary>
 internal enum StopAndWaitSenderAction
 {
     /// <summary>Wait for datagrams, until <see cref="StopAndWaitSender.AckDeadline"/>.</summary>
@@ -17,38 +17,37 @@ internal enum StopAndWaitSenderAction
     /// </summary>
     ReadFile,
 
-    /// <summary>Nothing: the server has the whole file.</summary>
+    /// <summary>Stop, because the server has the whole file.</summary>
     Done,
 
-    /// <summary>Nothing: five transmissions found no answer.</summary>
+    /// <summary>Stop, because five transmissions were not acknowledged.</summary>
     TimedOut,
 
-    /// <summary>Nothing: the server takes so small datagrams that no byte of the file fits in.</summary>
+    /// <summary>Stop, because the server's datagram limit leaves no space for a payload.</summary>
     ServerBufferTooSmall,
 
-    /// <summary>Go on in another way: the server has shown the mark that this sender showed in its start.</summary>
+    /// <summary>Switch to fast mode, which both sides support.</summary>
     UpgradeToFastMode,
 }
 
 /// <summary>
-/// The sending half of the classic protocol: one message at a time, each acknowledged before the next.
+/// The state machine of a stop-and-wait sender. Each message is acknowledged before the next is sent.
 /// </summary>
 /// <remarks>
-/// The shell calls <see cref="RequestStartMessageSend"/>, then <see cref="HandleDatagram"/> with each datagram and <see cref="Tick"/> at the
-/// <see cref="AckDeadline"/>, and does what each of them returns.
+/// The host first calls <see cref="RequestStartMessageSend"/>. It then calls <see cref="HandleDatagram"/> for each
+/// datagram and <see cref="Tick"/> at <see cref="AckDeadline"/>, and performs each returned action. See
+/// <c>systems/Ordo.Transfer/docs/PROTOCOL.md</c>.
 /// </remarks>
 internal sealed class StopAndWaitSender
 {
-    /// <summary>How long an acknowledgement is waited for.</summary>
     public static readonly TimeSpan AckTimeout = TimeSpan.FromSeconds(0.5);
 
-    /// <summary>How often one message is sent at most.</summary>
     public const int MaxTransmissionsPerMessage = 5;
 
-    /// <summary>The largest datagram of UDP over IPv4; a server that offers more gets no larger ones.</summary>
+    /// <summary>The UDP payload limit over IPv4. It applies even if the server advertises more.</summary>
     private const int MaxUdpDatagramSize = 65_507;
 
-    /// <summary>Of a data message with the highest number.</summary>
+    /// <summary>Enough bytes for a header with the largest sequence number.</summary>
     private const int MaxDataHeaderSize = 32;
 
     private readonly PeerEndPoint _server;
@@ -62,12 +61,12 @@ internal sealed class StopAndWaitSender
     private int _transmissionCount;
     private bool _isStartAcknowledged;
 
-    /// <summary>Prepares the sending of a file.</summary>
-    /// <param name="server">Who gets it; datagrams of others are ignored.</param>
+    /// <summary>Prepares the start message of a file.</summary>
+    /// <param name="server">The destination. Datagrams from other peers are ignored.</param>
     /// <param name="name">
-    /// Its name on the server, at most <c>MaxHeaderSize - MaxAckSize</c> bytes (<see cref="StopAndWaitCodec"/>).
+    /// The name on the server. See <see cref="StopAndWaitCodec.WriteStartMessage"/> for its length limit.
     /// </param>
-    /// <param name="supportsFastMode">Whether to show that this sender can do more than the classic protocol.</param>
+    /// <param name="supportsFastMode">Whether to offer fast mode to the server.</param>
     public StopAndWaitSender(PeerEndPoint server, string name, long totalSize, bool supportsFastMode)
     {
         (_server, _fileSize, _supportsFastMode) = (server, totalSize, supportsFastMode);
@@ -87,16 +86,17 @@ internal sealed class StopAndWaitSender
 
     public bool IsStartAcknowledged => _isStartAcknowledged;
 
-    /// <summary>Where the next bytes of the file belong.</summary>
+    /// <summary>The buffer that the host fills with the next bytes of the file.</summary>
     public Span<byte> PayloadBuffer => _datagramBuffer.AsSpan(_headerSize, _pendingDatagramSize - _headerSize);
 
     public StopAndWaitSenderAction RequestStartMessageSend(Instant now) => ArmAckTimerAndRequestSend(now);
 
-    /// <summary>The next bytes are in <see cref="PayloadBuffer"/>: sends them.</summary>
+    /// <summary>Requests transmission after the host has filled <see cref="PayloadBuffer"/>.</summary>
     public StopAndWaitSenderAction OnPayloadFilled(Instant now) => ArmAckTimerAndRequestSend(now);
 
     /// <summary>
-    /// Takes a datagram; all but the acknowledgement of the outstanding message is ignored, and the wait goes on.
+    /// Handles the acknowledgment of the outstanding message. Other datagrams are ignored and do not extend the
+    /// deadline.
     /// </summary>
     public StopAndWaitSenderAction HandleDatagram(PeerEndPoint from, ReadOnlySpan<byte> datagram)
     {
@@ -121,7 +121,7 @@ internal sealed class StopAndWaitSender
             : StopAndWaitSenderAction.Wait;
     }
 
-    /// <summary>The time has come to <see cref="AckDeadline"/>, or is somewhere before it.</summary>
+    /// <summary>Requests a retransmission or times out if <see cref="AckDeadline"/> has passed.</summary>
     public StopAndWaitSenderAction Tick(Instant now)
     {
         if (now < AckDeadline)

@@ -2,7 +2,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Transfer.Core.StopAndWait;
 
-/// <summary>One client's file at the receiver.</summary>
+/// <summary>The receiver's state for one file from one client.</summary>
 internal sealed class StopAndWaitSession(long id, PeerEndPoint peer, StopAndWaitStartMessage start)
 {
     public long Id { get; } = id;
@@ -11,45 +11,44 @@ internal sealed class StopAndWaitSession(long id, PeerEndPoint peer, StopAndWait
 
     public StopAndWaitStartMessage StartMessage { get; } = start;
 
-    /// <summary>The number of the message that is waited for.</summary>
     public long ExpectedSequenceNumber { get; set; } = start.SequenceNumber + 1;
 
-    /// <summary>How many bytes are taken over.</summary>
     public long ReceivedBytes { get; set; }
 
     public StopAndWaitSessionState State { get; set; }
 
     public bool IsStartAcknowledged { get; set; }
 
-    /// <summary>When it is removed unless something happens before.</summary>
     public Instant ExpiresAt { get; set; }
 
-    /// <summary>When it is looked at: at its deadline, or before.</summary>
+    /// <summary>The time of the session's timer, which is never later than <see cref="ExpiresAt"/>.</summary>
     public Instant NextExpiryCheckAt { get; set; }
 
-    /// <summary>When its start came again though data had come; never again since the last data.</summary>
+    /// <summary>
+    /// The arrival time of the first repeated start message since the last data, or <see cref="Instant.DistantPast"/>.
+    /// </summary>
     public Instant DuplicateStartReceivedAt { get; set; } = Instant.DistantPast;
 
     /// <summary>
-    /// Acknowledges the last message of the client's file before this one, if that was lost; -1 when there was none.
+    /// The final acknowledgment number of the client's previous file, or -1. It is kept in case that acknowledgment was
+    /// lost.
     /// </summary>
     public long PreviousSessionFinalAckNumber { get; set; } = -1;
 
-    /// <summary>Whether nothing but the start has come.</summary>
+    /// <summary>Whether only the start message has arrived.</summary>
     public bool IsHalfOpen => ReceivedBytes == 0 && ExpectedSequenceNumber == StartMessage.SequenceNumber + 1;
 
     public bool HasReceivedAllBytes => ReceivedBytes == StartMessage.FileSize;
 }
 
-/// <summary>How far a session has come.</summary>
 internal enum StopAndWaitSessionState
 {
-    /// <summary>Bytes are missing.</summary>
+    /// <summary>More data is expected.</summary>
     Receiving,
 
-    /// <summary>All bytes are there, and the disk has not yet said that the file stands.</summary>
+    /// <summary>All data has arrived, and the host is committing the file.</summary>
     Storing,
 
-    /// <summary>The file stands.</summary>
+    /// <summary>The file is stored under its final name.</summary>
     Finished,
 }

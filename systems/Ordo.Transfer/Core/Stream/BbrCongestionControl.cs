@@ -2,25 +2,25 @@ using Ordo.Primitives;
 
 namespace Ordo.Transfer.Core.Stream;
 
-/// <summary>How much may be on the way, and how fast it may leave, by the congestion control BBR.</summary>
+/// <summary>Computes the congestion window and the pacing rate with BBR.</summary>
 /// <remarks>
-/// It measures the rate at which data arrives and the shortest round trip, and keeps about their product on the way, so
-/// that random losses do not slow it down and no queue is filled for long (Cardwell et al., "BBR: Congestion-Based
-/// Congestion Control", ACM Queue 2016; draft-cardwell-iccrg-bbr-congestion-control-00). The cycle of eight phases lets
-/// flows that share a link come to equal parts. The pause that looks for a shorter round trip keeps half of the product
-/// on the way (draft-ietf-ccwg-bbr, ProbeRTTCwndGain). Other than BBR as published, the probing phase makes up for
-/// losses: a path that loses a fifth at random would look full at any rate, since a quarter more sent is then no more
-/// delivered. The other phases do not, so that a queue that overflows still empties.
+/// BBR measures the delivery rate and the minimum round-trip time (RTT). It keeps about their product, the
+/// bandwidth-delay product (BDP), in flight. Random loss therefore does not slow it down, and queues stay short. An
+/// eight-phase gain cycle lets competing flows converge to equal shares. See Cardwell et al., "BBR: Congestion-Based
+/// Congestion Control", ACM Queue 2016, and draft-cardwell-iccrg-bbr-congestion-control-00. This implementation differs
+/// in two ways. First, ProbeRTT keeps half the BDP in flight (ProbeRTTCwndGain in draft-ietf-ccwg-bbr). Second, the
+/// probing phase compensates for loss. Without that, 20% random loss would cancel the 25% probing gain, and the path
+/// would appear full at any rate. The other phases do not compensate, so an overflowing queue still drains.
 /// </remarks>
 internal sealed class BbrCongestionControl
 {
     /// <summary>2/ln 2: the least gain that doubles the rate each round (BBRHighGain).</summary>
     private const double StartupGain = 2.885;
 
-    /// <summary>Room for acknowledgements that come late or together (BBRCwndGain).</summary>
+    /// <summary>Allows for delayed and aggregated acknowledgments (BBRCwndGain).</summary>
     private const double CwndGain = 2;
 
-    /// <summary>How many rounds a measured rate counts (BBRBtlBwFilterLen).</summary>
+    /// <summary>The number of rounds for which a bandwidth sample is kept (BBRBtlBwFilterLen).</summary>
     private const int BandwidthFilterRounds = 10;
 
     /// <summary>The path is full when the rate has grown less than a quarter in this many rounds.</summary>
@@ -29,16 +29,16 @@ internal sealed class BbrCongestionControl
     /// <summary>The smallest window, in packets (BBRMinPipeCwnd).</summary>
     private const int MinPipeCwndPackets = 4;
 
-    /// <summary>What may leave before anything is known, in packets; RFC 6928 has ten.</summary>
+    /// <summary>The initial congestion window. RFC 6928 uses 10 packets for TCP.</summary>
     private const int InitialCwndPackets = 32;
 
-    /// <summary>What leaves at once at most: one message of the system.</summary>
+    /// <summary>The maximum burst in bytes, which matches one segmentation offload buffer.</summary>
     private const int MaxSendQuantum = 64 * 1024;
 
-    /// <summary>A little slower than measured, so that no queue grows (BBRPacingMarginPercent).</summary>
+    /// <summary>Paces slightly below the measured rate to keep queues short (BBRPacingMarginPercent).</summary>
     private const double PacingMarginFactor = 0.99;
 
-    /// <summary>The largest part of lost packets for which the probing phase makes up.</summary>
+    /// <summary>The highest loss rate for which the probing phase compensates.</summary>
     private const double MaxLossCompensation = 0.3;
 
     private static readonly TimeSpan MinRttFilterLength = TimeSpan.FromSeconds(10);
@@ -67,9 +67,9 @@ internal sealed class BbrCongestionControl
     private long _cruisePhaseLostBytes;
     private long _cruisePhaseAckedBytes;
 
-    /// <summary>Begins in the phase that looks for the rate of the path.</summary>
+    /// <summary>Creates a controller in the Startup state.</summary>
     /// <param name="maxDatagramSize">The size of a datagram, in bytes.</param>
-    /// <param name="random">Shifts the cycles of several flows against each other.</param>
+    /// <param name="random">Chooses the first phase of the gain cycle, so that flows do not synchronize.</param>
     public BbrCongestionControl(int maxDatagramSize, SeededRandom random)
     {
         (_maxDatagramSize, _random) = (maxDatagramSize, random);
@@ -84,11 +84,12 @@ internal sealed class BbrCongestionControl
         ProbeRtt,
     }
 
-    /// <summary>How many bytes may be on the way.</summary>
+    /// <summary>The maximum number of bytes in flight.</summary>
     public long CongestionWindow { get; private set; }
 
     /// <summary>
-    /// In bytes per microsecond, at first no less than the initial window in a round trip; 0 while nothing is known.
+    /// The sending rate in bytes per microsecond, or 0 before the first sample. During Startup, it is at least one
+    /// initial window per RTT.
     /// </summary>
     public double PacingRate =>
         PacingMarginFactor
@@ -102,10 +103,10 @@ internal sealed class BbrCongestionControl
     /// <summary>The rate of the path, in bytes per microsecond.</summary>
     public double BottleneckBandwidth => _bandwidthFilter.Max;
 
-    /// <summary>The shortest round trip, in microseconds; 0 as long as none is known.</summary>
+    /// <summary>The minimum RTT in microseconds, or 0 before the first sample.</summary>
     public long MinRttUs { get; private set; }
 
-    /// <summary>How many bytes may leave at once: what takes a millisecond.</summary>
+    /// <summary>The burst size, which is about one millisecond of data.</summary>
     public int SendQuantumBytes =>
         (int)
             Math.Clamp(
@@ -140,7 +141,8 @@ internal sealed class BbrCongestionControl
     }
 
     /// <summary>
-    /// Counts what is acknowledged at once beyond the rate: without room for it the window would stand still between.
+    /// Measures how many bytes are acknowledged in excess of the estimated rate. The window includes this excess, so
+    /// that sending does not stall between bursts of acknowledgments.
     /// </summary>
     private void UpdateAckAggregation(long acked, Instant now)
     {
@@ -155,7 +157,7 @@ internal sealed class BbrCongestionControl
     }
 
     /// <summary>
-    /// Counts the losses of the phases that send no more than is delivered: those are the path's, and no queue's.
+    /// Counts losses outside the probing phase. These are assumed to be random, not caused by congestion.
     /// </summary>
     private void UpdateLossCounters(in RateSample sample)
     {
@@ -209,7 +211,7 @@ internal sealed class BbrCongestionControl
         };
     }
 
-    /// <summary>Begins the cycle anywhere but in the phase that drains.</summary>
+    /// <summary>Starts the gain cycle in a random phase other than the draining phase.</summary>
     private void EnterProbeBandwidth(Instant now)
     {
         _state = BbrState.ProbeBandwidth;
@@ -233,9 +235,7 @@ internal sealed class BbrCongestionControl
         }
     }
 
-    /// <summary>
-    /// Follows the shortest round trip, and looks for it again when queues may have hidden it for long.
-    /// </summary>
+    /// <summary>Updates the minimum RTT, and runs ProbeRTT to measure it again when it has expired.</summary>
     private void UpdateMinRtt(long rttUs, long bytesInFlight, Instant now)
     {
         var isMinRttExpired = now - _minRttMeasuredAt > MinRttFilterLength;

@@ -1,6 +1,6 @@
 namespace Ordo.Transfer.Core.Stream;
 
-/// <summary>Ranges of a stream that are there, beyond what is there without a gap; no two touch.</summary>
+/// <summary>The byte ranges that arrived out of order. Overlapping and adjacent ranges are merged.</summary>
 internal sealed class ByteRangeSet
 {
     private readonly List<(long Start, long End)> _ranges = [];
@@ -37,8 +37,8 @@ internal sealed class ByteRangeSet
         return true;
     }
 
-    /// <summary>Takes out what lies at or before <paramref name="offset"/>.</summary>
-    /// <returns>Up to where the stream is there from <paramref name="offset"/> without a gap.</returns>
+    /// <summary>Removes the ranges that precede or are contiguous with <paramref name="offset"/>.</summary>
+    /// <returns>The new end of the contiguous data.</returns>
     public long RemoveContiguousFrom(long offset)
     {
         var count = 0;
@@ -56,7 +56,7 @@ internal sealed class ByteRangeSet
     {
         var (low, high) = (0, _ranges.Count);
 
-        // Nearly everything comes in order, and belongs to the last range.
+        // Most packets arrive in order and extend the last range.
         if (high > 0 && _ranges[high - 1].Start <= offset)
         {
             return _ranges[high - 1].End >= offset ? high - 1 : high;

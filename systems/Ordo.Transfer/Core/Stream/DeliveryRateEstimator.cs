@@ -2,17 +2,14 @@ using Ordo.Primitives;
 
 namespace Ordo.Transfer.Core.Stream;
 
-/// <summary>What one acknowledgement tells about the path (draft-cheng-iccrg-delivery-rate-estimation).</summary>
+/// <summary>The measurements from one acknowledgment (draft-cheng-iccrg-delivery-rate-estimation).</summary>
 /// <param name="DeliveryRate">
-/// Bytes per microsecond since the newest packet that it acknowledges was sent; 0 when it says nothing.
+/// The rate in bytes per microsecond since the newest acknowledged packet was sent, or 0 if unknown.
 /// </param>
-/// <param name="IsAppLimited">Whether the sender had too little to send then, so that the path may carry more.</param>
+/// <param name="IsAppLimited">Whether the sender ran out of data, so that the rate may be an underestimate.</param>
 /// <param name="PriorDeliveredBytes">The bytes that had been delivered when that packet was sent.</param>
-/// <param name="NewlyAckedBytes">The bytes this acknowledgement adds.</param>
-/// <param name="LostBytes">The bytes found to be lost with it.</param>
-/// <param name="RttUs">
-/// The shortest round trip among the packets it acknowledges, in microseconds; 0 when there is none.
-/// </param>
+/// <param name="LostBytes">The bytes declared lost since the previous sample.</param>
+/// <param name="RttUs">The minimum RTT of the acknowledged packets in microseconds, or 0 if unknown.</param>
 internal readonly record struct RateSample(
     double DeliveryRate,
     bool IsAppLimited,
@@ -25,8 +22,8 @@ internal readonly record struct RateSample(
 
 /// <summary>Measures how fast packets arrive (draft-cheng-iccrg-delivery-rate-estimation).</summary>
 /// <remarks>
-/// The rate is the bytes delivered between two packets by the longer of the times it took to send and to acknowledge
-/// them.
+/// The rate is the number of delivered bytes divided by the send interval or the acknowledgment interval, whichever is
+/// longer.
 /// </remarks>
 internal sealed class DeliveryRateEstimator
 {
@@ -38,8 +35,8 @@ internal sealed class DeliveryRateEstimator
     private long _sampleAckedBytes;
     private long _sampleMinRttUs;
 
-    /// <summary>Notes a packet as it leaves.</summary>
-    /// <param name="bytesInFlight">The bytes on the way before it.</param>
+    /// <summary>Captures the delivery state at the time a packet is sent.</summary>
+    /// <param name="bytesInFlight">The bytes in flight, excluding this packet.</param>
     public SentPacket OnPacketSent(long offset, int size, long bytesInFlight, Instant now)
     {
         if (bytesInFlight == 0)
@@ -59,7 +56,7 @@ internal sealed class DeliveryRateEstimator
     }
 
     /// <summary>
-    /// Nothing is there to be sent although more may be on the way: what is measured of these packets says little.
+    /// Records that the sender ran out of data, so that the next samples may underestimate the bandwidth.
     /// </summary>
     public void MarkAppLimited(long bytesInFlight) =>
         _appLimitedUntilDeliveredBytes = Math.Max(_deliveredBytes + bytesInFlight, 1);
@@ -78,9 +75,8 @@ internal sealed class DeliveryRateEstimator
         _deliveredBytes += packet.PayloadSize;
     }
 
-    /// <summary>Ends the sample of one acknowledgement.</summary>
-    /// <param name="lostBytes">The bytes found to be lost with it.</param>
-    /// <param name="minRttUs">The shortest round trip so far: a shorter interval says nothing.</param>
+    /// <summary>Completes the sample for one acknowledgment.</summary>
+    /// <param name="minRttUs">The minimum RTT. Shorter intervals are unreliable and produce no rate.</param>
     public RateSample GenerateRateSample(long lostBytes, long minRttUs, Instant now)
     {
         if (_sampleAckedBytes == 0)

@@ -4,33 +4,29 @@ using Ordo.Transfer.Core.Wire;
 
 namespace Ordo.Transfer.Core.Stream;
 
-/// <summary>The receiving end of a stream, as a machine: which pieces are new, and what is acknowledged when.</summary>
+/// <summary>The state machine that tracks the received ranges of a stream and schedules acknowledgments.</summary>
 /// <remarks>
-/// It holds no bytes of the stream. Replies to the sender travel on its acknowledgements until the sender says that it
-/// has taken them.
+/// It stores only offsets, not stream data. It repeats each reply in its acknowledgments until the sender confirms the
+/// reply.
 /// </remarks>
 internal sealed class StreamReceiver
 {
-    /// <summary>An acknowledgement goes out after this many packets, also when more are coming.</summary>
     private const int MaxPacketsPerAck = 16;
 
-    /// <summary>
-    /// Gaps of the stream that are remembered: each lost packet makes one, and no more packets are on the way.
-    /// </summary>
+    /// <summary>Each lost packet creates at most one gap, so the packet window limits the number of ranges.</summary>
     private const int MaxOutOfOrderRanges = PacketNumberSet.Capacity;
 
     /// <summary>
-    /// The bits and replies of one acknowledgement: with the rest, 1 232 bytes pass every link (RFC 8200, §5).
+    /// The space for the bitmap and replies. The whole datagram must fit in 1,232 bytes, which every IPv6 link supports
+    /// (RFC 8200, §5).
     /// </summary>
     private const int MaxAckBodySize = 1_100;
 
-    /// <summary>Replies go out together as long as they leave room for bits.</summary>
+    /// <summary>Limits the replies to leave space for the bitmap.</summary>
     private const int MaxReplyBytesPerAck = 600;
 
-    /// <summary>The longest wait of an acknowledgement for more packets.</summary>
     private static readonly TimeSpan MaxAckDelay = TimeSpan.FromMicroseconds(500);
 
-    /// <summary>Replies that were not taken go out again after this time.</summary>
     private static readonly TimeSpan ReplyRetransmitInterval = TimeSpan.FromMilliseconds(200);
 
     private readonly PacketNumberSet _receivedPackets = new();
@@ -48,32 +44,31 @@ internal sealed class StreamReceiver
     private Instant _replyRetransmitAt = Instant.DistantFuture;
 
     /// <summary>Begins a stream at offset 0.</summary>
-    /// <param name="window">How many bytes may be there that are not taken yet.</param>
+    /// <param name="window">The maximum number of bytes that may be buffered but not yet consumed.</param>
     public StreamReceiver(long window, Instant now) =>
         (_receiveWindow, _advertisedFlowControlLimit, LastReceivedAt) = (window, window, now);
 
-    /// <summary>The stream is there up to here, without a gap.</summary>
+    /// <summary>The offset before which every byte has arrived.</summary>
     public long ContiguousOffset { get; private set; }
 
-    /// <summary>The stream is taken up to here, so that its room is free.</summary>
+    /// <summary>The offset before which the data was consumed and its buffer space can be reused.</summary>
     public long ConsumedOffset { get; private set; }
 
-    /// <summary>When the sender was last heard of.</summary>
     public Instant LastReceivedAt { get; private set; }
 
     public long AckedReplyCount => _firstUnackedReplyIndex;
 
-    /// <summary>Whether the sender has taken all replies.</summary>
     public bool AreAllRepliesAcked => _unackedReplies.Count == 0;
 
     /// <summary>When an acknowledgement is due, if nothing else happens before.</summary>
     public Instant NextAckAt => Instant.Min(_ackDueAt, _replyRetransmitAt);
 
-    /// <summary>Takes in a packet.</summary>
+    /// <summary>Records a received packet and schedules its acknowledgment.</summary>
     /// <param name="duplicateBytes">
-    /// How many of its first bytes are there already; their room may belong to others by now.
+    /// The number of leading bytes that were already received. The caller must skip them, because their buffer space
+    /// may have been reused.
     /// </param>
-    /// <returns>Whether the rest of the piece is to be put at its place.</returns>
+    /// <returns>True if the caller must copy the remaining payload into the stream buffer.</returns>
     public bool HandlePacket(long number, in DataFrame frame, int size, Instant now, out int duplicateBytes)
     {
         duplicateBytes = (int)Math.Clamp(ContiguousOffset - frame.StreamOffset, 0, size);
@@ -103,8 +98,9 @@ internal sealed class StreamReceiver
         return isNew;
     }
 
-    /// <summary>The stream is taken up to here.</summary>
-    /// <param name="end">The place behind the last byte taken.</param>
+    /// <summary>
+    /// Advances the consumed offset, and schedules a window update once a quarter of the window is freed.
+    /// </summary>
     public void MarkConsumed(long end, Instant now)
     {
         ConsumedOffset = end;
@@ -120,7 +116,7 @@ internal sealed class StreamReceiver
         _ackDueAt = now;
     }
 
-    /// <summary>The acknowledgement to send now, if one is due.</summary>
+    /// <summary>Writes an acknowledgment if one is due.</summary>
     public bool TryWriteAck(Instant now, ByteWriter writer)
     {
         if (now < NextAckAt)

@@ -5,13 +5,12 @@ using Ordo.Transfer.Core.Wire;
 namespace Ordo.Transfer.Core.Stream;
 
 /// <summary>
-/// A packet that was sent, and what had been delivered then (draft-cheng-iccrg-delivery-rate-estimation, §3.1).
+/// A sent packet and the delivery state at that time (draft-cheng-iccrg-delivery-rate-estimation, §3.1).
 /// </summary>
-/// <param name="StreamOffset">The place of its piece in the stream.</param>
-/// <param name="PayloadSize">The bytes of the piece; 0 for a packet without.</param>
-/// <param name="LastDeliveryAt">When the last of them was acknowledged.</param>
-/// <param name="SampleIntervalStartedAt">When the newest packet that had been acknowledged by then was sent.</param>
-/// <param name="IsAppLimited">Whether the sender had too little to send then.</param>
+/// <param name="PayloadSize">The number of stream bytes, or 0 for a ping.</param>
+/// <param name="LastDeliveryAt">The time at which the count of delivered bytes was last updated.</param>
+/// <param name="SampleIntervalStartedAt">The send time of the newest acknowledged packet.</param>
+/// <param name="IsAppLimited">Whether the sender had run out of data.</param>
 internal readonly record struct SentPacket(
     long StreamOffset,
     int PayloadSize,
@@ -23,10 +22,8 @@ internal readonly record struct SentPacket(
 );
 
 /// <summary>A packet to be sent now.</summary>
-/// <param name="PacketNumber">Its number, which no other packet has: what is sent again is a new packet.</param>
+/// <param name="PacketNumber">A unique number. Retransmitted data gets a new packet number.</param>
 /// <param name="LeastUnackedPacketNumber">The receiver may forget packets below this number.</param>
-/// <param name="StreamOffset">The place of its piece in the stream.</param>
-/// <param name="AckImmediately">Whether the receiver is to answer at once.</param>
 internal readonly record struct OutgoingPacket(
     long PacketNumber,
     long LeastUnackedPacketNumber,
@@ -35,32 +32,27 @@ internal readonly record struct OutgoingPacket(
     bool AckImmediately
 );
 
-/// <summary>The sending end of a stream, as a machine: which piece leaves when, and which leaves again.</summary>
+/// <summary>The state machine that decides when each range of a stream is sent and retransmitted.</summary>
 /// <remarks>
-/// It holds no bytes, only places in the stream. Each packet has a number of its own, so that an acknowledgement never
-/// leaves open which copy of a piece it means (as in QUIC, RFC 9000, §12.3); losses are found by time, as in RACK (RFC
-/// 8985).
+/// It stores only offsets, not stream data. Packet numbers are never reused, so an acknowledgment identifies exactly
+/// one transmission, as in QUIC (RFC 9000, §12.3). Loss detection is time-based, as in RACK (RFC 8985).
 /// </remarks>
 internal sealed class StreamSender
 {
     /// <summary>
-    /// How many packets taken for lost stay in the window: a late acknowledgement shows how much the path reorders.
+    /// Packets declared lost stay tracked, because a late acknowledgment shows how much the path reorders.
     /// </summary>
     private const int MaxTrackedLostPackets = 2048;
 
-    /// <summary>Each unanswered probe doubles the wait for the next, this often at most.</summary>
+    /// <summary>The maximum number of times that the probe timeout doubles.</summary>
     private const int MaxProbeBackoffExponent = 5;
 
     private static readonly TimeSpan MaxProbeTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>
-    /// How often to ask for news when nothing is on the way: an acknowledgement that gave more room may be lost.
-    /// </summary>
+    /// <summary>The interval between pings while nothing is in flight. Pings recover lost window updates.</summary>
     private static readonly TimeSpan PingInterval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>
-    /// How far what leaves may fall behind its pace and still catch up: timers and threads wake up late.
-    /// </summary>
+    /// <summary>The delay that the sender may make up with a burst after its thread wakes up late.</summary>
     private static readonly TimeSpan MaxPacingLag = TimeSpan.FromMilliseconds(2);
 
     private readonly SentPacket[] _sentPackets = new SentPacket[PacketNumberSet.Capacity];
@@ -90,8 +82,8 @@ internal sealed class StreamSender
     private Instant _nextPingAt;
 
     /// <summary>Begins a stream at offset 0.</summary>
-    /// <param name="maxPayloadSize">How many bytes of the stream a datagram takes.</param>
-    /// <param name="maxData">How far the stream may go at first.</param>
+    /// <param name="maxPayloadSize">The maximum number of stream bytes per datagram.</param>
+    /// <param name="maxData">The initial flow control limit.</param>
     public StreamSender(int maxPayloadSize, long maxData, SeededRandom random, Instant now)
     {
         (_maxPayloadSize, _flowControlLimit) = (maxPayloadSize, maxData);
@@ -99,13 +91,11 @@ internal sealed class StreamSender
         (_nextPingAt, LastAckReceivedAt) = (now + PingInterval, now);
     }
 
-    /// <summary>The other side has the stream up to here, without a gap.</summary>
+    /// <summary>The offset before which the receiver has acknowledged every byte.</summary>
     public long AckedContiguousOffset { get; private set; }
 
-    /// <summary>When the other side was last heard of.</summary>
     public Instant LastAckReceivedAt { get; private set; }
 
-    /// <summary>How many bytes were sent again.</summary>
     public long RetransmittedBytes { get; private set; }
 
     public long SentPacketCount => _nextPacketNumber;
@@ -115,7 +105,7 @@ internal sealed class StreamSender
 
     public TimeSpan ProbeTimeout => TimeSpan.FromMicroseconds(_rttEstimator.ProbeTimeoutUs);
 
-    /// <summary>The congestion control, for those who watch.</summary>
+    /// <summary>The congestion controller, exposed for diagnostics.</summary>
     public BbrCongestionControl CongestionControl => _congestionControl;
 
     /// <summary>
@@ -132,9 +122,7 @@ internal sealed class StreamSender
         }
     }
 
-    /// <summary>
-    /// When to end a silence: what is on the way is not answered, or nothing is on the way and nothing can leave.
-    /// </summary>
+    /// <summary>The probe deadline if data is in flight, or the ping deadline if nothing can be sent.</summary>
     private Instant ProbeOrPingDeadline =>
         _bytesInFlight > 0 ? _probeTimeoutAt
         : HasDataToSend && HasFreePacketNumber ? Instant.DistantFuture
@@ -147,11 +135,12 @@ internal sealed class StreamSender
 
     public void SetBufferedEndOffset(long end) => _bufferedEndOffset = end;
 
-    /// <summary>Has a packet leave even without a piece of the stream, to tell which replies were taken.</summary>
+    /// <summary>Requests a packet even if no data is pending, in order to acknowledge replies.</summary>
     public void RequestPing() => _isPingPending = true;
 
-    /// <summary>Takes in an acknowledgement.</summary>
-    /// <returns>False when it speaks of what was never sent, so that it is none.</returns>
+    /// <summary>
+    /// Processes an acknowledgment. Returns false if it refers to data or packets that were never sent.
+    /// </summary>
     public bool OnAckReceived(in AckFrame ack, Instant now)
     {
         if (ack.LargestAckedPacketNumber >= _nextPacketNumber || ack.ContiguousOffset > _nextUnsentOffset)
@@ -219,7 +208,7 @@ internal sealed class StreamSender
         }
     }
 
-    /// <summary>The next packet to send, if one may leave now.</summary>
+    /// <summary>Gets the next packet if the pacing rate and the windows allow sending.</summary>
     public bool TryGetNextPacket(Instant now, out OutgoingPacket packet)
     {
         packet = default;
@@ -253,7 +242,7 @@ internal sealed class StreamSender
 
     private bool FitsInCongestionWindow(int size) => _bytesInFlight + size <= _congestionControl.CongestionWindow;
 
-    /// <summary>What leaves next: first what leaves again. Nothing of the stream when there is none.</summary>
+    /// <summary>Returns the next range, preferring retransmissions. The range is empty if no data is pending.</summary>
     private (long Offset, int Size) TakeNextRangeToSend()
     {
         while (_retransmitQueue.TryDequeue(out var lostRange))
@@ -355,7 +344,7 @@ internal sealed class StreamSender
         }
         else
         {
-            // It was late, not lost: what is taken for lost must be later than that from now on.
+            // The packet was declared lost but was only late. Widen the reordering window to tolerate this delay.
             var latenessUs = now.Microseconds - packet.SentAt.Microseconds - _rttEstimator.SmoothedRttUs;
             _reorderWindowUs = Math.Clamp(
                 latenessUs + (latenessUs / 4),
@@ -368,9 +357,7 @@ internal sealed class StreamSender
         _deliveryRateEstimator.OnPacketAcked(packet, now);
     }
 
-    /// <summary>
-    /// Takes packets for lost that were sent before one that has arrived, and have had the time to arrive themselves.
-    /// </summary>
+    /// <summary>Declares a packet lost if a later packet was acknowledged and its loss delay has elapsed.</summary>
     private void DetectLostPackets(Instant now)
     {
         _lossDetectionAt = Instant.DistantFuture;
@@ -410,7 +397,7 @@ internal sealed class StreamSender
     }
 
     /// <summary>
-    /// Nothing was heard for long: the oldest piece leaves again, and its answer tells of all others.
+    /// Queues the oldest packet's data as a probe. Its acknowledgment reveals which other packets were lost.
     /// </summary>
     private void QueueOldestPacketForRetransmit()
     {
@@ -421,9 +408,7 @@ internal sealed class StreamSender
         }
     }
 
-    /// <summary>
-    /// Begins the window anew when all its numbers are used and nothing is heard: nothing could leave otherwise.
-    /// </summary>
+    /// <summary>Resets an exhausted packet window after a timeout. Otherwise, not even a probe could be sent.</summary>
     private void DeclareAllPacketsLost()
     {
         for (

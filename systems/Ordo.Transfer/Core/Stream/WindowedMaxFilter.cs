@@ -1,16 +1,16 @@
 namespace Ordo.Transfer.Core.Stream;
 
-/// <summary>The largest of the values of the last rounds.</summary>
-/// <param name="rounds">How many rounds a value counts.</param>
+/// <summary>Tracks the maximum value in a sliding window of rounds.</summary>
+/// <param name="rounds">The length of the window.</param>
 internal sealed class WindowedMaxFilter(int rounds)
 {
     private readonly double[] _maxByRound = new double[rounds];
     private long _currentRound;
 
-    /// <summary>The largest of the values; 0 when there are none.</summary>
+    /// <summary>The maximum, or 0 if the window is empty.</summary>
     public double Max { get; private set; }
 
-    /// <summary>Adds a value of a round, which is not before that of any earlier call.</summary>
+    /// <summary>Adds a sample. Round numbers must not decrease.</summary>
     public void Add(long round, double value)
     {
         if (round != _currentRound)
@@ -23,7 +23,7 @@ internal sealed class WindowedMaxFilter(int rounds)
         Max = Math.Max(Max, value);
     }
 
-    /// <summary>Empties the places of the rounds since the last value.</summary>
+    /// <summary>Clears the slots of expired rounds and recomputes the maximum.</summary>
     private void AdvanceToRound(long round)
     {
         for (

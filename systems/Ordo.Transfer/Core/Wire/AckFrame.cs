@@ -3,44 +3,37 @@ using Ordo.Primitives;
 
 namespace Ordo.Transfer.Core.Wire;
 
-/// <summary>
-/// What the receiver says of the stream: which packets came, how far the stream is whole, how far it may go.
-/// </summary>
+/// <summary>An acknowledgment with the received packet numbers, the flow control limit and pending replies.</summary>
 internal ref struct AckFrame
 {
     /// <summary>The highest packet number that has arrived.</summary>
     public long LargestAckedPacketNumber { get; set; }
 
-    /// <summary>How long the acknowledgement of it was held back, in microseconds.</summary>
+    /// <summary>The time in microseconds between receiving that packet and sending this acknowledgment.</summary>
     public long AckDelayUs { get; set; }
 
-    /// <summary>The stream is there up to this offset, without a gap.</summary>
+    /// <summary>The offset before which every byte has arrived.</summary>
     public long ContiguousOffset { get; set; }
 
-    /// <summary>The stream may go up to this offset.</summary>
+    /// <summary>The offset up to which the sender may send.</summary>
     public long FlowControlLimit { get; set; }
 
     /// <summary>The packet number of the first bit, a multiple of <see cref="PacketNumberSet.BitsPerWord"/>.</summary>
     public long BitmapFirstPacketNumber { get; set; }
 
-    /// <summary>
-    /// One bit for each packet from <see cref="BitmapFirstPacketNumber"/>, 1 if it has arrived; whole words of 8 bytes, little-endian.
-    /// </summary>
+    /// <summary>One bit per packet, set if the packet has arrived. The bits form little-endian 64-bit words.</summary>
     public ReadOnlySpan<byte> ReceivedBitmap { get; set; }
 
-    /// <summary>The place of the first of <see cref="EncodedReplies"/> among all replies.</summary>
+    /// <summary>The index within the session of the first reply in <see cref="EncodedReplies"/>.</summary>
     public long FirstReplyIndex { get; set; }
 
-    /// <summary>Replies, each with its length before it.</summary>
+    /// <summary>A sequence of length-prefixed replies.</summary>
     public ReadOnlySpan<byte> EncodedReplies { get; set; }
 
-    /// <summary>The bits of 64 packets.</summary>
-    /// <param name="index">Which word of <see cref="ReceivedBitmap"/>, from 0.</param>
     public readonly ulong GetBitmapWord(int index) =>
         BinaryPrimitives.ReadUInt64LittleEndian(ReceivedBitmap[(index * sizeof(ulong))..]);
 
-    /// <summary>Reads a frame from a whole payload.</summary>
-    /// <returns>False when it is none.</returns>
+    /// <summary>Parses a datagram body. Returns false if it is malformed.</summary>
     public static bool TryRead(ReadOnlySpan<byte> payload, out AckFrame frame)
     {
         var reader = new ByteReader(payload);

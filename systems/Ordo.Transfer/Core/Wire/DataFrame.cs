@@ -3,12 +3,11 @@ using Ordo.Primitives;
 namespace Ordo.Transfer.Core.Wire;
 
 /// <summary>
-/// A piece of the stream; an empty one only asks for an acknowledgement, or tells what the sender has taken.
+/// Describes a range of stream data. A frame without data is a ping, which can also acknowledge replies.
 /// </summary>
 /// <param name="LeastUnackedPacketNumber">The receiver may forget packets below this number.</param>
-/// <param name="AckedReplyCount">How many replies the sender has taken.</param>
-/// <param name="AckImmediately">Whether the receiver is to answer at once, since the sender waits.</param>
-/// <param name="StreamOffset">The place of the piece in the stream.</param>
+/// <param name="AckedReplyCount">The number of replies that the sender has received.</param>
+/// <param name="AckImmediately">Whether the sender is idle or blocked and needs an immediate acknowledgment.</param>
 internal readonly record struct DataFrame(
     long LeastUnackedPacketNumber,
     long AckedReplyCount,
@@ -16,11 +15,10 @@ internal readonly record struct DataFrame(
     long StreamOffset
 )
 {
-    /// <summary>The longest head: one byte, and three numbers of at most 10 bytes.</summary>
+    /// <summary>One flag byte plus three variable-length integers of up to 10 bytes.</summary>
     public const int MaxHeaderSize = 1 + (3 * 10);
 
-    /// <summary>Reads the head of a frame.</summary>
-    /// <returns>False when it is none.</returns>
+    /// <summary>Splits a datagram body into the header and the stream data. Returns false if it is malformed.</summary>
     public static bool TryRead(ReadOnlySpan<byte> payload, out DataFrame frame, out ReadOnlySpan<byte> data)
     {
         var reader = new ByteReader(payload);
@@ -39,7 +37,7 @@ internal readonly record struct DataFrame(
             && frame.StreamOffset <= long.MaxValue - data.Length;
     }
 
-    /// <summary>Writes the head; the piece goes behind it.</summary>
+    /// <summary>Writes the header. The caller appends the stream data.</summary>
     public void WriteHeader(ByteWriter writer)
     {
         writer.WriteBool(AckImmediately);

@@ -3,52 +3,53 @@ using Ordo.Primitives;
 
 namespace Ordo.Transfer.Core.Wire;
 
-/// <summary>The first byte of a datagram of the fast mode; those of the classic protocol begin with a letter.</summary>
+/// <summary>
+/// The first byte of a fast-mode datagram. Stop-and-wait messages start with an ASCII letter instead.
+/// </summary>
 internal enum DatagramKind : byte
 {
     /// <summary>A sender asks for a session.</summary>
     Handshake = 0xC1,
 
-    /// <summary>The receiver gives one.</summary>
+    /// <summary>The receiver accepts a handshake.</summary>
     Accept = 0xC2,
 
-    /// <summary>The receiver gives none, and says why.</summary>
+    /// <summary>The receiver rejects a handshake and gives a reason.</summary>
     Reject = 0xC3,
 
-    /// <summary>A piece of the sender's stream.</summary>
+    /// <summary>Contains a <see cref="DataFrame"/>.</summary>
     Data = 0xC4,
 
-    /// <summary>What of it has arrived.</summary>
+    /// <summary>Contains an <see cref="AckFrame"/>.</summary>
     Ack = 0xC5,
 
-    /// <summary>The receiver knows no such session: it was started anew, or has given the session up.</summary>
+    /// <summary>The session does not exist, for example because it expired or the receiver restarted.</summary>
     UnknownSession = 0xC6,
 
-    /// <summary>The sender was stopped, and does not go on with this session.</summary>
+    /// <summary>The sender was canceled and is closing the session.</summary>
     Close = 0xC7,
 }
 
-/// <summary>The head of every datagram of the fast mode.</summary>
+/// <summary>The header of every fast-mode datagram.</summary>
 /// <remarks>
-/// It is little-endian: kind (1 byte), CRC-32C of everything else (4), session (8), packet number (8). UDP's own
-/// checksum misses one damaged datagram in 65 536 and may be absent.
+/// The little-endian fields are the kind (1 byte), a CRC-32C of the rest of the datagram (4), the session ID (8) and
+/// the packet number (8). The CRC is needed because the UDP checksum is optional and misses one in 65,536 corrupt
+/// datagrams.
 /// </remarks>
-/// <param name="SessionId">Which session it belongs to; 0 before there is one.</param>
+/// <param name="SessionId">The session ID, or 0 before the receiver has assigned one.</param>
 internal readonly record struct DatagramHeader(DatagramKind Kind, ulong SessionId, ulong PacketNumber)
 {
-    /// <summary>The bytes of the head.</summary>
     public const int EncodedSize = 21;
 
     private const int CrcOffset = 1;
     private const int SessionIdOffset = 5;
     private const int PacketNumberOffset = 13;
 
-    /// <summary>Whether these bytes could be one: everything that begins otherwise is the classic protocol's.</summary>
+    /// <summary>Checks whether the first byte is a <see cref="DatagramKind"/>.</summary>
     public static bool IsFastMode(ReadOnlySpan<byte> datagram) =>
         datagram is [>= (byte)DatagramKind.Handshake and <= (byte)DatagramKind.Close, ..];
 
-    /// <summary>Reads the head.</summary>
-    /// <returns>False when it is none, or the datagram was damaged.</returns>
+    /// <summary>Parses the header. Returns false if it is malformed or the checksum does not match.</summary>
     public static bool TryRead(ReadOnlySpan<byte> datagram, out DatagramHeader header)
     {
         header = default;
@@ -69,7 +70,7 @@ internal readonly record struct DatagramHeader(DatagramKind Kind, ulong SessionI
         return true;
     }
 
-    /// <summary>Writes the head but for its checksum.</summary>
+    /// <summary>Writes all header fields except the checksum.</summary>
     public void Write(Span<byte> datagram)
     {
         datagram[0] = (byte)Kind;
@@ -77,11 +78,11 @@ internal readonly record struct DatagramHeader(DatagramKind Kind, ulong SessionI
         BinaryPrimitives.WriteUInt64LittleEndian(datagram[PacketNumberOffset..], PacketNumber);
     }
 
-    /// <summary>Completes a datagram, when everything else is written.</summary>
+    /// <summary>Writes the checksum. Call this last, after encryption.</summary>
     public static void WriteCrc(Span<byte> datagram) =>
         BinaryPrimitives.WriteUInt32LittleEndian(datagram[CrcOffset..], ComputeCrc(datagram));
 
-    /// <summary>Sets the checksum of a copy to 0, for those who sign a head before it is complete.</summary>
+    /// <summary>Zeroes the checksum in a copy of the header that is used as associated data for encryption.</summary>
     public static void ClearCrc(Span<byte> header) => header[CrcOffset..SessionIdOffset].Clear();
 
     private static uint ComputeCrc(ReadOnlySpan<byte> datagram) =>

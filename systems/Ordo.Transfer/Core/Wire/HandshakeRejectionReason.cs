@@ -1,17 +1,17 @@
 namespace Ordo.Transfer.Core.Wire;
 
-/// <summary>Why a receiver gives no session; it stands as one byte behind the sender's nonce.</summary>
+/// <summary>The reason code that follows the sender's nonce in a rejection.</summary>
 internal enum HandshakeRejectionReason : byte
 {
-    /// <summary>It has as many sessions, or as little memory, as it may: ask again later.</summary>
+    /// <summary>The receiver has reached its session or memory limit. The sender may retry.</summary>
     Busy = 1,
 
-    /// <summary>It speaks another version of the protocol.</summary>
+    /// <summary>The receiver uses a different protocol version.</summary>
     VersionMismatch = 2,
 
-    /// <summary>It takes files only from those who have its key.</summary>
+    /// <summary>The receiver requires encryption, but the sender has no key.</summary>
     KeyRequired = 3,
 
-    /// <summary>It has no key, or another one.</summary>
+    /// <summary>The receiver has a different key or no key.</summary>
     KeyMismatch = 4,
 }

@@ -1,21 +1,18 @@
 namespace Ordo.Transfer.Core.Wire;
 
-/// <summary>A sender asks for a session.</summary>
+/// <summary>A sender's request for a session.</summary>
 /// <remarks>
-/// It has a nonce, one byte of flags, and a body (sealed when there is a key) that is the version of the protocol and
-/// zeros. It is padded to the size of datagram that it tries: the answer shows that this size passes, and is always
-/// shorter than what was asked.
+/// The request contains a nonce, an encryption flag and a body. The body is the protocol version, padded with zeros to
+/// the datagram size being probed. A response proves that the path supports that size.
 /// </remarks>
-/// <param name="Nonce">The sender's part of the session's nonces; the same in all its tries.</param>
+/// <param name="Nonce">The sender's nonce, which stays the same across retries.</param>
 internal readonly record struct HandshakeRequest(Nonce Nonce, bool IsEncrypted)
 {
-    /// <summary>The version of the protocol.</summary>
     public const byte ProtocolVersion = 3;
 
-    /// <summary>Shorter ones get no answer, so that nobody gets more bytes than were sent in his name.</summary>
+    /// <summary>Shorter requests are ignored, so that a forged source address cannot amplify traffic.</summary>
     public const int MinDatagramSize = 512;
 
-    /// <summary>Where the body begins.</summary>
     public const int BodyOffset = DatagramHeader.EncodedSize + Nonce.Size + 1;
 
     public static bool TryRead(ReadOnlySpan<byte> datagram, out HandshakeRequest handshake)

@@ -2,12 +2,11 @@ using Ordo.Primitives;
 
 namespace Ordo.Transfer.Core.Wire;
 
-/// <summary>The receiver gives a session. Before the body stand, never sealed, both nonces.</summary>
-/// <param name="AcceptedDatagramSize">The size of the datagram that asked: this size passes.</param>
-/// <param name="ReceiveWindow">How many bytes of the stream may be on the way or wait at the receiver.</param>
+/// <summary>The body of an Accept datagram. Both nonces precede it and are never encrypted.</summary>
+/// <param name="AcceptedDatagramSize">The size of the handshake request that arrived.</param>
+/// <param name="ReceiveWindow">The maximum number of stream bytes in flight or buffered at the receiver.</param>
 internal readonly record struct HandshakeResponse(int AcceptedDatagramSize, long ReceiveWindow)
 {
-    /// <summary>Where the body begins.</summary>
     public const int BodyOffset = DatagramHeader.EncodedSize + (2 * Nonce.Size);
 
     public static bool TryRead(ReadOnlySpan<byte> body, out HandshakeResponse response)

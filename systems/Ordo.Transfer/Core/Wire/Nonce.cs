@@ -2,10 +2,9 @@ using System.Buffers.Binary;
 
 namespace Ordo.Transfer.Core.Wire;
 
-/// <summary>16 bytes that are never used twice: what one side adds so that a session is like no other.</summary>
+/// <summary>A random 16-byte value that each side contributes to make the session keys unique.</summary>
 internal readonly record struct Nonce(UInt128 Value)
 {
-    /// <summary>Its bytes.</summary>
     public const int Size = 16;
 
     public static Nonce Read(ReadOnlySpan<byte> bytes) => new(BinaryPrimitives.ReadUInt128LittleEndian(bytes));

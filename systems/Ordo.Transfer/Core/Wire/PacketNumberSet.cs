@@ -2,32 +2,27 @@ using System.Numerics;
 
 namespace Ordo.Transfer.Core.Wire;
 
-/// <summary>
-/// A set of packet numbers within a moving window, one bit for each: what is on the way, what has arrived.
-/// </summary>
+/// <summary>A circular bitmap of the packet numbers in a sliding window.</summary>
 internal sealed class PacketNumberSet
 {
     /// <summary>
-    /// The numbers of a window: 12 MB in datagrams of 1 472 bytes, which is 120 MB/s at a round trip of 100 ms.
+    /// The window size in packets. With 1,472-byte datagrams, it allows 120 MB/s at an RTT of 100 ms.
     /// </summary>
-    /// <remarks>An acknowledgement has a bit for each, 1 KB at most, and fits in the smallest datagram.</remarks>
+    /// <remarks>The bitmap needs 1 KiB, so it fits in an acknowledgment of the smallest datagram size.</remarks>
     public const int Capacity = 8192;
 
     public const int BitsPerWord = 64;
 
-    /// <summary>
-    /// How many numbers there may be from the first to the last: then no word holds bits of both ends of the window.
-    /// </summary>
+    /// <summary>One word stays unused, so that the two ends of the window never share a word.</summary>
     public const int UsableCapacity = Capacity - BitsPerWord;
 
     private const int WordCount = Capacity / BitsPerWord;
 
     private readonly ulong[] _words = new ulong[WordCount];
 
-    /// <summary>The word of bits that <paramref name="number"/> is in.</summary>
+    /// <summary>Returns the word that contains the bit for <paramref name="number"/>.</summary>
     public ulong GetWord(long number) => _words[(number / BitsPerWord) % WordCount];
 
-    /// <summary>Whether <paramref name="number"/> is in the set.</summary>
     public bool Contains(long number) => (GetWord(number) >> (int)(number % BitsPerWord) & 1) != 0;
 
     public void Add(long number) => _words[(number / BitsPerWord) % WordCount] |= 1UL << (int)(number % BitsPerWord);
@@ -35,7 +30,7 @@ internal sealed class PacketNumberSet
     public void Remove(long number) =>
         _words[(number / BitsPerWord) % WordCount] &= ~(1UL << (int)(number % BitsPerWord));
 
-    /// <summary>Takes all numbers out from <paramref name="from"/> to before <paramref name="to"/>.</summary>
+    /// <summary>Removes the numbers in the half-open range [from, to).</summary>
     public void RemoveRange(long from, long to)
     {
         for (var number = from; number < to; )
@@ -47,9 +42,7 @@ internal sealed class PacketNumberSet
         }
     }
 
-    /// <summary>
-    /// The first number of the set from <paramref name="from"/> on; <paramref name="to"/> when none is before that.
-    /// </summary>
+    /// <summary>Returns the first number of the set in [from, to), or <paramref name="to"/> if none is found.</summary>
     public long FindFirst(long from, long to)
     {
         while (from < to)

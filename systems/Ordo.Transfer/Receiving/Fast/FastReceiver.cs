@@ -8,20 +8,20 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Receiving.Fast;
 
-/// <summary>All sessions of the fast mode on one port.</summary>
+/// <summary>Manages all fast-mode sessions on one socket.</summary>
 /// <remarks>
-/// Addresses can be forged: until a sender has shown that he hears the answers, he gets no more bytes than came in his
-/// name.
+/// Source addresses can be forged. To prevent amplification attacks, responses are no larger than requests until the
+/// sender proves that it receives them.
 /// </remarks>
 internal sealed class FastReceiver : IDisposable
 {
-    /// <summary>A sender that is there asks for news four times a second.</summary>
+    /// <summary>A live sender pings four times per second, so this much silence suggests that it has exited.</summary>
     private static readonly TimeSpan SupersededSessionTimeout = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan FinishedSessionLingerTime = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// How often to look whether the threads of ended sessions have ended, too: their memory is free for others then.
+    /// How often to check whether the workers of closed sessions have exited, so that their memory can be reused.
     /// </summary>
     private static readonly TimeSpan ReapInterval = TimeSpan.FromMilliseconds(50);
 
@@ -47,13 +47,11 @@ internal sealed class FastReceiver : IDisposable
             options.TotalReceiveWindowBytes
         );
 
-    /// <summary>How many sessions there are, greetings included.</summary>
     public int SessionCountIncludingHalfOpen => _establishedSessionsById.Count + _halfOpenSessions.Count;
 
-    /// <summary>How many senders are served; those who have only greeted do not count.</summary>
     public int EstablishedSessionCount => _establishedSessionsById.Count;
 
-    /// <summary>The memory that no session has.</summary>
+    /// <summary>The buffer memory that is available for new sessions.</summary>
     public long UnreservedWindowBytes { get; private set; }
 
     /// <summary>When <see cref="Tick"/> is due.</summary>
@@ -71,7 +69,7 @@ internal sealed class FastReceiver : IDisposable
         }
     }
 
-    /// <returns>Whether it goes on with this peer, whose classic session is then forgotten.</returns>
+    /// <returns>True if the peer is switching to fast mode, so that its stop-and-wait session can be dropped.</returns>
     public bool HandleDatagram(Instant now, PeerEndPoint from, ReadOnlySpan<byte> datagram)
     {
         if (!DatagramHeader.TryRead(datagram, out var header))
@@ -131,7 +129,7 @@ internal sealed class FastReceiver : IDisposable
         if (_closingSessions.Count > 0)
         {
             _reporter.Warn(
-                $"the disk is slow: {_closingSessions.Count} transfers that were being written are not waited for."
+                $"Timed out waiting for the disk writes of {_closingSessions.Count} transfers. Shutting down anyway."
             );
         }
     }
@@ -154,7 +152,7 @@ internal sealed class FastReceiver : IDisposable
                 handshake.Nonce.Write(body);
                 body[^1] = (byte)rejection;
                 SendControlDatagram(DatagramKind.Reject, 0, from, body);
-                return rejection == HandshakeRejectionReason.Busy; // It waits here, and greets again.
+                return rejection == HandshakeRejectionReason.Busy; // The sender will retry the handshake.
             }
 
             parameters = CreateSessionParameters(now, from, handshake.Nonce);
@@ -237,14 +235,12 @@ internal sealed class FastReceiver : IDisposable
         }
     }
 
-    /// <summary>
-    /// Whether a session may begin in earnest: many may have been greeted before the first of them took its memory.
-    /// </summary>
+    /// <summary>Checks the limits again before establishing a session, because handshakes reserve no memory.</summary>
     private bool HasCapacityFor(FastSessionParameters parameters) =>
         !IsSessionLimitReached && parameters.ReceiveWindow <= UnreservedWindowBytes;
 
     /// <summary>
-    /// Whether a datagram is of one who has heard the answer to his greeting: he knows its number, and the key if any.
+    /// Checks that a datagram was encrypted with the session key. Without a key, this always succeeds.
     /// </summary>
     private bool IsAuthenticDatagram(
         FastSessionParameters parameters,
@@ -270,7 +266,7 @@ internal sealed class FastReceiver : IDisposable
         return session;
     }
 
-    /// <summary>Classic sessions do not count: anybody can begin those in another's name.</summary>
+    /// <summary>Stop-and-wait sessions do not count, because forged datagrams can create them.</summary>
     private bool IsSessionLimitReached => EstablishedSessionCount >= _options.MaxSessions;
 
     private int ComputeNewSessionReceiveWindow() => FastReceiverOptions.ComputeReceiveWindow(UnreservedWindowBytes);
@@ -282,7 +278,8 @@ internal sealed class FastReceiver : IDisposable
                 + (session.HasProcessedEndOfSession ? FinishedSessionLingerTime : _options.IdleTimeout);
 
     /// <summary>
-    /// Whether a silent sender was started anew, as a later session from its address shows; if not, it greets again.
+    /// Checks whether an idle session has a newer, more recently active session from the same IP address, which
+    /// suggests a restart. If this guess is wrong, the sender only has to repeat its handshake.
     /// </summary>
     private bool IsSessionSuperseded(FastReceiverSession session, Instant now) =>
         now - session.LastReceivedAt > SupersededSessionTimeout
@@ -297,7 +294,9 @@ internal sealed class FastReceiver : IDisposable
         if (timedOut)
         {
             _reporter.Warn(
-                $"{session.Parameters.SenderEndPoint.FormatAddress()}:{session.Parameters.SenderEndPoint.Port} says nothing any more; what has come of its files is kept for when it comes back."
+                "Session timed out for "
+                    + $"{session.Parameters.SenderEndPoint.FormatAddress()}:{session.Parameters.SenderEndPoint.Port}. "
+                    + "Resumable partial files are kept."
             );
         }
 
@@ -308,8 +307,8 @@ internal sealed class FastReceiver : IDisposable
         _nextReapAt = Instant.DistantPast;
     }
 
-    /// <summary>Releases the ended sessions whose threads have ended.</summary>
-    /// <param name="timeout">How long to wait for all of them together.</param>
+    /// <summary>Disposes of the closed sessions whose workers have exited.</summary>
+    /// <param name="timeout">The total time to wait for the workers.</param>
     private void ReapClosedSessions(TimeSpan timeout)
     {
         var deadline = MonotonicClock.Now + timeout;

@@ -2,27 +2,26 @@ using Ordo.Transfer.Keys;
 
 namespace Ordo.Transfer.Receiving.Fast;
 
-/// <summary>How files are received in the fast mode.</summary>
 internal sealed record FastReceiverOptions
 {
     /// <summary>
-    /// The least memory a session is given: a few round trips of an ordinary link. With less left no more are begun.
+    /// The smallest buffer of a session, in bytes. New sessions are rejected if less memory is available.
     /// </summary>
     public const int MinReceiveWindow = 256 << 10;
 
-    /// <summary>The most memory of one session: at a round trip of 100 ms this is 160 MB/s.</summary>
+    /// <summary>The largest buffer of a session, in bytes. It is enough for 160 MB/s at an RTT of 100 ms.</summary>
     public const int MaxReceiveWindow = 16 << 20;
 
-    /// <summary>The key that both sides have; null when there is none.</summary>
+    /// <summary>The pre-shared key, or null to disable encryption.</summary>
     public PreSharedKey? EncryptionKey { get; init; }
 
-    /// <summary>How many sessions there may be at once, with those of the classic protocol.</summary>
+    /// <summary>The maximum number of established fast-mode sessions.</summary>
     public int MaxSessions { get; init; } = 64;
 
     /// <summary>The memory of all sessions together, in bytes.</summary>
     public int TotalReceiveWindowBytes { get; init; } = 64 << 20;
 
-    /// <summary>For how many sessions at once the memory is enough.</summary>
+    /// <summary>The number of concurrent sessions that fit in <see cref="TotalReceiveWindowBytes"/>.</summary>
     public int MaxSessionsByMemory
     {
         get
@@ -42,15 +41,16 @@ internal sealed record FastReceiverOptions
     }
 
     /// <summary>
-    /// How long to wait at the end for files that are being stored, so that the program mostly ends within 5 s.
+    /// How long shutdown waits for file writes. The default normally lets the process exit within 5 seconds.
     /// </summary>
     public TimeSpan ShutdownTimeout { get; init; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>After how long a session whose sender says nothing is given up.</summary>
+    /// <summary>A session is closed after this long without a packet from its sender.</summary>
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// The memory for one more session: a quarter of what is left, and the least one as long as there is that.
+    /// Returns a quarter of the available memory, clamped to the window limits. The result never exceeds the available
+    /// memory.
     /// </summary>
     public static int ComputeReceiveWindow(long availableMemory) =>
         (int)

@@ -9,18 +9,16 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Receiving.Fast;
 
-/// <summary>One sender's session: the machine, the stream, and the thread that makes files of it.</summary>
+/// <summary>An established session, with its state machine, stream buffer and file worker thread.</summary>
 /// <remarks>
-/// It begins with the first piece, which only somebody sends who has heard the answer to his greeting.
+/// The first data packet establishes the session. It proves that the sender received the handshake response.
 /// </remarks>
 internal sealed class FastReceiverSession : IDisposable
 {
-    /// <summary>No sender comes so far; what is added to a number below it stays a number.</summary>
+    /// <summary>Higher packet numbers are ignored to prevent arithmetic overflow.</summary>
     private const ulong MaxPacketNumber = 1UL << 62;
 
-    /// <summary>
-    /// Replies that the sender has not taken: our senders offer 64 files ahead, and get one or two for each.
-    /// </summary>
+    /// <summary>Bounds the reply queue. A sender offers 64 files ahead and gets one or two replies for each.</summary>
     private const int MaxUnackedReplies = 1024;
 
     private readonly UdpSocket _udpSocket;
@@ -38,7 +36,7 @@ internal sealed class FastReceiverSession : IDisposable
     private long _consumedOffsetAtLastWake;
     private long _ackedReplyCount;
 
-    /// <summary>Begins a session, with its thread.</summary>
+    /// <summary>Creates a session and starts its file worker thread.</summary>
     public FastReceiverSession(
         UdpSocket port,
         Inbox inbox,
@@ -78,17 +76,15 @@ internal sealed class FastReceiverSession : IDisposable
 
     public FastSessionParameters Parameters { get; }
 
-    /// <summary>When the sender was last heard of.</summary>
     public Instant LastReceivedAt => _streamReceiver.LastReceivedAt;
 
-    /// <summary>Whether all is done and the sender knows it, or the session makes no sense any more.</summary>
+    /// <summary>Whether the sender has acknowledged the end of the session, or the file worker has failed.</summary>
     public bool CanClose =>
         _fileWorker.IsFaulted
         || (HasProcessedEndOfSession && _outgoingReplies.IsEmpty && _streamReceiver.AreAllRepliesAcked);
 
     public Instant NextAckAt => _streamReceiver.NextAckAt;
 
-    /// <summary>Whether everything is done on this side.</summary>
     public bool HasProcessedEndOfSession { get; private set; }
 
     public void HandleDatagram(ReadOnlySpan<byte> datagram, DatagramHeader header, Span<byte> buffer, Instant now)
@@ -114,12 +110,13 @@ internal sealed class FastReceiverSession : IDisposable
         }
     }
 
-    /// <summary>Whether a datagram is the sender's farewell.</summary>
     public bool IsValidCloseDatagram(ReadOnlySpan<byte> datagram, DatagramHeader header, Span<byte> buffer) =>
         _inboundCipher.TryDecrypt(datagram, DatagramHeader.EncodedSize, header.PacketNumber, buffer, out var body)
         && body.IsEmpty;
 
-    /// <summary>Does what has gathered: gives the thread what has come, sends what is due.</summary>
+    /// <summary>
+    /// Passes new data to the file worker, collects its replies, and sends an acknowledgment if one is due.
+    /// </summary>
     public void SyncFileWorkerAndSendDueAck(Instant now)
     {
         if (_streamBuffer.EndOffset < _streamReceiver.ContiguousOffset)
@@ -147,10 +144,7 @@ internal sealed class FastReceiverSession : IDisposable
         }
     }
 
-    /// <summary>
-    /// Ends it; what has come of files that can be resumed stays. The thread of the files ends by itself, perhaps
-    /// later.
-    /// </summary>
+    /// <summary>Signals the file worker to stop, without waiting for it. Resumable partial files are kept.</summary>
     public void Close()
     {
         if (!_isClosed)
@@ -159,12 +153,12 @@ internal sealed class FastReceiverSession : IDisposable
             _streamBuffer.Close();
             _partialFileLocks.WakeAllWaiters();
 
-            // Whatever the thread of the files still replies, it does not wait for.
+            // Unblock the worker, because its replies will no longer be acknowledged.
             _unackedReplySemaphore.Release(MaxUnackedReplies);
         }
     }
 
-    /// <summary>Whether the thread of the files has ended, so that the session can be disposed of.</summary>
+    /// <summary>Waits for the file worker to exit. Dispose of the session only after this returns true.</summary>
     public bool WaitForFileWorkerThread(TimeSpan timeout) => _fileWorkerThread.Join(timeout);
 
     public void Dispose()
@@ -174,7 +168,7 @@ internal sealed class FastReceiverSession : IDisposable
         _unackedReplySemaphore.Dispose();
     }
 
-    /// <summary>Called by the thread of the files, which waits here for a sender that takes no replies.</summary>
+    /// <summary>Queues a reply from the worker thread. Blocks while too many replies are unacknowledged.</summary>
     private void EnqueueReply(FileReply reply)
     {
         _unackedReplySemaphore.Wait();
@@ -183,7 +177,7 @@ internal sealed class FastReceiverSession : IDisposable
     }
 
     /// <summary>
-    /// Called by the thread of the files: a sender without room waits for the loop to tell him of more.
+    /// Wakes the event loop from the worker thread, because the sender may be waiting for a window update.
     /// </summary>
     private void OnStreamConsumed(long consumedOffset)
     {
@@ -194,7 +188,9 @@ internal sealed class FastReceiverSession : IDisposable
         }
     }
 
-    /// <summary>Of a session that is closed nobody waits for news, and the port may be gone.</summary>
+    /// <summary>
+    /// Wakes the event loop unless the session is closed, in which case the socket may already be disposed.
+    /// </summary>
     private void WakeEventLoop()
     {
         if (!_isClosed)

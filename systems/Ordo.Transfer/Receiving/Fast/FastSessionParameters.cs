@@ -6,17 +6,15 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Receiving.Fast;
 
-/// <summary>
-/// All that is kept of a sender from its greeting until its first piece: little, since anybody can greet.
-/// </summary>
+/// <summary>The state created by a handshake. It is small because handshakes can be forged.</summary>
 internal sealed class FastSessionParameters
 {
     private ulong _nextPacketNumber;
 
-    /// <summary>Its number, which nobody guesses.</summary>
+    /// <summary>A random ID that an off-path attacker cannot guess.</summary>
     public required ulong SessionId { get; init; }
 
-    /// <summary>The how manieth of the port it is.</summary>
+    /// <summary>A counter that orders the receiver's sessions by creation.</summary>
     public required long SessionOrdinal { get; init; }
 
     public required Instant CreatedAt { get; init; }
@@ -25,21 +23,17 @@ internal sealed class FastSessionParameters
 
     public required Nonce SenderNonce { get; init; }
 
-    /// <summary>The nonce of this side.</summary>
     public required Nonce ReceiverNonce { get; init; }
 
-    /// <summary>The key of both; null when there is none.</summary>
+    /// <summary>The pre-shared key, or null to disable encryption.</summary>
     public PreSharedKey? EncryptionKey { get; init; }
 
-    /// <summary>How many bytes of the stream it holds.</summary>
+    /// <summary>The size of the stream buffer in bytes.</summary>
     public required int ReceiveWindow { get; init; }
 
-    /// <summary>
-    /// The number of the next packet to the sender: no two have the same, or they would be sealed alike.
-    /// </summary>
+    /// <summary>Returns the next outgoing packet number. It is also the GCM nonce and must never repeat.</summary>
     public ulong AllocatePacketNumber() => _nextPacketNumber++;
 
-    /// <summary>Answers a greeting.</summary>
     public void SendHandshakeAccept(UdpSocket port, int handshakeSize)
     {
         var body = new ByteWriter(capacity: 16);

@@ -1,7 +1,6 @@
 namespace Ordo.Transfer.Receiving.Fast;
 
 /// <summary>
-/// Tells one file of a sender from others, to find the part of it that is there; the digest proves it in the end.
+/// Identifies the partial file from which a transfer can resume. A digest verifies the content separately.
 /// </summary>
-/// <param name="ModifiedAtUnixMs">When it was changed last, in milliseconds since 1970.</param>
 internal readonly record struct FileIdentity(string Path, long Size, long ModifiedAtUnixMs);

@@ -7,9 +7,9 @@ using Ordo.Transfer.Storage;
 
 namespace Ordo.Transfer.Receiving.Fast;
 
-/// <summary>One file as it comes: what of it is there, and the digest of that.</summary>
+/// <summary>A file being received, with a running digest of its content.</summary>
 /// <remarks>
-/// An unfinished file of some size stays, under a name that tells which file of which sender it is the beginning of.
+/// A resumable file is kept after an interruption, under a name derived from its <see cref="FileIdentity"/>.
 /// </remarks>
 internal sealed class IncomingFile : IDisposable
 {
@@ -47,14 +47,14 @@ internal sealed class IncomingFile : IDisposable
 
     public FileOffer Offer { get; }
 
-    /// <summary>How much of it is there and read already.</summary>
+    /// <summary>The number of bytes from an earlier session that were found and hashed.</summary>
     public long ResumeOffset { get; private set; }
 
-    /// <summary>Prepares to take a file: finds its place, and sets room aside for what is not there yet.</summary>
-    /// <param name="isCanceled">Whether nobody waits for it any more: reading a long part ends then.</param>
-    /// <param name="error">Why it is not taken, as the end of a sentence for whoever runs the receiver.</param>
-    /// <param name="peerError">The same for the sender, who learns nothing of this machine by it.</param>
-    /// <returns>Null when it is not taken.</returns>
+    /// <summary>Validates the offered path and reserves disk space for the missing bytes.</summary>
+    /// <param name="isCanceled">Returns true to stop hashing or waiting for a lock.</param>
+    /// <param name="error">The reason for a rejection, as a lowercase clause for the local user.</param>
+    /// <param name="peerError">The reason for the sender, without details of this machine.</param>
+    /// <returns>The file, or null if the offer is rejected.</returns>
     public static IncomingFile? TryCreateAndReserveSpace(
         Inbox inbox,
         PartialFileLocks partialLocks,
@@ -83,10 +83,10 @@ internal sealed class IncomingFile : IDisposable
         return file;
     }
 
-    /// <summary>What it is to be called, its components separated by <c>/</c>.</summary>
+    /// <summary>The requested path, with <c>/</c> as the separator.</summary>
     public string RelativePath => string.Join('/', _pathComponents);
 
-    /// <summary>The same for the same file of a sender: letters and digits.</summary>
+    /// <summary>Computes the hexadecimal hash that is part of the partial file's name.</summary>
     public static string ComputeIdentityHash(FileIdentity file) =>
         Convert.ToHexStringLower(
             SHA256
@@ -101,9 +101,9 @@ internal sealed class IncomingFile : IDisposable
                 .AsSpan(0, 8)
         );
 
-    /// <summary>Looks for what an earlier session left of this file.</summary>
-    /// <returns>The SHA-256 of that; empty when there is nothing, or another has it.</returns>
-    /// <exception cref="IOException">It cannot be read.</exception>
+    /// <summary>Opens and hashes the partial file of an earlier session.</summary>
+    /// <returns>Its SHA-256, or an empty array if the file is missing, empty or in use.</returns>
+    /// <exception cref="IOException">The partial file cannot be read.</exception>
     public byte[] LoadAndHashPartialFile()
     {
         if (!Offer.IsResumable || !File.Exists(PartialPath))
@@ -118,11 +118,9 @@ internal sealed class IncomingFile : IDisposable
         return ResumeOffset == 0 ? [] : _contentHasher.GetCurrentHash();
     }
 
-    /// <summary>
-    /// Begins to take bytes; the folders are made first, so that a name that cannot be costs nobody its bytes.
-    /// </summary>
-    /// <param name="startOffset">The offset of the first one: 0, or what is there.</param>
-    /// <exception cref="IOException">The file, or a folder of it, cannot be created.</exception>
+    /// <summary>Prepares for writing. Directories are created first, so that an unusable path fails early.</summary>
+    /// <param name="startOffset">Either 0 or <see cref="ResumeOffset"/>.</param>
+    /// <exception cref="IOException">The file or a parent directory cannot be created.</exception>
     public void BeginWriting(long startOffset)
     {
         if (startOffset == 0)
@@ -136,9 +134,8 @@ internal sealed class IncomingFile : IDisposable
         SetPositionAndAdjustReservation(startOffset);
     }
 
-    /// <summary>Takes bytes.</summary>
-    /// <returns>False when they are more than the file has.</returns>
-    /// <exception cref="IOException">The disk is full, or broken.</exception>
+    /// <summary>Appends bytes. Returns false if the file is not open or would exceed its offered size.</summary>
+    /// <exception cref="IOException">The write failed.</exception>
     public bool Write(ReadOnlySpan<byte> bytes)
     {
         if (_partialFile is null || bytes.Length > Offer.Size - _writePosition)
@@ -152,10 +149,11 @@ internal sealed class IncomingFile : IDisposable
         return true;
     }
 
-    /// <summary>Gives the file its name, when it is what the sender has; removes it otherwise.</summary>
-    /// <param name="digest">The SHA-256 of what the sender has.</param>
-    /// <returns>The name; null when the file is damaged.</returns>
-    /// <exception cref="IOException">It cannot be renamed.</exception>
+    /// <summary>
+    /// Commits the file if it matches the offered size and the sender's SHA-256. Otherwise, deletes it.
+    /// </summary>
+    /// <returns>The stored name, or null if verification failed.</returns>
+    /// <exception cref="IOException">The file cannot be renamed.</exception>
     public string? VerifyAndPublish(ReadOnlySpan<byte> digest)
     {
         if (_partialFile is null)
@@ -172,7 +170,7 @@ internal sealed class IncomingFile : IDisposable
         return _inbox.CommitPartialFile(_partialFile, _pathComponents);
     }
 
-    /// <summary>Removes what is there of the file, and closes it.</summary>
+    /// <summary>Deletes and closes the partial file.</summary>
     public void Discard()
     {
         if (_partialFile is not null)
@@ -183,7 +181,7 @@ internal sealed class IncomingFile : IDisposable
         Dispose();
     }
 
-    /// <summary>Closes the file. What is there of it stays when it can be resumed.</summary>
+    /// <summary>Closes the file. A partial file is kept only if it is resumable.</summary>
     public void Dispose()
     {
         _contentHasher.Dispose();
@@ -209,7 +207,7 @@ internal sealed class IncomingFile : IDisposable
 
     private string PartialPath => _inbox.GetPartialFilePath(_pathComponents[^1], _fileIdentityHash);
 
-    /// <summary>What cannot be removed is left behind, and goes with the other leftovers.</summary>
+    /// <summary>Deletes a partial file. If that fails, the periodic cleanup tries again later.</summary>
     private static void DeletePartialFile(PartialFile partial)
     {
         try
@@ -222,10 +220,8 @@ internal sealed class IncomingFile : IDisposable
         }
     }
 
-    /// <summary>Adds what is there to the digest.</summary>
-    /// <returns>
-    /// How much that was: less than was meant when the file was cut meanwhile, or nobody waits for it any more.
-    /// </returns>
+    /// <summary>Adds the existing bytes to the digest.</summary>
+    /// <returns>The number of bytes hashed, which is less than requested after truncation or cancellation.</returns>
     private long HashExistingPrefix(PartialFile partial, long length)
     {
         var chunk = GC.AllocateUninitializedArray<byte>(HashReadChunkSize);
@@ -249,7 +245,7 @@ internal sealed class IncomingFile : IDisposable
         return position;
     }
 
-    /// <summary>What is before the position needs no room any more: it is on the disk.</summary>
+    /// <summary>Sets the write position, and keeps disk space reserved only for the remaining bytes.</summary>
     private void SetPositionAndAdjustReservation(long position)
     {
         var remaining = Offer.Size - position;
@@ -258,7 +254,8 @@ internal sealed class IncomingFile : IDisposable
     }
 
     /// <returns>
-    /// Null when another session or process has it: the file gets a name of its own then, and cannot be resumed.
+    /// Null if another session or process uses the file. The caller then uses a temporary file, which cannot be
+    /// resumed.
     /// </returns>
     private PartialFile? TryAcquirePartialFile()
     {

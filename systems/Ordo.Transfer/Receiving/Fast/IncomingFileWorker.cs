@@ -7,17 +7,17 @@ using Ordo.Transfer.Udp;
 namespace Ordo.Transfer.Receiving.Fast;
 
 /// <summary>
-/// Makes files of the records of one session's stream, on its own thread: a slow disk holds up only that session.
+/// Writes the files in one session's stream. It has its own thread, so slow writes delay only that session.
 /// </summary>
 internal sealed class IncomingFileWorker
 {
-    /// <summary>Files that are offered and have not had their turn; our senders offer 64.</summary>
+    /// <summary>The limit for offers whose content has not started. Ordo's sender offers 64 files ahead.</summary>
     private const int MaxPendingOffers = 256;
 
-    /// <summary>What is told of the name of a file that is refused, whatever a stranger called it.</summary>
+    /// <summary>Rejected names are untrusted, so reports truncate them to this length.</summary>
     private const int MaxReportedNameLength = 255;
 
-    /// <summary>ENOSPC, as exceptions of input and output bear it.</summary>
+    /// <summary>ENOSPC, as it appears in the HResult of an I/O exception.</summary>
     private const int DiskFullErrno = 28;
 
     private readonly PeerEndPoint _senderEndPoint;
@@ -33,8 +33,8 @@ internal sealed class IncomingFileWorker
     private bool _isSuperseded;
     private IncomingFile? _currentFile;
 
-    /// <summary>Makes it; <see cref="Run"/> does the work.</summary>
-    /// <param name="sendReply">Has a reply sent, and the loop look at how much of the stream is taken.</param>
+    /// <summary>Creates the worker. Call <see cref="Run"/> to start it.</summary>
+    /// <param name="sendReply">Queues a reply and wakes the event loop.</param>
     public IncomingFileWorker(
         PeerEndPoint from,
         StreamRingBuffer buffer,
@@ -55,36 +55,36 @@ internal sealed class IncomingFileWorker
         _recordReader = new RecordReader(buffer) { OnStreamConsumed = position => OnStreamConsumed?.Invoke(position) };
     }
 
-    /// <summary>Is told how much of the stream is taken.</summary>
+    /// <summary>Called with the stream offset that the worker has consumed.</summary>
     public Action<long>? OnStreamConsumed { get; init; }
 
-    /// <summary>
-    /// Whether the stream was none of ours, or this side is out of order, so that the session makes no sense.
-    /// </summary>
+    /// <summary>Whether a protocol violation or an unexpected exception requires closing the session.</summary>
     public bool IsFaulted { get; private set; }
 
-    /// <summary>Works until the stream is at its end, or closed.</summary>
+    /// <summary>Processes records until the stream ends or is closed.</summary>
     public void Run()
     {
         try
         {
             ProcessRecords();
         }
-#pragma warning disable CA1031 // What escapes from a thread ends the process, and with it the sessions of everybody else. Whatever it is, it ends this session only, and is told.
+#pragma warning disable CA1031 // An unhandled exception would terminate the process and all other sessions.
         catch (Exception exception)
 #pragma warning restore CA1031
         {
             IsFaulted = true;
             _reporter.Warn(
                 LineSanitizer.Sanitize(
-                    $"the session of {PeerEndPointConversions.FormatAddress(_senderEndPoint)} is ended, which should not happen: {exception.GetType().Name}: {exception.Message}"
+                    $"Closed the session of {PeerEndPointConversions.FormatAddress(_senderEndPoint)} "
+                        + $"after an unexpected {exception.GetType().Name}: {exception.Message}"
                 )
             );
         }
     }
 
     /// <summary>
-    /// Stores nothing more once this returns: the sender offers it again in another session. Any thread may call it.
+    /// Stops the worker because its sender has a newer session. No file is stored after this returns. Any thread may
+    /// call this.
     /// </summary>
     public void MarkSuperseded()
     {
@@ -103,7 +103,7 @@ internal sealed class IncomingFileWorker
             _partialFileLocks.LatestSessionPerSender.RegisterAndSupersedePrevious(_senderEndPoint, this);
             while (TryReadHeader(out var header) && HandleRecord(header))
             {
-                // One record after the other.
+                // The loop condition does all the work.
             }
         }
         finally
@@ -222,7 +222,8 @@ internal sealed class IncomingFileWorker
             return false;
         }
 
-        // A file that was refused meanwhile is on its way all the same; its records find no place.
+        // The content of a rejected file may already be in flight. Such a file has no entry, so its records are
+        // ignored.
         if (_offeredFiles.Remove(record.FileIndex, out var file))
         {
             if (record.StartOffset != 0 && record.StartOffset != file.ResumeOffset)
@@ -289,7 +290,7 @@ internal sealed class IncomingFileWorker
                     _senderEndPoint,
                     file.RelativePath,
                     file.Offer.Size,
-                    "it is not what the sender has"
+                    "the content does not match the sender's SHA-256"
                 );
                 _sendReply(new FileReply(FileReplyKind.DigestMismatch, file.Offer.FileIndex));
                 return;
@@ -301,7 +302,6 @@ internal sealed class IncomingFileWorker
         CloseCurrentFile();
     }
 
-    /// <summary>Does something that the disk may refuse.</summary>
     private void RunOrFailFileOnIoError(IncomingFile file, Action action)
     {
         try
@@ -316,7 +316,7 @@ internal sealed class IncomingFileWorker
 
     private void FailFile(IncomingFile file, Exception exception)
     {
-        // What the system says names folders of this machine, which are nobody else's business.
+        // The exception message can contain local paths, so the sender gets only a generic reason.
         var isDiskFull = exception is IOException { HResult: DiskFullErrno };
         _reporter.OnFileFailed(
             FileFailureKind.WriteFailed,
@@ -329,7 +329,7 @@ internal sealed class IncomingFileWorker
             new FileReply(
                 FileReplyKind.Rejected,
                 file.Offer.FileIndex,
-                NameSuffixOrReason: isDiskFull ? "its disk is full" : "it cannot be written there"
+                NameSuffixOrReason: isDiskFull ? "the disk is full" : "the file cannot be written"
             )
         );
         _offeredFiles.Remove(file.Offer.FileIndex);
@@ -355,7 +355,7 @@ internal sealed class IncomingFileWorker
             _senderEndPoint,
             file.RelativePath,
             file.Offer.Size,
-            "the transfer broke off"
+            "the transfer was interrupted"
         );
 
     private void CloseCurrentFile()

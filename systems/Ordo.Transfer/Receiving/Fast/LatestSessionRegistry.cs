@@ -2,16 +2,16 @@ using Ordo.Transfer.Core;
 
 namespace Ordo.Transfer.Receiving.Fast;
 
-/// <summary>Which session of each sender is the latest: only that one stores files.</summary>
+/// <summary>Ensures that only the latest session of each sender stores files.</summary>
 /// <remarks>
-/// A sender that begins another session offers again what it has not heard of. Were the earlier session still storing,
-/// a search for what is stored already could miss it.
+/// A new session repeats all unconfirmed offers. If the old session could store a file after the new one checked for
+/// duplicates, the file would be stored twice.
 /// </remarks>
 internal sealed class LatestSessionRegistry
 {
     private readonly Dictionary<PeerEndPoint, IncomingFileWorker> _latestWorkerByPeer = [];
 
-    /// <summary>A session begins. When this returns the one before of that sender stores nothing more.</summary>
+    /// <summary>Registers a session. After this returns, the sender's previous session stores no more files.</summary>
     public void RegisterAndSupersedePrevious(PeerEndPoint from, IncomingFileWorker worker)
     {
         IncomingFileWorker? previous;

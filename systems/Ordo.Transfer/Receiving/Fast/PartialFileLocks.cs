@@ -1,28 +1,26 @@
 namespace Ordo.Transfer.Receiving.Fast;
 
-/// <summary>The unfinished files that sessions write to: no two write to the same.</summary>
-/// <param name="timeout">How long to wait for a file that another session has.</param>
+/// <summary>Prevents two sessions from writing to the same partial file.</summary>
+/// <param name="timeout">How long to wait for another session to release a lock.</param>
 internal sealed class PartialFileLocks(TimeSpan timeout)
 {
-    /// <summary>
-    /// The session of a sender that was started anew gets a file from its forerunner, which is ended after less.
-    /// </summary>
+    /// <summary>Long enough for the old session of a restarted sender to be closed and release its files.</summary>
     private static readonly TimeSpan DefaultLockTimeout = TimeSpan.FromSeconds(4);
 
-    private readonly object _lock = new(); // A monitor, since one session waits for another.
+    private readonly object _lock = new(); // Monitor.Wait requires an object instead of a Lock.
     private readonly HashSet<string> _lockedPaths = [];
 
     public PartialFileLocks()
         : this(DefaultLockTimeout) { }
 
-    /// <summary>Which session of each sender is the latest, so that the others store nothing more.</summary>
     public LatestSessionRegistry LatestSessionPerSender { get; } = new();
 
     public RecentlyStoredFiles RecentlyStoredFiles { get; } = new();
 
-    /// <summary>Takes a file for one session; waits a moment when another has it.</summary>
-    /// <param name="isCanceled">Whether nobody wants it any more; see <see cref="WakeAllWaiters"/>.</param>
-    /// <returns>False when the other keeps it, or nobody wants it any more.</returns>
+    /// <summary>Waits for the lock on a path. Returns false after a timeout or cancellation.</summary>
+    /// <param name="isCanceled">
+    /// Checks for cancellation. Call <see cref="WakeAllWaiters"/> when its result changes.
+    /// </param>
     public bool TryAcquire(string path, Func<bool> isCanceled)
     {
         var deadline = Environment.TickCount64 + (long)timeout.TotalMilliseconds;
@@ -43,7 +41,7 @@ internal sealed class PartialFileLocks(TimeSpan timeout)
         }
     }
 
-    /// <summary>Has those who wait see whether they are stopped.</summary>
+    /// <summary>Wakes all waiting threads so that they check for cancellation.</summary>
     public void WakeAllWaiters()
     {
         lock (_lock)

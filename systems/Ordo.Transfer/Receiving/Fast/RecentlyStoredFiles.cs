@@ -2,20 +2,17 @@ using Ordo.Transfer.Core.Records;
 
 namespace Ordo.Transfer.Receiving.Fast;
 
-/// <summary>
-/// The files stored last: one of them whose sender has not heard of it, and offers it again, is not stored twice.
-/// </summary>
+/// <summary>Tracks recently stored files, so that a file is not stored twice if its confirmation was lost.</summary>
 internal sealed class RecentlyStoredFiles
 {
-    /// <summary>More than a sender can be ahead of what it hears.</summary>
+    /// <summary>Larger than the number of unacknowledged replies that a session can have.</summary>
     private const int MaxEntries = 16 * 1024;
 
     private readonly Lock _lock = new();
     private readonly Queue<string> _evictionQueue = new();
     private readonly Dictionary<string, List<string>> _nameSuffixesByDigestAndPath = [];
 
-    /// <summary>Remembers one.</summary>
-    /// <param name="digest">Its SHA-256.</param>
+    /// <summary>Records a stored file by its path and SHA-256.</summary>
     public void Add(FileOffer offer, ReadOnlySpan<byte> digest, string nameSuffix)
     {
         var key = CreateLookupKey(offer, digest);
@@ -40,11 +37,11 @@ internal sealed class RecentlyStoredFiles
         }
     }
 
-    /// <summary>Looks for one that is offered with its digest.</summary>
+    /// <summary>Finds a stored copy with the offer's path and digest.</summary>
     /// <param name="alreadyMatched">
-    /// What earlier offers of the session were, which is not this one, too; this one is added.
+    /// The copies that this session has already claimed. A match is added, so that each copy satisfies only one offer.
     /// </param>
-    /// <returns>What was added to its name; null when it is not remembered.</returns>
+    /// <returns>The name suffix of the copy, or null if no copy matches.</returns>
     public string? ClaimStoredCopyNameSuffix(FileOffer offer, ISet<(string Path, string NameSuffix)> alreadyMatched)
     {
         lock (_lock)

@@ -10,21 +10,19 @@ internal sealed class RecordReader(StreamRingBuffer buffer)
     private readonly byte[] _controlRecordBuffer = new byte[RecordHeader.MaxControlBodySize];
     private long _position;
 
-    /// <summary>Takes a piece of a file.</summary>
-    /// <returns>False when the stream makes no sense.</returns>
+    /// <summary>Handles a chunk of file content. Returns false if the chunk violates the protocol.</summary>
     public delegate bool ContentHandler(ReadOnlySpan<byte> chunk);
 
-    /// <summary>Is told how much of the stream is taken while a long record comes.</summary>
+    /// <summary>Called with the consumed stream offset after each chunk of content.</summary>
     public Action<long>? OnStreamConsumed { get; init; }
 
-    /// <summary>Reads the bytes of the next head.</summary>
     public bool TryReadHeader(out ReadOnlySpan<byte> header) => TryRead(RecordHeader.EncodedSize, out header);
 
-    /// <summary>Reads the body of a record that is no content.</summary>
+    /// <summary>Reads the body of any record other than a content record.</summary>
     public bool TryReadControlBody(int length, out ReadOnlySpan<byte> body) => TryRead(length, out body);
 
-    /// <summary>Reads the body of a record of content, in as many pieces as it comes in.</summary>
-    /// <returns>False also when a piece was not taken.</returns>
+    /// <summary>Passes the body of a content record to the handler in chunks as it arrives.</summary>
+    /// <returns>False if the stream is closed or the handler rejects a chunk.</returns>
     public bool TryReadContent(int length, ContentHandler handler)
     {
         while (length > 0)

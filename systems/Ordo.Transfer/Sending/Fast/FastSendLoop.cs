@@ -9,7 +9,7 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Sending.Fast;
 
-/// <summary>How a session went.</summary>
+/// <summary>The statistics of one session.</summary>
 /// <param name="RetransmittedBytes">How many bytes of the stream were sent more than once.</param>
 /// <param name="SmoothedRttUs">The smoothed round trip at its end, in microseconds.</param>
 internal sealed record FastSendStatistics(
@@ -20,33 +20,33 @@ internal sealed record FastSendStatistics(
     long SmoothedRttUs
 );
 
-/// <summary>The loop that sends files to a receiver of ours; it owns the port and the machine.</summary>
-/// <remarks>When the receiver was started anew it greets again, and goes on where the files are.</remarks>
+/// <summary>The event loop of a fast-mode sender.</summary>
+/// <remarks>If the session is lost, the loop repeats the handshake and resumes the unfinished files.</remarks>
 internal sealed class FastSendLoop
 {
-    /// <summary>After so many datagrams the loop looks for acknowledgements.</summary>
+    /// <summary>The loop checks for acknowledgments after sending this many packets.</summary>
     private const int MaxBurstPackets = 64;
 
-    /// <summary>How often a receiver may forget the session without having stored a file.</summary>
+    /// <summary>The sender fails if it loses more consecutive sessions than this without completing a file.</summary>
     private const int MaxSessionLossesWithoutProgress = 20;
 
     /// <summary>
-    /// A loop that did not run for so long was stopped, or the machine slept: the receiver's silence means nothing
-    /// then.
+    /// A longer pause between steps means that this process was suspended. That time does not count toward the
+    /// receiver's timeout.
     /// </summary>
     private static readonly TimeSpan LoopStallThreshold = TimeSpan.FromSeconds(2);
 
-    /// <summary>Beyond the numbers of all packets.</summary>
+    /// <summary>Higher than any data packet number, so that a Close datagram never reuses a GCM nonce.</summary>
     private const ulong ClosePacketNumber = 1UL << 61;
 
     /// <summary>
-    /// After so long a silence perhaps only smaller datagrams pass, as over a new link; greeting again finds the size.
+    /// After this long without a response, the path MTU may have decreased. A new handshake probes it again.
     /// </summary>
     private static readonly TimeSpan MtuBlackHoleTimeout = TimeSpan.FromSeconds(4);
 
     /// <summary>
-    /// The word that a session is gone has no seal: with a key it counts only after the receiver was silent for so
-    /// long.
+    /// UnknownSession datagrams are not authenticated. A sender with a key trusts them only after this long without a
+    /// valid acknowledgment.
     /// </summary>
     private static readonly TimeSpan MinSilenceBeforeSessionReset = TimeSpan.FromSeconds(1);
 
@@ -64,10 +64,9 @@ internal sealed class FastSendLoop
     private bool _isSessionLost;
     private int _sessionLossesWithoutProgress;
 
-    /// <summary>Makes it.</summary>
-    /// <param name="port">
-    /// The port, which belongs to the thread that calls <see cref="Run(CancellationToken)"/>.
-    /// </param>
+    /// <summary>
+    /// Creates the loop. The thread that calls <see cref="Run(CancellationToken)"/> must own the socket.
+    /// </summary>
     public FastSendLoop(
         UdpSocket port,
         PeerEndPoint receiver,
@@ -82,12 +81,12 @@ internal sealed class FastSendLoop
 
     public FileSendStatusTracker Results { get; }
 
-    /// <summary>What was sent, and how; for those who measure.</summary>
+    /// <summary>The statistics of the last session, for tests and benchmarks.</summary>
     public FastSendStatistics Statistics { get; private set; } = new(0, 0, 0, 0, 0);
 
-    /// <summary>Sends everything. It takes the calling thread.</summary>
-    /// <exception cref="CommandException">The receiver refuses, or says nothing any more.</exception>
-    /// <exception cref="OperationCanceledException">It was ended.</exception>
+    /// <summary>Sends all files, and blocks until the transfer ends.</summary>
+    /// <exception cref="CommandException">The receiver rejected the session or stopped responding.</exception>
+    /// <exception cref="OperationCanceledException">The transfer was canceled.</exception>
     public void Run(CancellationToken stop)
     {
         _udpSocket.DisableFragmentation();
@@ -159,7 +158,8 @@ internal sealed class FastSendLoop
             if (idleTime > _options.ReceiverSilenceTimeout)
             {
                 throw new CommandException(
-                    $"{_options.ReceiverDisplayName} says nothing any more: send the same files again later, and what has arrived of them is not sent again."
+                    $"{_options.ReceiverDisplayName} stopped responding. "
+                        + "Send the remaining files again. Files of 1 MiB or more resume where they stopped."
                 );
             }
 
@@ -183,7 +183,8 @@ internal sealed class FastSendLoop
         if (_sessionLossesWithoutProgress > MaxSessionLossesWithoutProgress && _isSessionLost)
         {
             throw new CommandException(
-                $"{_options.ReceiverDisplayName} forgets its sessions as fast as it gives them: is something else than 'ordo transfer receive' there?"
+                $"Lost {_sessionLossesWithoutProgress} consecutive sessions with {_options.ReceiverDisplayName}. "
+                    + "Check the network and the output of 'ordo transfer receive'."
             );
         }
 
@@ -201,7 +202,7 @@ internal sealed class FastSendLoop
     }
 
     /// <summary>
-    /// Tells the receiver that this sender was stopped, a few times since nobody answers; the files can be resumed.
+    /// Asks the receiver to release the session's files. The datagram is repeated because it is not acknowledged.
     /// </summary>
     private void SendClose(FastSenderSession session)
     {
@@ -221,7 +222,7 @@ internal sealed class FastSendLoop
     }
 
     /// <summary>
-    /// Tells the receiver once that its last word has arrived; when that is lost, it forgets the session after a while.
+    /// Acknowledges the final reply once. If the packet is lost, the receiver's session expires instead.
     /// </summary>
     private void AcknowledgeSessionEndedReply(FastSenderSession session, StreamSender sender, StreamRingBuffer buffer)
     {
@@ -314,7 +315,9 @@ internal sealed class FastSendLoop
         }
     }
 
-    /// <summary>How long the receiver has said nothing while this side listened.</summary>
+    /// <summary>
+    /// Returns the time since the last acknowledgment or the last stall of this loop, whichever is later.
+    /// </summary>
     private TimeSpan GetReceiverSilenceDuration(StreamSender sender, Instant now) =>
         now - Instant.Max(sender.LastAckReceivedAt, _lastLoopStallEndedAt);
 

@@ -3,7 +3,7 @@ using Ordo.Transfer.Keys;
 
 namespace Ordo.Transfer.Sending.Fast;
 
-/// <summary>What a receiver has agreed to.</summary>
+/// <summary>The parameters and ciphers that result from a successful handshake.</summary>
 internal sealed record FastSenderSession(
     ulong Id,
     HandshakeResponse HandshakeResponse,
@@ -13,7 +13,7 @@ internal sealed record FastSenderSession(
 {
     public int DatagramSize => HandshakeResponse.AcceptedDatagramSize;
 
-    /// <summary>How many bytes of the stream a datagram takes.</summary>
+    /// <summary>The maximum number of stream bytes per datagram.</summary>
     public int MaxPayloadSize =>
         DatagramSize - DatagramHeader.EncodedSize - DataFrame.MaxHeaderSize - OutboundCipher.OverheadBytes;
 

@@ -2,13 +2,11 @@ using Ordo.Transfer.Core.Records;
 
 namespace Ordo.Transfer.Sending.Fast;
 
-/// <summary>What became of each file, and what the receiver has said so far.</summary>
-/// <remarks>
-/// It stands between the loop, which hears the receiver, and the thread that reads the files and waits for it.
-/// </remarks>
+/// <summary>Tracks the replies and the final result for each file.</summary>
+/// <remarks>The event loop records the replies, and the file worker thread waits for them.</remarks>
 internal sealed class FileSendStatusTracker
 {
-    private readonly object _lock = new(); // A monitor, since the thread of the files waits for the loop.
+    private readonly object _lock = new(); // Monitor.Wait requires an object instead of a Lock.
     private readonly IReadOnlyList<SendItem> _filesToSend;
     private readonly FileReply?[] _proceedReplies;
     private readonly string?[] _storedNames;
@@ -29,13 +27,13 @@ internal sealed class FileSendStatusTracker
             new FileOffer?[items.Count]
         );
 
-    /// <summary>Whether the receiver has said its last word.</summary>
+    /// <summary>Whether the receiver has confirmed the end of the session.</summary>
     public bool HasSessionEnded { get; private set; }
 
-    /// <summary>The name a file got; null while it has none.</summary>
+    /// <summary>Returns the file's name on the receiver, or null if it is not known to be stored.</summary>
     public string? GetStoredName(int fileIndex) => ReadUnderLock(_storedNames, fileIndex);
 
-    /// <summary>The size of a file when it was offered; 0 when it was not.</summary>
+    /// <summary>Returns the offered size, or 0 if the file has not been offered.</summary>
     public long GetFileSize(int fileIndex)
     {
         lock (_lock)
@@ -44,7 +42,6 @@ internal sealed class FileSendStatusTracker
         }
     }
 
-    /// <summary>Notes the size of a file as it is offered.</summary>
     public void SetFileSize(int fileIndex, long size)
     {
         lock (_lock)
@@ -53,9 +50,7 @@ internal sealed class FileSendStatusTracker
         }
     }
 
-    /// <summary>
-    /// A file that was sent to its end, in any session, with its digest; null when it was not, or its fate is known.
-    /// </summary>
+    /// <summary>Returns the offer and digest of a file that was fully sent but not confirmed, or null.</summary>
     public FileOffer? GetFullySentFileOffer(int fileIndex)
     {
         lock (_lock)
@@ -64,7 +59,10 @@ internal sealed class FileSendStatusTracker
         }
     }
 
-    /// <summary>Notes that a file is sent to its end, before its last record is; null when that has not left.</summary>
+    /// <summary>
+    /// Marks a file as fully sent. Call this before writing its end record, and again with null if that record was
+    /// never transmitted.
+    /// </summary>
     public void SetFullySentFileOffer(int fileIndex, FileOffer? offer)
     {
         lock (_lock)
@@ -73,7 +71,7 @@ internal sealed class FileSendStatusTracker
         }
     }
 
-    /// <summary>A file is offered once more: what was said of it counts no more.</summary>
+    /// <summary>Clears the previous reply before a file is offered again.</summary>
     public void ClearProceedReply(int fileIndex)
     {
         lock (_lock)
@@ -82,7 +80,6 @@ internal sealed class FileSendStatusTracker
         }
     }
 
-    /// <summary>How many files need nothing any more.</summary>
     public int StoredOrFailedCount
     {
         get
@@ -94,10 +91,9 @@ internal sealed class FileSendStatusTracker
         }
     }
 
-    /// <summary>Why a file is not sent; null when there is no reason.</summary>
+    /// <summary>Returns the reason why a file failed, or null if it has not failed.</summary>
     public string? GetError(int fileIndex) => ReadUnderLock(_errors, fileIndex);
 
-    /// <summary>Whether a file needs nothing any more.</summary>
     public bool IsFileStoredOrFailed(int fileIndex)
     {
         lock (_lock)
@@ -106,7 +102,7 @@ internal sealed class FileSendStatusTracker
         }
     }
 
-    /// <summary>A session begins anew: what was said of files that are not settled counts no more.</summary>
+    /// <summary>Clears the intermediate replies of the previous session, and keeps the final results.</summary>
     public void ResetForNewSession()
     {
         lock (_lock)
@@ -126,7 +122,7 @@ internal sealed class FileSendStatusTracker
         }
     }
 
-    /// <summary>A file cannot be sent, for a reason of this side.</summary>
+    /// <summary>Records a local error, unless the file has already failed.</summary>
     public void MarkFileFailed(int fileIndex, string error)
     {
         lock (_lock)
@@ -135,8 +131,7 @@ internal sealed class FileSendStatusTracker
         }
     }
 
-    /// <summary>Takes in what the receiver says.</summary>
-    /// <returns>False when it speaks of no file of this session.</returns>
+    /// <summary>Records a reply. Returns false if its file index is out of range.</summary>
     public bool HandleReply(FileReply reply)
     {
         lock (_lock)
@@ -156,7 +151,7 @@ internal sealed class FileSendStatusTracker
                     _fullySentFileOffers[reply.FileIndex] = null;
                     break;
                 case FileReplyKind.Rejected:
-                    _errors[reply.FileIndex] = $"the receiver refuses it: {reply.NameSuffixOrReason}";
+                    _errors[reply.FileIndex] = $"the receiver rejected the file: {reply.NameSuffixOrReason}";
                     break;
                 case FileReplyKind.DigestMismatch:
                     _hasDigestMismatch[reply.FileIndex] = true;
@@ -172,8 +167,8 @@ internal sealed class FileSendStatusTracker
         }
     }
 
-    /// <summary>Waits until the receiver says where to begin.</summary>
-    /// <returns>Null when it refuses the file, or has it already, or the session is at its end.</returns>
+    /// <summary>Waits for the reply that contains the resume offset.</summary>
+    /// <returns>Null if the file was rejected, the file is already stored, or the session was closed.</returns>
     public FileReply? WaitForProceedReply(int fileIndex)
     {
         FileReply? reply = null;
@@ -185,8 +180,8 @@ internal sealed class FileSendStatusTracker
         return reply;
     }
 
-    /// <summary>Waits until a file is settled, or has arrived damaged.</summary>
-    /// <returns>Whether it was damaged; that is forgotten then.</returns>
+    /// <summary>Waits for the result of a file, and clears its digest mismatch flag.</summary>
+    /// <returns>True if the receiver reported a digest mismatch.</returns>
     public bool WaitForResultAndTakeDigestMismatch(int fileIndex)
     {
         var hasDigestMismatch = false;

@@ -7,30 +7,30 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Sending.Fast;
 
-/// <summary>Asks a receiver for a session, and finds the largest datagrams that pass the way there.</summary>
+/// <summary>Performs the sender's handshake and discovers the largest usable datagram size.</summary>
 /// <remarks>
-/// It greets with several sizes at once: the largest that is answered passes (as in RFC 8899, without a search of its
-/// own).
+/// Requests of several sizes are sent together, and the largest confirmed size is used. This is a simplified form of
+/// path MTU discovery (RFC 8899).
 /// </remarks>
-/// <param name="port">The port, which belongs to the calling thread.</param>
+/// <param name="port">A socket that the calling thread owns.</param>
 internal sealed class HandshakeInitiator(UdpSocket port, PeerEndPoint receiver, FastSendOptions options)
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(300);
 
     /// <summary>
-    /// A refusal bears no seal: with a key it counts when the receiver itself has said nothing for so long.
+    /// Rejections are not authenticated, so a sender with a key waits this long for a genuine Accept.
     /// </summary>
     private static readonly TimeSpan MinWaitBeforeAcceptingRejection = TimeSpan.FromSeconds(2);
 
     private readonly byte[] _decryptBuffer = new byte[UdpSocket.MaxDatagramSize];
     private readonly Nonce _senderNonce = Nonce.Read(RandomNumberGenerator.GetBytes(Nonce.Size));
     private ulong _nextPacketNumber;
-    private string _timeoutReason = "nobody answers";
+    private string _timeoutReason = "the receiver did not respond";
     private string? _rejectionMessage;
 
-    /// <summary>Greets until there is a session.</summary>
-    /// <exception cref="CommandException">The receiver refuses, or says nothing.</exception>
-    /// <exception cref="OperationCanceledException">It was ended.</exception>
+    /// <summary>Repeats the handshake until the receiver accepts it.</summary>
+    /// <exception cref="CommandException">The handshake was rejected or timed out.</exception>
+    /// <exception cref="OperationCanceledException">The transfer was canceled.</exception>
     public FastSenderSession Run(CancellationToken stop)
     {
         using var cipher = DatagramCipher.ForHandshake(options.EncryptionKey, _senderNonce);
@@ -43,7 +43,8 @@ internal sealed class HandshakeInitiator(UdpSocket port, PeerEndPoint receiver, 
             {
                 throw new CommandException(
                     _rejectionMessage
-                        ?? $"no session at {options.ReceiverDisplayName}: {_timeoutReason}. Is 'ordo transfer receive' running there?"
+                        ?? $"Cannot connect to {options.ReceiverDisplayName} because {_timeoutReason}. "
+                            + "Check that 'ordo transfer receive' is running, and try again."
                 );
             }
 
@@ -87,12 +88,12 @@ internal sealed class HandshakeInitiator(UdpSocket port, PeerEndPoint receiver, 
             cipher.Encrypt(datagram, HandshakeRequest.BodyOffset, number);
             DatagramHeader.WriteCrc(datagram);
 
-            // Each by itself: one that is too large for the link would take its neighbours with it.
+            // Flush each probe separately. An oversized probe would make a whole coalesced message fail.
             port.Flush();
         }
     }
 
-    /// <summary>Reads answers; of several, that to the largest datagram counts.</summary>
+    /// <summary>Reads the pending responses, and returns the session with the largest datagram size, if any.</summary>
     private FastSenderSession? ReceiveResponses()
     {
         FastSenderSession? session = null;
@@ -176,18 +177,20 @@ internal sealed class HandshakeInitiator(UdpSocket port, PeerEndPoint receiver, 
     {
         if (reason == HandshakeRejectionReason.Busy)
         {
-            _timeoutReason = "the receiver has as many transfers as it may";
+            _timeoutReason = "the receiver has reached its session limit";
             return;
         }
 
         _rejectionMessage = reason switch
         {
             HandshakeRejectionReason.VersionMismatch =>
-                $"the receiver at {options.ReceiverDisplayName} speaks another version of the fast mode: send with --classic, or bring both to one version.",
+                $"The receiver at {options.ReceiverDisplayName} uses a different fast-mode version. "
+                    + "Use --classic, or run the same Ordo version on both sides.",
             HandshakeRejectionReason.KeyRequired =>
-                $"the receiver at {options.ReceiverDisplayName} asks for a key: give --key-file, the same as there.",
+                $"The receiver at {options.ReceiverDisplayName} requires encryption. Pass its key with --key-file.",
             HandshakeRejectionReason.KeyMismatch =>
-                $"the receiver at {options.ReceiverDisplayName} has no key, or another one: both sides need the same --key-file.",
+                $"The receiver at {options.ReceiverDisplayName} has a different key or no key. "
+                    + "Use the same --key-file on both sides.",
             _ => _rejectionMessage,
         };
     }

@@ -5,10 +5,8 @@ using Ordo.Transfer.Core.Records;
 namespace Ordo.Transfer.Sending.Fast;
 
 /// <summary>Reads the files of a session, one after the other, and writes them as records into its stream.</summary>
-/// <remarks>
-/// It runs on a thread of its own, which waits for room in the stream and for the receiver's replies.
-/// </remarks>
-/// <param name="wake">Tells the loop that the stream has grown.</param>
+/// <remarks>The worker has its own thread, which blocks while it waits for buffer space or a reply.</remarks>
+/// <param name="wake">Notifies the event loop of new stream data.</param>
 internal sealed class OutgoingFileWorker(
     IReadOnlyList<SendItem> items,
     FileSendStatusTracker results,
@@ -16,15 +14,11 @@ internal sealed class OutgoingFileWorker(
     Action wake
 )
 {
-    /// <summary>
-    /// How many files are offered before their turn, so that the receiver's word on them is there when it comes.
-    /// </summary>
+    /// <summary>Files are offered in advance, so that the sender does not wait one round trip for each file.</summary>
     private const int MaxFilesOfferedAhead = 64;
 
-    /// <summary>How often a file is sent from its start, when it is changed meanwhile.</summary>
     private const int MaxAttemptsForChangingFile = 2;
 
-    /// <summary>How much of a file is read at once.</summary>
     private const int ReadSize = 4 * RecordHeader.MaxContentSize;
 
     private readonly byte[] _readBuffer = GC.AllocateUninitializedArray<byte>(ReadSize);
@@ -34,13 +28,12 @@ internal sealed class OutgoingFileWorker(
     private readonly Queue<(long StreamOffset, int FileIndex)> _unsentEndRecords = new();
     private int _currentFileIndex = -1;
 
-    /// <summary>What became of sending a file.</summary>
     private enum SendOutcome
     {
-        /// <summary>It is sent to its end, or its fate is known otherwise.</summary>
+        /// <summary>The file was fully sent, was already stored, or has failed.</summary>
         Done,
 
-        /// <summary>It was changed while it was read: what was sent of it is none of its contents.</summary>
+        /// <summary>The file changed while it was being read, so the sent data must be discarded.</summary>
         FileChanged,
 
         /// <summary>The stream is closed.</summary>
@@ -48,7 +41,7 @@ internal sealed class OutgoingFileWorker(
     }
 
     /// <summary>
-    /// The file whose bytes are being acknowledged, how many of them are, and its size. The loop calls it.
+    /// Returns the progress of the file that is being acknowledged. Only the event loop may call this.
     /// </summary>
     public (SendItem Item, long AckedBytes, long Size) GetProgress()
     {
@@ -57,7 +50,7 @@ internal sealed class OutgoingFileWorker(
         return (items[checkpoint.FileIndex], checkpoint.GetAckedBytes(acknowledged), checkpoint.FileSize);
     }
 
-    /// <summary>Sends what is not settled yet. It ends early when the stream is closed.</summary>
+    /// <summary>Sends all files that have no final result yet. Returns early if the stream is closed.</summary>
     public void Run()
     {
         if (TrySendAll())
@@ -100,9 +93,7 @@ internal sealed class OutgoingFileWorker(
         return true;
     }
 
-    /// <summary>
-    /// Waits for the receiver's word on a file that was sent, and sends it once more when it arrived damaged.
-    /// </summary>
+    /// <summary>Waits for the result of a file, and resends it once after a digest mismatch.</summary>
     /// <returns>False when the stream is closed.</returns>
     private bool AwaitResultAndResendIfCorrupt(int fileIndex)
     {
@@ -122,7 +113,7 @@ internal sealed class OutgoingFileWorker(
 
         if (results.WaitForResultAndTakeDigestMismatch(fileIndex))
         {
-            results.MarkFileFailed(fileIndex, "it arrived damaged twice: is it being changed?");
+            results.MarkFileFailed(fileIndex, "SHA-256 verification failed twice. Check whether the file is changing.");
         }
 
         return true;
@@ -160,7 +151,7 @@ internal sealed class OutgoingFileWorker(
         }
     }
 
-    /// <summary>Sends a file, and once more from its start when it was changed meanwhile.</summary>
+    /// <summary>Sends a file, and starts over once if the file changes.</summary>
     /// <returns>False when the stream is closed.</returns>
     private bool SendFileRetryingIfChanged(FileOffer offer)
     {
@@ -181,7 +172,7 @@ internal sealed class OutgoingFileWorker(
             {
                 results.MarkFileFailed(
                     offer.FileIndex,
-                    "it is being changed while it is sent; send it again when it is at rest"
+                    "the file changed during both attempts. Retry when it is no longer being modified."
                 );
                 return true;
             }
@@ -224,7 +215,8 @@ internal sealed class OutgoingFileWorker(
     }
 
     /// <summary>
-    /// Ends a file that cannot be read further: the receiver keeps its part, and sees the end by the next record.
+    /// Stops sending an unreadable file. The receiver keeps any resumable data, and closes the file when the next file
+    /// begins or the session ends.
     /// </summary>
     private bool StopFileKeepingReceivedPart(FileOffer offer, FileReply? proceedReply)
     {
@@ -240,7 +232,8 @@ internal sealed class OutgoingFileWorker(
     }
 
     /// <summary>
-    /// Tells the receiver that the rest of a file does not come; of one that was never begun, everything.
+    /// Makes the receiver discard a file. An abort applies to the current file, so a begin record is written first if
+    /// necessary.
     /// </summary>
     private bool AbortFile(FileOffer offer)
     {
@@ -317,7 +310,9 @@ internal sealed class OutgoingFileWorker(
         return isOpen ? SendOutcome.Done : SendOutcome.StreamClosed;
     }
 
-    /// <summary>Drops the files whose end has left for the network; the receiver cannot have the others.</summary>
+    /// <summary>
+    /// Dequeues the end records that were transmitted. The receiver cannot have stored the remaining files.
+    /// </summary>
     private void DequeueSentEndRecords()
     {
         while (_unsentEndRecords.TryPeek(out var end) && end.StreamOffset <= buffer.HighestReadOffset)
@@ -326,7 +321,9 @@ internal sealed class OutgoingFileWorker(
         }
     }
 
-    /// <summary>Whether what the receiver has is the beginning of this file. Its digest goes on from there.</summary>
+    /// <summary>
+    /// Checks that the receiver's partial file is a prefix of the source, and adds that prefix to the hash.
+    /// </summary>
     private bool HashPrefixAndCompareWithReceiver(SourceFile source, FileReply proceedReply, IncrementalHash hash)
     {
         for (var position = 0L; position < proceedReply.ResumeOffset && !buffer.IsClosed; )

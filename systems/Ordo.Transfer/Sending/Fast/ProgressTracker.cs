@@ -2,15 +2,15 @@ using System.Collections.Concurrent;
 
 namespace Ordo.Transfer.Sending.Fast;
 
-/// <summary>Up to a place of the stream, so much of a file has been written into it.</summary>
+/// <summary>Maps a stream offset to an offset in a file.</summary>
 internal readonly record struct ProgressCheckpoint(long StreamOffset, int FileIndex, long FileOffset, long FileSize)
 {
-    /// <summary>How many of its bytes are acknowledged, once so much of the stream is.</summary>
+    /// <summary>Converts an acknowledged stream offset to the number of acknowledged bytes of the file.</summary>
     public long GetAckedBytes(long ackedOffset) => long.Min(FileSize, FileOffset + ackedOffset - StreamOffset);
 }
 
-/// <summary>Tells which file is on its way, from how much of the stream is acknowledged.</summary>
-/// <remarks>The thread of the files adds marks, the loop asks.</remarks>
+/// <summary>Derives the progress of the current file from the acknowledged stream offset.</summary>
+/// <remarks>The file worker adds checkpoints, and the event loop consumes them.</remarks>
 internal sealed class ProgressTracker
 {
     private readonly ConcurrentQueue<ProgressCheckpoint> _checkpoints = new();
@@ -18,7 +18,7 @@ internal sealed class ProgressTracker
 
     public void Add(ProgressCheckpoint checkpoint) => _checkpoints.Enqueue(checkpoint);
 
-    /// <summary>The last mark that is acknowledged; those before it are forgotten.</summary>
+    /// <summary>Returns the latest acknowledged checkpoint and discards the earlier ones.</summary>
     public ProgressCheckpoint AdvanceTo(long ackedOffset)
     {
         while (_checkpoints.TryPeek(out var next) && next.StreamOffset <= ackedOffset)

@@ -4,9 +4,9 @@ using Ordo.Transfer.Core.Records;
 namespace Ordo.Transfer.Sending.Fast;
 
 /// <summary>
-/// Writes records into the stream of a session. Each call waits for room, and returns false when the stream is closed.
+/// Writes records to a session's stream. Each call waits for buffer space, and returns false if the stream is closed.
 /// </summary>
-/// <param name="wake">Tells the loop that the stream has grown.</param>
+/// <param name="wake">Notifies the event loop of new stream data.</param>
 internal sealed class RecordWriter(StreamRingBuffer buffer, Action wake)
 {
     private readonly ByteWriter _recordBodyWriter = new();
@@ -44,8 +44,7 @@ internal sealed class RecordWriter(StreamRingBuffer buffer, Action wake)
         return true;
     }
 
-    /// <summary>Ends a file.</summary>
-    /// <param name="digest">The SHA-256 of all of it.</param>
+    /// <summary>Writes the end record with the SHA-256 of the whole file.</summary>
     public bool WriteEndFile(ReadOnlySpan<byte> digest) => Write(RecordKind.EndFile, digest);
 
     public bool Write(RecordKind kind, ReadOnlySpan<byte> body)

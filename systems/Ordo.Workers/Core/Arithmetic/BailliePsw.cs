@@ -9,7 +9,7 @@ namespace Ordo.Workers.Core.Arithmetic;
 /// </remarks>
 internal static class BailliePsw
 {
-    /// <summary>Whether a number passes both; null when it was stopped before it knew.</summary>
+    /// <summary>Returns whether a number passes both tests, or null if the calculation was stopped.</summary>
     /// <param name="number">Odd, at least 3.</param>
     public static bool? IsProbablePrime(BigInteger number, Func<bool> shouldStop)
     {
@@ -17,7 +17,10 @@ internal static class BailliePsw
         return passes == true ? StrongLucasPrimality.IsProbablePrime(number, shouldStop) : passes;
     }
 
-    /// <summary>With n − 1 = d · 2ˢ, d odd: a prime n has 2ᵈ = 1, or −1 among 2ᵈ, 2²ᵈ, … before 2ⁿ⁻¹.</summary>
+    /// <summary>
+    /// Runs the strong test to base 2. Let n − 1 = d · 2ˢ with d odd. If n is prime, then either 2ᵈ ≡ 1, or one of the
+    /// first s terms of 2ᵈ, 2²ᵈ, 2⁴ᵈ, … is −1 modulo n.
+    /// </summary>
     public static bool? IsStrongProbablePrimeBase2(BigInteger number, Func<bool> shouldStop)
     {
         var minusOne = number - 1;

@@ -2,10 +2,10 @@ using System.Numerics;
 
 namespace Ordo.Workers.Core.Arithmetic;
 
-/// <summary>The binary digits of a number, as the powers of a modulus go through them.</summary>
+/// <summary>Enumerates the bits of an exponent for square-and-multiply algorithms.</summary>
 internal static class BinaryDigits
 {
-    /// <summary>The digits of a number that is not negative, the highest one first; none for 0.</summary>
+    /// <summary>Yields the bits of a non-negative number. The sequence is empty for 0.</summary>
     public static IEnumerable<bool> EnumerateFromMostSignificant(BigInteger number)
     {
         var bytes = number.ToByteArray(isUnsigned: true);

@@ -3,16 +3,16 @@ using System.Numerics;
 
 namespace Ordo.Workers.Core.Arithmetic;
 
-/// <summary>Whole numbers as people write them: an optional sign, and decimal digits of ASCII.</summary>
+/// <summary>Parses integers that consist of an optional sign and ASCII decimal digits.</summary>
 internal static class IntegerParser
 {
     /// <summary>
-    /// In characters, sign included: a primality test of so many takes some ten seconds, and more is rather a mistake.
+    /// The maximum number of characters, including the sign. A primality test of this size already takes on the order
+    /// of ten seconds.
     /// </summary>
     public const int MaxTextLength = 4096;
 
-    /// <summary>Reads a number of any size.</summary>
-    /// <returns>False for anything else, and for texts of more than <see cref="MaxTextLength"/> characters.</returns>
+    /// <summary>Parses an integer of up to <see cref="MaxTextLength"/> characters.</summary>
     public static bool TryParse(ReadOnlySpan<char> text, out BigInteger number)
     {
         number = default;
@@ -20,8 +20,7 @@ internal static class IntegerParser
             && BigInteger.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out number);
     }
 
-    /// <summary>Reads a number of 64 bit with a sign.</summary>
-    /// <returns>False for anything else, when out of range, and beyond <see cref="MaxTextLength"/> characters.</returns>
+    /// <summary>Parses a signed 64-bit integer of up to <see cref="MaxTextLength"/> characters.</summary>
     public static bool TryParse(ReadOnlySpan<char> text, out long number)
     {
         number = 0;
@@ -29,8 +28,7 @@ internal static class IntegerParser
             && long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out number);
     }
 
-    /// <summary>Reads a number of 64 bit with a sign, as it stands on the wire.</summary>
-    /// <returns>False for anything else, when out of range, and beyond <see cref="MaxTextLength"/> characters.</returns>
+    /// <summary>Parses a signed 64-bit integer of up to <see cref="MaxTextLength"/> ASCII bytes.</summary>
     public static bool TryParse(ReadOnlySpan<byte> text, out long number)
     {
         number = 0;
@@ -38,7 +36,7 @@ internal static class IntegerParser
             && long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out number);
     }
 
-    /// <summary>The framework lets more pass than this, a zero byte at the end among it.</summary>
+    /// <summary>Checks the syntax strictly. The .NET parsers accept more, such as a trailing NUL character.</summary>
     private static bool HasValidSyntax<T>(ReadOnlySpan<T> text, Func<T, bool> isDigit, T plus, T minus)
         where T : IEquatable<T>
     {

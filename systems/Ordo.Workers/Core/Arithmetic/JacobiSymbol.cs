@@ -2,12 +2,12 @@ using System.Numerics;
 
 namespace Ordo.Workers.Core.Arithmetic;
 
-/// <summary>The symbol of Jacobi, (a/n): 1, −1, or 0 when the two share a divisor.</summary>
+/// <summary>The Jacobi symbol (a/n). It is 0 if a and n have a common factor, and otherwise 1 or −1.</summary>
 internal static class JacobiSymbol
 {
-    /// <summary>(a/n) for a small a: by the law of reciprocity the large number is needed once, modulo a.</summary>
-    /// <param name="numerator">a: odd.</param>
-    /// <param name="number">n: odd, positive.</param>
+    /// <summary>Computes (a/n) for a small a. Quadratic reciprocity reduces the large n modulo a first.</summary>
+    /// <param name="numerator">The odd number a.</param>
+    /// <param name="number">The positive odd number n.</param>
     public static int Compute(int numerator, BigInteger number)
     {
         var magnitude = numerator < 0 ? -(long)numerator : numerator;
@@ -16,7 +16,7 @@ internal static class JacobiSymbol
         return sign * GetReciprocitySign(numberMod4, magnitude) * Compute((long)(number % magnitude), magnitude);
     }
 
-    /// <summary>(a/n) by halving and exchanging, as Euclid does it (Cohen 1993, algorithm 1.4.10).</summary>
+    /// <summary>Computes (a/n) with a variant of Euclid's algorithm (Cohen 1993, algorithm 1.4.10).</summary>
     private static int Compute(long numerator, long denominator)
     {
         var sign = 1;
@@ -34,6 +34,6 @@ internal static class JacobiSymbol
         return denominator == 1 ? sign : 0;
     }
 
-    /// <summary>What exchanging two odd numbers does to the sign.</summary>
+    /// <summary>Returns the factor by which the symbol changes when its two odd arguments are swapped.</summary>
     private static int GetReciprocitySign(long left, long right) => left % 4 == 3 && right % 4 == 3 ? -1 : 1;
 }

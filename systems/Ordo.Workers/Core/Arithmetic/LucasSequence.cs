@@ -33,7 +33,7 @@ internal sealed class LucasSequence(BigInteger modulus, int discriminant)
         _powerOfQ = ReduceModulo(_powerOfQ * _q);
     }
 
-    /// <summary>Half of a number, of which one and its sum with the odd modulus is even.</summary>
+    /// <summary>Divides by 2 modulo n. An odd number is first made even by adding the odd modulus.</summary>
     private BigInteger HalveModulo(BigInteger number) => ReduceModulo((number.IsEven ? number : number + modulus) >> 1);
 
     private BigInteger ReduceModulo(BigInteger number)

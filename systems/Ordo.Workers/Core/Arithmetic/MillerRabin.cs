@@ -2,28 +2,26 @@ using System.Numerics;
 
 namespace Ordo.Workers.Core.Arithmetic;
 
-/// <summary>
-/// The strong test of Miller and Rabin, with bases that leave no doubt: every composite number in range fails one.
-/// </summary>
+/// <summary>A deterministic Miller-Rabin test. Every 64-bit composite fails for at least one of the bases.</summary>
 internal static class MillerRabin
 {
     /// <summary>
-    /// Proven for numbers below 4 759 123 141, so for 32 bit (Jaeschke 1993, "On strong pseudoprimes to several
-    /// bases").
+    /// These bases suffice below 4,759,123,141 (Jaeschke 1993, "On strong pseudoprimes to several bases").
     /// </summary>
     private static ReadOnlySpan<ulong> BasesFor32Bit => [2, 7, 61];
 
     /// <summary>
-    /// Proven for 64 bit: found by Jim Sinclair (2011, miller-rabin.appspot.com), verified with Feitsma's pseudoprimes.
+    /// These bases suffice below 2⁶⁴. Jim Sinclair found them (2011, miller-rabin.appspot.com), and they were verified
+    /// against Feitsma's list of pseudoprimes.
     /// </summary>
     private static ReadOnlySpan<ulong> BasesFor64Bit => [2, 325, 9375, 28178, 450775, 9780504, 1795265022];
 
-    /// <summary>Whether a number is prime; proven.</summary>
+    /// <summary>Returns whether a number is prime. The result is exact.</summary>
     /// <param name="number">Odd, and greater than 61, so that none of the bases is a multiple of it.</param>
     public static bool IsPrime(ulong number) =>
         PassesAllBases(number, number <= uint.MaxValue ? BasesFor32Bit : BasesFor64Bit);
 
-    /// <summary>Whether a number looks prime to each of some bases.</summary>
+    /// <summary>Returns whether a number is a strong probable prime to all given bases.</summary>
     /// <param name="number">Odd, at least 3.</param>
     /// <param name="bases">None of them a multiple of the number.</param>
     public static bool PassesAllBases(ulong number, ReadOnlySpan<ulong> bases)
@@ -40,7 +38,10 @@ internal static class MillerRabin
         return true;
     }
 
-    /// <summary>With n − 1 = d · 2ˢ, d odd: a prime n has aᵈ = 1, or −1 among aᵈ, a²ᵈ, … before aⁿ⁻¹.</summary>
+    /// <summary>
+    /// Runs the strong test to base a. Let n − 1 = d · 2ˢ with d odd. If n is prime, then either aᵈ ≡ 1, or one of the
+    /// first s terms of aᵈ, a²ᵈ, a⁴ᵈ, … is −1 modulo n.
+    /// </summary>
     private static bool PassesBase(MontgomeryArithmetic montgomery, ulong witness, ulong numberMinusOne)
     {
         var squarings = BitOperations.TrailingZeroCount(numberMinusOne);

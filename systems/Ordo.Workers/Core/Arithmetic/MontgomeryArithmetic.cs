@@ -8,7 +8,7 @@ internal readonly struct MontgomeryArithmetic
     private readonly ulong _modulusInverse;
     private readonly ulong _rSquared;
 
-    /// <summary>Prepares a modulus; costs one division and about ten multiplications.</summary>
+    /// <summary>Precomputes the constants for a modulus.</summary>
     /// <param name="modulus">Odd, at least 3.</param>
     public MontgomeryArithmetic(ulong modulus)
     {
@@ -16,8 +16,8 @@ internal readonly struct MontgomeryArithmetic
         _modulusInverse = ComputeInverseModTwoPow64(modulus);
         One = unchecked(0 - modulus) % modulus;
 
-        // 2¹²⁸ mod n, which carries a number into the form: doubled once and squared six times, 2⁰ becomes 2⁶⁴, in the
-        // form.
+        // Conversion to Montgomery form needs 2¹²⁸ mod n, which is the Montgomery form of 2⁶⁴. Doubling 1 and then
+        // squaring it six times yields that value.
         var power = DoubleResidue(One);
         for (var bits = 1; bits < 64; bits *= 2)
         {
@@ -27,14 +27,15 @@ internal readonly struct MontgomeryArithmetic
         _rSquared = power;
     }
 
-    /// <summary>1 in the form.</summary>
+    /// <summary>The Montgomery form of 1.</summary>
     public ulong One { get; }
 
-    /// <summary>n − 1, which is −1, in the form.</summary>
+    /// <summary>The Montgomery form of −1.</summary>
     public ulong MinusOne => _modulus - One;
 
     /// <summary>
-    /// The inverse modulo 2⁶⁴ by Newton's steps: each doubles the bits that are right, which are five at first.
+    /// Computes the inverse modulo 2⁶⁴ by Newton's method. The first estimate has five correct bits, and each iteration
+    /// doubles that number.
     /// </summary>
     public static ulong ComputeInverseModTwoPow64(ulong odd)
     {
@@ -57,7 +58,7 @@ internal readonly struct MontgomeryArithmetic
         var high = Math.BigMul(left, right, out var low);
         var correction = Math.BigMul(unchecked(low * _modulusInverse), _modulus, out _);
 
-        // Whether it borrows is chance; arithmetic costs less than a branch that is guessed wrong every other time.
+        // The borrow is unpredictable, so a mask is faster than a branch.
         var borrow = high < correction ? 1UL : 0UL;
         return unchecked(high - correction + (_modulus & (0 - borrow)));
     }

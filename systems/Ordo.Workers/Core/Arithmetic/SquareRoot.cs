@@ -2,10 +2,10 @@ using System.Numerics;
 
 namespace Ordo.Workers.Core.Arithmetic;
 
-/// <summary>Whole square roots of large numbers.</summary>
+/// <summary>Computes integer square roots of large numbers.</summary>
 internal static class SquareRoot
 {
-    /// <summary>Whether a number is the square of a whole one.</summary>
+    /// <summary>Returns whether a number is the square of an integer.</summary>
     /// <param name="number">Not negative.</param>
     public static bool IsPerfectSquare(BigInteger number)
     {
@@ -14,7 +14,7 @@ internal static class SquareRoot
     }
 
     /// <summary>
-    /// The largest number whose square is not greater, by Newton's steps, which fall until they would rise again.
+    /// Returns the square root, rounded down. It applies Newton's method until the estimate stops decreasing.
     /// </summary>
     /// <param name="number">Not negative.</param>
     public static BigInteger Floor(BigInteger number)

@@ -11,7 +11,7 @@ namespace Ordo.Workers.Core.Arithmetic;
 /// </remarks>
 internal static class StrongLucasPrimality
 {
-    /// <summary>Whether a number passes; null when it was stopped before it knew.</summary>
+    /// <summary>Returns whether a number passes the test, or null if the calculation was stopped.</summary>
     /// <param name="number">Odd, at least 3.</param>
     public static bool? IsProbablePrime(BigInteger number, Func<bool> shouldStop)
     {
@@ -61,8 +61,8 @@ internal static class StrongLucasPrimality
         return false;
     }
 
-    /// <summary>D; null when a divisor of the number is met on the way.</summary>
-    /// <param name="number">Odd, no square.</param>
+    /// <summary>Returns the discriminant D, or null if the search finds a factor of the number.</summary>
+    /// <param name="number">An odd number that is not a perfect square.</param>
     private static int? FindDiscriminant(BigInteger number)
     {
         for (var magnitude = 5; ; magnitude += 2)

@@ -2,12 +2,10 @@ using System.Numerics;
 
 namespace Ordo.Workers.Core.Arithmetic;
 
-/// <summary>
-/// Trial division by the primes below 60: it decides six of seven numbers, at a fraction of another test's cost.
-/// </summary>
+/// <summary>Trial division by the primes below 60, which cheaply classifies about six out of seven numbers.</summary>
 internal static class TrialDivision
 {
-    /// <summary>Every number below that is prime when no prime from here divides it: 61 is the next one.</summary>
+    /// <summary>Every composite number below this bound has a prime factor below 61.</summary>
     private const ulong ConclusiveUpperBound = 61 * 61;
 
     private static readonly OddPrime[] SmallOddPrimes = Array.ConvertAll<ulong, OddPrime>(
@@ -16,11 +14,12 @@ internal static class TrialDivision
     );
 
     /// <summary>
-    /// The largest product of the first odd primes in 64 bit, 3 · … · 53: one long division gives all remainders.
+    /// The product of the odd primes up to 53, which fits in 64 bits. After one large division by it, the remaining
+    /// checks need only 64-bit arithmetic.
     /// </summary>
     private static readonly BigInteger SmallOddPrimeProduct = 16294579238595022365UL;
 
-    /// <summary>Whether a number is prime; null when trial division does not tell.</summary>
+    /// <summary>Returns whether a number is prime, or null if trial division is inconclusive.</summary>
     public static bool? TestPrimality(ulong number)
     {
         if (number % 2 == 0)
@@ -39,7 +38,7 @@ internal static class TrialDivision
         return number < ConclusiveUpperBound ? number > 1 : null;
     }
 
-    /// <summary>Whether 2 or a prime up to 53 divides a number, which is greater than all of them.</summary>
+    /// <summary>Returns whether a number greater than 53 has a prime factor of at most 53.</summary>
     public static bool HasSmallFactor(BigInteger number)
     {
         if (number.IsEven)
@@ -59,7 +58,7 @@ internal static class TrialDivision
         return false;
     }
 
-    /// <summary>A divisor without a division (Granlund and Montgomery 1994, §9).</summary>
+    /// <summary>Tests divisibility with a multiplication (Granlund and Montgomery 1994, §9).</summary>
     /// <remarks>
     /// n · p⁻¹ mod 2⁶⁴ maps the multiples of p, and nothing else, to the numbers up to ⌊(2⁶⁴ − 1) / p⌋.
     /// </remarks>

@@ -2,17 +2,19 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Ordo.Workers.Core.Broker;
 
-/// <summary>What a broker does with each message; nothing waits for anything.</summary>
+/// <summary>
+/// The routing rules of the broker, without I/O. This project's docs/BROKER.md describes the protocol.
+/// </summary>
 /// <remarks>
-/// A line is acknowledged at once and goes on to the workers or to all clients, and what the workers publish goes to
-/// all clients.
+/// The broker acknowledges each line immediately, and forwards it to the workers or to all clients. It forwards the
+/// workers' results to all clients.
 /// </remarks>
-/// <param name="echoAll">Whether the clients are shown the requests, too.</param>
+/// <param name="echoAll">Whether requests are also published to the clients.</param>
 internal sealed class Broker(bool echoAll)
 {
     private static readonly byte[] AcknowledgmentBytes = MessageText.Encode(MessageText.Acknowledgment);
 
-    /// <summary>A message came on client_inputs, the connection and the way back before it.</summary>
+    /// <summary>Handles a message from the client_inputs port, including its routing frames.</summary>
     public IEnumerable<BrokerEffect> HandleClientMessage(byte[][] message)
     {
         if (!ReplyEnvelope.TrySplit(message, out var envelope, out var body))
@@ -45,7 +47,7 @@ internal sealed class Broker(bool echoAll)
         }
     }
 
-    /// <summary>A message came on worker_outputs.</summary>
+    /// <summary>Handles a message from the worker_outputs port.</summary>
     public static IEnumerable<BrokerEffect> HandleWorkerMessage(byte[][] message) =>
         message is [var response] && TryDecodePublishable(response, out var text)
             ?
@@ -55,9 +57,7 @@ internal sealed class Broker(bool echoAll)
             ]
             : [];
 
-    /// <summary>
-    /// Whether a message may be published: who receives it decodes it, and many would not survive what is no text.
-    /// </summary>
+    /// <summary>Accepts only non-empty UTF-8 text, because other implementations may crash on anything else.</summary>
     private static bool TryDecodePublishable(byte[] message, [NotNullWhen(true)] out string? text)
     {
         text = message.Length == 0 ? null : MessageText.TryDecode(message);

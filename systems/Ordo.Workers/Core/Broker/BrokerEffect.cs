@@ -1,6 +1,6 @@
 namespace Ordo.Workers.Core.Broker;
 
-/// <summary>What the broker wants done. Effects are carried out in their order.</summary>
+/// <summary>An action that the host performs for the broker. The host must perform effects in order.</summary>
 internal abstract record BrokerEffect
 {
     private BrokerEffect() { }
@@ -9,7 +9,7 @@ internal abstract record BrokerEffect
     /// <param name="Text">UTF-8.</param>
     public sealed record PublishToClients(byte[] Text) : BrokerEffect;
 
-    /// <summary>Answer one who sent something on client_inputs.</summary>
+    /// <summary>Reply to the sender of a message (client_inputs).</summary>
     public sealed record ReplyToClient(byte[][] Frames) : BrokerEffect;
 
     /// <summary>Publish a line to all workers (worker_inputs).</summary>

@@ -3,13 +3,12 @@ using Ordo.Primitives;
 
 namespace Ordo.Workers.Core.Broker;
 
-/// <summary>Lines as they are sent and as they are shown.</summary>
+/// <summary>Encodes and decodes broker messages, and formats them for the console.</summary>
 internal static class MessageText
 {
     /// <summary>The acknowledgement of a line.</summary>
     public const string Acknowledgment = "ack";
 
-    /// <summary>How much of a line is shown on a console; a page of text.</summary>
     private const int MaxDisplayBytes = 4096;
 
     private static readonly UTF8Encoding StrictUtf8 = new(
@@ -19,7 +18,7 @@ internal static class MessageText
 
     public static byte[] Encode(string text) => Encoding.UTF8.GetBytes(text);
 
-    /// <summary>A message as text; null when it is not UTF-8.</summary>
+    /// <summary>Decodes a message, or returns null if it is not valid UTF-8.</summary>
     public static string? TryDecode(ReadOnlySpan<byte> message)
     {
         try
@@ -32,10 +31,10 @@ internal static class MessageText
         }
     }
 
-    /// <summary>A text of others for a console, on one line and without control characters.</summary>
+    /// <summary>Converts untrusted text to a single line without control characters.</summary>
     public static string SanitizeForConsole(string text) => LineSanitizer.Sanitize(text);
 
-    /// <summary>Bytes as Python writes them, such as <c>b'isprime 7'</c>.</summary>
+    /// <summary>Formats bytes as a Python literal, such as <c>b'isprime 7'</c>.</summary>
     public static string FormatAsPythonBytes(ReadOnlySpan<byte> bytes)
     {
         var quote = bytes.Contains((byte)'\'') && !bytes.Contains((byte)'"') ? '"' : '\'';

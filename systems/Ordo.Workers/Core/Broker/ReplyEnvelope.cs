@@ -2,20 +2,18 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Ordo.Workers.Core.Broker;
 
-/// <summary>The way back to who sent a request: the frames before the message, up to an empty one.</summary>
+/// <summary>The frames that route a reply to the sender of a request, including the empty delimiter frame.</summary>
 /// <remarks>
-/// A socket of kind REP keeps them for itself (ZeroMQ RFC 28/REQREP). A REQ peer sends the empty frame, with
-/// ZMQ_REQ_CORRELATE a number before it; the first frame is the connection, which ROUTER adds.
+/// See ZeroMQ RFC 28/REQREP. The ROUTER socket adds the first frame, which identifies the connection. A REQ peer adds
+/// the delimiter, preceded by a request ID if it uses ZMQ_REQ_CORRELATE.
 /// </remarks>
 internal sealed record ReplyEnvelope(byte[][] RoutingFrames)
 {
-    /// <summary>
-    /// The most frames that are kept: the connection, a number, and a few relays (RFC 28 names no limit).
-    /// </summary>
+    /// <summary>Allows for the connection ID, a request ID and a few proxies. RFC 28 specifies no limit.</summary>
     private const int MaxFrames = 8;
 
-    /// <summary>Splits what ROUTER received.</summary>
-    /// <returns>False for a message without a way back, which REP drops, too.</returns>
+    /// <summary>Splits a message from a ROUTER socket into its envelope and its body.</summary>
+    /// <returns>False if the message has no valid envelope. A REP socket also drops such messages.</returns>
     public static bool TrySplit(
         byte[][] message,
         [NotNullWhen(true)] out ReplyEnvelope? envelope,
@@ -36,6 +34,6 @@ internal sealed record ReplyEnvelope(byte[][] RoutingFrames)
         return false;
     }
 
-    /// <summary>The message that carries some frames back.</summary>
+    /// <summary>Builds a reply by putting the routing frames before a body.</summary>
     public byte[][] Wrap(params byte[][] body) => [.. RoutingFrames, .. body];
 }

@@ -4,12 +4,12 @@ using Ordo.Workers.Core.Arithmetic;
 namespace Ordo.Workers.Core.Broker;
 
 /// <summary>
-/// What a worker answers to a line. Numbers may have <see cref="IntegerParser.MaxTextLength"/> digits.
+/// Computes a worker's responses. A number may have up to <see cref="IntegerParser.MaxTextLength"/> characters.
 /// </summary>
 internal static class WorkerRequestHandler
 {
-    /// <summary>The answer to a line; null when it is malformed, or when it was stopped.</summary>
-    /// <param name="keyword">What this worker answers; other lines are malformed to it.</param>
+    /// <summary>Returns the response, or null if the request is malformed or the calculation was stopped.</summary>
+    /// <param name="keyword">The type of request that this worker handles. Other requests return null.</param>
     public static string? Handle(ReadOnlySpan<byte> line, RequestKeyword keyword, Func<bool> shouldStop)
     {
         var tokens = MessageText.TryDecode(line)?.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries) ?? [];

@@ -4,7 +4,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Workers.Core.Framing;
 
-/// <summary>Numbers as four bytes each, the highest first, without a sign (<c>--binary</c>).</summary>
+/// <summary>Reads requests as unsigned 32-bit big-endian integers (<c>--binary</c>).</summary>
 internal sealed class BinaryFraming : IRequestFraming
 {
     private const int RequestSize = sizeof(uint);
@@ -30,7 +30,7 @@ internal sealed class BinaryFraming : IRequestFraming
 
     public void Tick(Instant now)
     {
-        // Four bytes are a request whenever they come.
+        // Requests have a fixed length, so no timeout is needed to detect their end.
     }
 
     public void CompleteInput()

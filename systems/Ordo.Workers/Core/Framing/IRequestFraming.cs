@@ -3,29 +3,29 @@ using Ordo.Primitives;
 
 namespace Ordo.Workers.Core.Framing;
 
-/// <summary>Finds the requests in the bytes that a connection brings, in their order.</summary>
-/// <remarks>What it keeps is bounded by the largest piece that it is given.</remarks>
+/// <summary>Splits the byte stream of a connection into requests.</summary>
+/// <remarks>If the caller dequeues all requests after each chunk, the largest chunk bounds the memory use.</remarks>
 internal interface IRequestFraming
 {
     /// <summary>
-    /// When the bytes that wait are a request unless more come; <see cref="Instant.DistantFuture"/> if time changes nothing.
+    /// The time at which the buffered bytes become a complete request unless more arrive, or
+    /// <see cref="Instant.DistantFuture"/> if no timeout is pending.
     /// </summary>
     Instant PendingRequestIdleDeadline { get; }
 
-    /// <summary>Takes the next bytes of the connection.</summary>
     void AppendBytes(ReadOnlySpan<byte> bytes, Instant now);
 
-    /// <summary>Takes notice of the time, when nothing came until the deadline.</summary>
+    /// <summary>Completes the pending request if its idle deadline has passed.</summary>
     void Tick(Instant now);
 
-    /// <summary>Takes notice of the end: nothing more will come.</summary>
+    /// <summary>Completes the pending request at the end of the stream.</summary>
     void CompleteInput();
 
     bool TryDequeueRequest([NotNullWhen(true)] out PrimeRequest? request);
 }
 
-/// <summary>What a client asks about.</summary>
-/// <param name="Number">The number; null when what came is none of 64 bit.</param>
+/// <summary>A request to test one number.</summary>
+/// <param name="Number">The number, or null if the input was not a valid 64-bit integer.</param>
 internal sealed record PrimeRequest(long? Number)
 {
     public static PrimeRequest Invalid { get; } = new((long?)null);

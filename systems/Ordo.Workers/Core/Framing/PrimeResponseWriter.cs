@@ -3,19 +3,14 @@ using Ordo.Workers.Core.Arithmetic;
 
 namespace Ordo.Workers.Core.Framing;
 
-/// <summary>How answers are written.</summary>
-/// <param name="IncludeNumber">
-/// Whether the number stands in front: some clients put it there themselves, others print the answer as it is.
-/// </param>
-/// <param name="AppendNewline">Whether a new line ends each answer, which no existing client expects.</param>
+/// <summary>The format of the prime server's responses.</summary>
+/// <param name="IncludeNumber">Whether a response starts with the number, for clients that print it verbatim.</param>
+/// <param name="AppendNewline">Whether a response ends with a newline.</param>
 internal sealed record PrimeResponseFormat(bool IncludeNumber = false, bool AppendNewline = false);
 
-/// <summary>The texts of the answers.</summary>
 internal static class PrimeResponseWriter
 {
-    /// <summary>
-    /// The most bytes of an answer: a number of 64 bit with its sign, a space, the longer text, and a new line.
-    /// </summary>
+    /// <summary>The length in bytes of a signed 64-bit number, a space, "is not prime" and a newline.</summary>
     public const int MaxResponseLength = 20 + 1 + 12 + 1;
 
     /// <summary>The answer for a prime, without the number.</summary>
@@ -26,7 +21,6 @@ internal static class PrimeResponseWriter
 
     public static ReadOnlySpan<byte> InvalidInputText => "invalid input"u8;
 
-    /// <summary>Works out the answer to a request and writes it.</summary>
     public static void TestPrimalityAndWrite(
         PrimeRequest request,
         PrimeResponseFormat format,

@@ -4,21 +4,17 @@ using Ordo.Workers.Core.Arithmetic;
 
 namespace Ordo.Workers.Core.Framing;
 
-/// <summary>Numbers as decimal text.</summary>
+/// <summary>Reads requests as decimal text. This project's docs/PRIMES.md describes the protocol.</summary>
 /// <remarks>
-/// Existing clients end a number by sending nothing more; so a request is complete at white space, at the end of the
-/// connection, or when nothing more has come for <see cref="EndOfRequestIdleTimeout"/>.
+/// The original clients send no terminator. A request therefore ends at white space, at the end of the stream, or when
+/// no data has arrived for <see cref="EndOfRequestIdleTimeout"/>.
 /// </remarks>
 internal sealed class TextFraming : IRequestFraming
 {
-    /// <summary>
-    /// The least silence that the specification asks for, because each number of such a client waits so long.
-    /// </summary>
+    /// <summary>This timeout is short, because it delays every request that has no terminator.</summary>
     public static readonly TimeSpan EndOfRequestIdleTimeout = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>
-    /// The most bytes of a number: 20 hold any of 64 bit with its sign, the others are for zeros in front.
-    /// </summary>
+    /// <summary>A signed 64-bit number needs at most 20 bytes. The rest allows for leading zeros.</summary>
     public const int MaxTokenLength = 64;
 
     private readonly byte[] _pendingBytes = new byte[MaxTokenLength];

@@ -3,14 +3,16 @@ using Ordo.Workers.Core.Arithmetic;
 namespace Ordo.Workers.Core.Lines;
 
 /// <summary>
-/// Reads lines of the gRPC client: a text is all behind one blank after the word, numbers stand between any blanks.
+/// Parses the input of the gRPC client. A text argument is everything after the space that follows the command name.
+/// Numbers are separated by any white space.
 /// </summary>
 internal static class PromptCommandParser
 {
-    private const string UsageMessage = "There is: reverse <text>, split <text>, isprime <number> …, exit";
-    private const string MissingNumberMessage = "A number is missing: isprime <number> …";
+    private const string UsageMessage =
+        "Unknown command. Use reverse <text>, split <text>, isprime <number> … or exit.";
+    private const string MissingNumberMessage = "Missing number. Use isprime <number> …";
 
-    /// <summary>Reads a line; every line means something.</summary>
+    /// <summary>Parses a line. Malformed input returns <see cref="PromptCommand.Invalid"/>.</summary>
     public static PromptCommand Parse(string line)
     {
         var trimmed = line.TrimStart();
@@ -35,7 +37,7 @@ internal static class PromptCommandParser
         {
             if (!IntegerParser.TryParse(token, out long number) || number is < int.MinValue or > int.MaxValue)
             {
-                return new PromptCommand.Invalid($"'{token}' is no whole number from {int.MinValue} to {int.MaxValue}");
+                return new PromptCommand.Invalid($"'{token}' is not an integer from {int.MinValue} to {int.MaxValue}.");
             }
 
             numbers.Add((int)number);

@@ -6,12 +6,10 @@ namespace Ordo.Workers.Core.Lines;
 /// <summary>
 /// Writes texts in protobuf's text format (protobuf.dev, "Text Format Language Specification", String Literals).
 /// </summary>
-/// <remarks>What is not ASCII is left as it is.</remarks>
+/// <remarks>Printable non-ASCII characters are not escaped.</remarks>
 internal static class ProtobufText
 {
-    /// <summary>
-    /// The text in quotes; control characters are <c>\n</c>, <c>\r</c>, <c>\t</c> or three octal digits for each byte.
-    /// </summary>
+    /// <summary>Quotes a string. Control characters become <c>\n</c>, <c>\r</c>, <c>\t</c> or octal escapes.</summary>
     public static string Quote(string text)
     {
         var quoted = new StringBuilder(text.Length + 2).Append('"');

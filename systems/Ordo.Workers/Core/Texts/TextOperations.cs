@@ -3,12 +3,9 @@ using System.Text;
 
 namespace Ordo.Workers.Core.Texts;
 
-/// <summary>What is done to texts.</summary>
 internal static class TextOperations
 {
-    /// <summary>
-    /// The text backwards, by code points: a character of two units stays whole, and half of one stays what it is.
-    /// </summary>
+    /// <summary>Reverses a string by code points. Surrogate pairs and unpaired surrogates are preserved.</summary>
     public static string Reverse(string text) => string.Create(text.Length, text, static (reversed, text) =>
         {
             var writeIndex = reversed.Length;
@@ -21,8 +18,8 @@ internal static class TextOperations
             }
         });
 
-    /// <summary>The parts between the delimiters, empty ones among them; an empty text is one empty part.</summary>
-    /// <returns>False for an empty delimiter, which is between any two characters and nowhere.</returns>
+    /// <summary>Splits a string and keeps empty parts. An empty string has one empty part.</summary>
+    /// <returns>False if the delimiter is empty.</returns>
     public static bool TrySplit(string text, string delimiter, [NotNullWhen(true)] out string[]? parts)
     {
         parts = delimiter.Length == 0 ? null : text.Split(delimiter, StringSplitOptions.None);

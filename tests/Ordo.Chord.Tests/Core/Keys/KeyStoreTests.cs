@@ -7,8 +7,7 @@ using Ordo.Primitives;
 namespace Ordo.Chord.Tests.Core.Keys;
 
 /// <summary>
-/// The store of a node: the newer state wins in whatever order states come, and ways round the ring are cut where they
-/// should be.
+/// Tests that the newest version wins in any merge order, and that range queries wrap around the ring correctly.
 /// </summary>
 public sealed class KeyStoreTests
 {
@@ -161,6 +160,6 @@ public sealed class KeyStoreTests
     private static RingId CreateRandomRingId(SeededRandom random) =>
         new(new UInt128(random.NextUInt64(), random.NextUInt64()), (uint)random.NextUInt64());
 
-    /// <summary>The start itself is a whole turn away.</summary>
+    /// <summary>Returns a key for sorting IDs clockwise from the start, which itself sorts last.</summary>
     private static RingId GetClockwiseOffset(RingId id, RingId start) => id - start - new RingId(0, 1);
 }

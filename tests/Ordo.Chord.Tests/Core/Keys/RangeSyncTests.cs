@@ -6,7 +6,7 @@ using Ordo.Chord.Tests.Core.Rings;
 
 namespace Ordo.Chord.Tests.Core.Keys;
 
-/// <summary>Two nodes that hold nearly the same find the difference without telling each other everything.</summary>
+/// <summary>Tests that two nearly identical replicas find their differences without exchanging all entries.</summary>
 public sealed class RangeSyncTests
 {
     [Fact]

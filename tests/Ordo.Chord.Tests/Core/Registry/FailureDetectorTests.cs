@@ -3,7 +3,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.Tests.Core.Registry;
 
-/// <summary>Who is taken for dead, and when.</summary>
+/// <summary>Tests when the registry declares a node dead.</summary>
 public sealed class FailureDetectorTests
 {
     private static readonly FailureDetectorOptions DefaultDetectorOptions = new();
@@ -79,7 +79,7 @@ public sealed class FailureDetectorTests
         Assert.Null(WaitForProbeAndComplete(TimedOutOutcome, seconds: 2));
         ProbeSuccessfully();
         Assert.Null(WaitForProbeAndComplete(TimedOutOutcome, seconds: 2));
-        Assert.Equal("it does not answer", WaitForProbeAndComplete(TimedOutOutcome, seconds: 2));
+        Assert.Equal("the probe timed out", WaitForProbeAndComplete(TimedOutOutcome, seconds: 2));
     }
 
     [Fact]
@@ -112,7 +112,7 @@ public sealed class FailureDetectorTests
         );
         _detector.UpdateRegistryTable(_registryTable, _now);
         Assert.Equal(
-            $"the node at its address is {newNode.Id} now",
+            $"its address now belongs to node {newNode.Id}",
             WaitForProbeAndComplete(new ProbeOutcome.RespondedWithId(newNode.Id))
         );
     }
@@ -124,7 +124,7 @@ public sealed class FailureDetectorTests
         AdvanceTime(1);
         Assert.Null(WaitForProbeAndComplete(new ProbeOutcome.RespondedWithId(26)));
         AdvanceTime(1.1);
-        Assert.Equal("the node at its address is 0 now", WaitForProbeAndComplete(new ProbeOutcome.RespondedWithId(0)));
+        Assert.Equal("its address now belongs to node 0", WaitForProbeAndComplete(new ProbeOutcome.RespondedWithId(0)));
     }
 
     [Fact]
@@ -162,7 +162,8 @@ public sealed class FailureDetectorTests
     private void ProbeSuccessfully() => Assert.Null(WaitForProbeAndComplete(new ProbeOutcome.RespondedWithId(24)));
 
     /// <summary>
-    /// Waits for the node's turn, within the time in which a process does not count as standing still.
+    /// Waits for the next probe and completes it. Time advances in small steps, so that the detector does not assume
+    /// that its own process was paused.
     /// </summary>
     private string? WaitForProbeAndComplete(ProbeOutcome outcome, double seconds = 0)
     {

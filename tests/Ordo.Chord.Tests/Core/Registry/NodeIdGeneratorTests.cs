@@ -2,7 +2,7 @@ using Ordo.Chord.Core.Registry;
 
 namespace Ordo.Chord.Tests.Core.Registry;
 
-/// <summary>The ids of the teaching ring, as every implementation of it draws them (specs/s08 §2).</summary>
+/// <summary>Tests that node IDs match those of other implementations of the classic protocol.</summary>
 public sealed class NodeIdGeneratorTests
 {
     [Fact]

@@ -2,7 +2,7 @@ using Ordo.Chord.Core.Registry;
 
 namespace Ordo.Chord.Tests.Core.Registry;
 
-/// <summary>The table on disk is read whole or not at all.</summary>
+/// <summary>Tests that a stored table is either decoded completely or rejected.</summary>
 public sealed class RegistryTableCodecTests
 {
     [Theory]
@@ -43,7 +43,7 @@ public sealed class RegistryTableCodecTests
         var bytes = RegistryTableCodec.Encode(RegistryTable.CreateEmpty(5));
         bytes[8]++;
         RegistryTableCodec.TryDecode(bytes, out var error);
-        Assert.Equal("its format is 2 and this program knows 1", error);
+        Assert.Equal("the format version is 2, but only version 1 is supported", error);
     }
 
     private static void AssertDecodingFails(byte[] bytes)

@@ -2,7 +2,7 @@ using Ordo.Chord.Core.Registry;
 
 namespace Ordo.Chord.Tests.Core.Registry;
 
-/// <summary>Who follows whom, and which fingers a node has (specs/s08 §4).</summary>
+/// <summary>Tests the neighbors and finger tables that the registry computes.</summary>
 public sealed class RegistryTableTests
 {
     [Fact]

@@ -4,7 +4,7 @@ using Ordo.Chord.Simulator;
 
 namespace Ordo.Chord.Tests.Core.Rings;
 
-/// <summary>What clients are told.</summary>
+/// <summary>Tests the outcomes that clients receive for key operations.</summary>
 public sealed class KeyOperationTests
 {
     [Fact]
@@ -124,6 +124,6 @@ public sealed class KeyOperationTests
         );
         var rejected = ring.ExecuteOperation(node, OperationKind.PutIfAbsent, "b", new string('x', 2_000));
         Assert.Equal(OutcomeKind.Rejected, rejected.Kind);
-        Assert.Contains("remove keys or add nodes", rejected.Error, StringComparison.Ordinal);
+        Assert.Contains("Remove keys or add nodes", rejected.Error, StringComparison.Ordinal);
     }
 }

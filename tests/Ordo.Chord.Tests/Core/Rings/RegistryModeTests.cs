@@ -4,12 +4,12 @@ using Ordo.Chord.Simulator;
 
 namespace Ordo.Chord.Tests.Core.Rings;
 
-/// <summary>Rings whose table comes from a registry (specs/s08).</summary>
+/// <summary>Tests simulated rings whose routing tables come from a registry.</summary>
 public sealed class RegistryModeTests
 {
     /// <summary>
-    /// A newcomer hardly gets on, and hears others too late or not at all: whoever asks for a key of its range waits,
-    /// and is never told that it does not exist.
+    /// A joining node is slow or cannot reach its peers. Requests for keys in its range must wait, and must never
+    /// report an existing key as missing.
     /// </summary>
     [Theory]
     [InlineData(100, true)]

@@ -4,7 +4,7 @@ using Ordo.Chord.Simulator;
 
 namespace Ordo.Chord.Tests.Core.Rings;
 
-/// <summary>A ring in simulated time, and what tests ask of it.</summary>
+/// <summary>A simulated ring with helpers for tests.</summary>
 internal sealed class SimulatedRingHarness(ChordOptions? options = null, ulong seed = 1)
 {
     private static readonly TimeSpan SimulatedWaitTimeout = TimeSpan.FromSeconds(60);
@@ -12,7 +12,7 @@ internal sealed class SimulatedRingHarness(ChordOptions? options = null, ulong s
 
     public ChordSimulationWorld World { get; } = new(seed, options ?? new ChordOptions(IdSpace.FullWidthSha1));
 
-    /// <summary>What the checkers of the simulator see now; null when nothing is wrong.</summary>
+    /// <summary>The violation that the simulator's checkers currently report, or null if there is none.</summary>
     public string? RingInvariantViolationMessage
     {
         get
@@ -45,7 +45,7 @@ internal sealed class SimulatedRingHarness(ChordOptions? options = null, ulong s
         return node;
     }
 
-    /// <summary>Waits until the ring is whole and every key is where it belongs.</summary>
+    /// <summary>Runs until the ring has converged and every key is on its replicas.</summary>
     public void RunUntilStable() =>
         Assert.True(
             World.RunUntil(
@@ -53,10 +53,10 @@ internal sealed class SimulatedRingHarness(ChordOptions? options = null, ulong s
                 SimulatedWaitTimeout,
                 PollInterval
             ),
-            RingInvariantViolationMessage ?? "somebody is on no ring"
+            RingInvariantViolationMessage ?? "a node has not joined the ring"
         );
 
-    /// <summary>Does an operation and waits for its outcome.</summary>
+    /// <summary>Submits an operation and waits for its outcome.</summary>
     public OperationOutcome ExecuteOperation(
         SimulatedChordNode node,
         OperationKind kind,
@@ -70,7 +70,7 @@ internal sealed class SimulatedRingHarness(ChordOptions? options = null, ulong s
         return outcome!;
     }
 
-    /// <summary>Saves keys and waits until every holder has them.</summary>
+    /// <summary>Saves keys and waits until every replica has them.</summary>
     public List<string> SaveKeysAndRunUntilStable(SimulatedChordNode node, int count)
     {
         var keys = new List<string>();
@@ -87,7 +87,7 @@ internal sealed class SimulatedRingHarness(ChordOptions? options = null, ulong s
         return keys;
     }
 
-    /// <summary>Whether each of the saved keys has its text.</summary>
+    /// <summary>Checks that each saved key still has its value.</summary>
     public void AssertAllKeysReadable(SimulatedChordNode node, List<string> keys)
     {
         for (var i = 0; i < keys.Count; i++)

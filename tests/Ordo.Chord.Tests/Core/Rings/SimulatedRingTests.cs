@@ -7,7 +7,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.Tests.Core.Rings;
 
-/// <summary>What happens to a ring and its keys when nodes come and go.</summary>
+/// <summary>Tests the ring and its keys when nodes join, leave and crash.</summary>
 public sealed class SimulatedRingTests
 {
     [Fact]
@@ -59,11 +59,11 @@ public sealed class SimulatedRingTests
         ring.RunUntilStable();
         var view = new GlobalRingState(ring.World);
         var owned = keys.Count(key => view.FindOwner(IdSpace.FullWidthSha1.HashKey(key)) == joiner.Self);
-        Assert.True(owned > 0, "the node has a range without keys: choose another seed");
+        Assert.True(owned > 0, "The node's range contains no keys. Choose another seed.");
         Assert.Equal(300L * replicas, ring.World.GetLiveNodes().Sum(node => node.ChordNode.Store.LiveKeyCount));
 
-        // Its own range comes from the node behind it, the copies that it holds come from their owners, and whoever
-        // holds too many copies from now on offers each of them once to its owner.
+        // The new node receives its own range from its successor, and its replicas from their owners. A node that is no
+        // longer a replica offers each surplus copy to its owner once.
         var copies = (int)joiner.ChordNode.Store.LiveKeyCount - owned;
         Assert.Equal(owned, fetched);
         Assert.Equal(copies + owned + copies, stored);

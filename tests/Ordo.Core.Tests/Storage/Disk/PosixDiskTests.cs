@@ -94,7 +94,7 @@ public sealed class PosixDiskTests
             StorageLock.Acquire(new PosixDisk(directory.Path))
         );
         Assert.Equal(
-            $"'{directory.Path}' is in use by another member or process: stop that one first, or choose another directory.",
+            $"'{directory.Path}' is in use by another member or process. Stop it first, or choose another directory.",
             exception.Message
         );
         first.Dispose();

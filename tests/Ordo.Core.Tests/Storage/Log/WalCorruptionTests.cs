@@ -107,8 +107,9 @@ public sealed class WalCorruptionTests
         disk.FlipBits(FirstSegmentFileName, WalTestHelpers.ListRecords(disk)[1].Offset + 50, 1);
         var exception = Assert.Throws<CorruptLogException>(() => WalTestHelpers.OpenLog(disk));
         Assert.Equal(
-            "'wal-0000000000000001.log' is damaged at offset 136: record 2 is not whole, yet record 3 follows at offset 208. "
-                + "Set the directory aside: if the others go on, 'ordo cluster replace' brings this member back, and if not, see docs/guides/operations.md.",
+            "'wal-0000000000000001.log' is damaged at offset 136: record 2 is invalid, but record 3 follows at offset 208. "
+                + "Quarantine the data directory. If the other members have a quorum, run 'ordo cluster replace' "
+                + "to replace this member. Otherwise, see docs/guides/troubleshooting.md.",
             exception.Message
         );
     }

@@ -253,7 +253,8 @@ public sealed class WriteAheadLogTests
         );
         Assert.Equal(
             "'wal-0000000000000001.log' belongs to member 2 of cluster 0f1e2d3c-4b5a-6978-8796-a5b4c3d2e1f0, "
-                + "not to member 3 of cluster 0f1e2d3c-4b5a-6978-8796-a5b4c3d2e1f0: start with the directory of this member.",
+                + "not to member 3 of cluster 0f1e2d3c-4b5a-6978-8796-a5b4c3d2e1f0. "
+                + "Start this member with its own data directory.",
             exception.Message
         );
         Assert.Throws<IdentityMismatchException>(() => WalTestHelpers.OpenLog(disk, identity: otherCluster));
@@ -270,7 +271,8 @@ public sealed class WriteAheadLogTests
         var operationsBefore = disk.MutatingOperationCount;
         var exception = Assert.Throws<FormatTooNewException>(() => WalTestHelpers.OpenLog(disk));
         Assert.Equal(
-            "'wal-0000000000000002.log' has format 7, this program knows up to 3: start a newer ordo on this directory.",
+            "'wal-0000000000000002.log' has format 7, but this version supports formats only up to 3. "
+                + "Run a newer version of Ordo on this directory.",
             exception.Message
         );
         Assert.Equal(
