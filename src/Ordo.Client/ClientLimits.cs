@@ -172,7 +172,10 @@ internal static class ClientLimits
         }
     }
 
-    /// <summary>Applies the rule for a configured token. The cluster cannot, because it receives only a hash.</summary>
+    /// <summary>
+    /// Checks that a new access token has the minimum length. The client must check this, because the cluster receives
+    /// only the token's hash.
+    /// </summary>
     public static void CheckToken(string token)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(token);

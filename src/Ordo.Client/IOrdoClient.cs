@@ -12,7 +12,10 @@ namespace Ordo.Client;
 /// </example>
 public interface IOrdoClient : IAsyncDisposable
 {
-    /// <summary>Gets the administrative operations: users, quotas, members, backups and restore fences.</summary>
+    /// <summary>
+    /// Gets the operations that manage users, quotas, members and backups, and that let sequences issue IDs again after
+    /// a restore.
+    /// </summary>
     OrdoAdmin Admin { get; }
 
     /// <summary>Returns a handle to a sequence, without contacting the cluster.</summary>

@@ -62,7 +62,8 @@ public partial interface ISequence
     /// The date of the documents in the time zone of your business, from 2001 to 2099. It selects the period.
     /// </param>
     /// <param name="idempotencyKey">
-    /// A key as for a single ID, or null. A retry returns the same numbers even if its date differs.
+    /// A key of 1 to 200 visible ASCII characters, or null. A retry with the same key returns the same numbers, even if
+    /// the retry has a different date.
     /// </param>
     /// <param name="count">The number of documents, from 1 to 1,000.</param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
@@ -131,7 +132,10 @@ public partial interface ISequence
         CancellationToken cancellationToken = default
     );
 
-    /// <summary>Changes how long new idempotency keys are kept. A key never expires before an older one.</summary>
+    /// <summary>
+    /// Changes how long new idempotency keys are kept. Keys expire in the order of their creation, so after you shorten
+    /// the retention, new keys are still kept until the older keys have expired.
+    /// </summary>
     /// <param name="keyRetention">The retention, from 1 second to 30 days.</param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
     /// <returns>The changed sequence.</returns>

@@ -15,7 +15,8 @@ public readonly record struct IdRange(long First, long Last, long Step = 1) : IR
 {
     private const char FormattedNumberSeparator = '\n'; // A format cannot contain a line break.
 
-    // These keep their wire format. Strings give the record value equality, and they are parsed only on demand.
+    // The numbers and the date are stored as the strings that the server sent, and are parsed only on demand. Unlike a
+    // list, a string is compared by value, so the record's generated equality works.
     private readonly string? _joinedFormattedNumbers;
     private readonly string? _documentDateText;
 
@@ -28,8 +29,9 @@ public readonly record struct IdRange(long First, long Last, long Step = 1) : IR
     /// Gets whether an earlier request with the same idempotency key received these IDs. They may already be in use.
     /// </summary>
     /// <remarks>
-    /// The client's own retries do not count, unless <see cref="OrdoClientOptions.UseSessions"/> is off. Do not rely on
-    /// this property alone to decide whether the IDs were used, because a response can be lost.
+    /// An automatic retry inside the client does not set this property, unless
+    /// <see cref="OrdoClientOptions.UseSessions"/> is off. A value of true does not prove that the IDs were used,
+    /// because the earlier response may have been lost.
     /// </remarks>
     public bool IsReplayed { get; init; }
 

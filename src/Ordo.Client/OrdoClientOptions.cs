@@ -62,10 +62,10 @@ public sealed class OrdoClientOptions
 
     /// <summary>Whether writes use a client session, which makes every retry safe. The default is true.</summary>
     /// <remarks>
-    /// Turn it off in a short-lived tool. The client then leaves nothing behind in the cluster, and it works even if
-    /// the session quota is exhausted. In exchange, each request is a call of its own, and a write whose response is
-    /// lost fails with <see cref="OrdoOutcomeUnknownException"/>, unless it has an idempotency key or only creates or
-    /// configures something.
+    /// A session is a record in the cluster that deduplicates the client's retries. Turn sessions off in a short-lived
+    /// tool, so that it leaves no record behind and works even if the session quota is exhausted. Requests are then not
+    /// batched. If a response is lost, the client retries only a write that has an idempotency key or that only creates
+    /// or configures something. Other writes fail with <see cref="OrdoOutcomeUnknownException"/>.
     /// </remarks>
     public bool UseSessions { get; set; } = true;
 }

@@ -30,7 +30,8 @@ public sealed class OrdoRejectedException(OrdoErrorCode errorCode, string messag
 }
 
 /// <summary>
-/// A replica's command is in its topic and has been applied, unless it was skipped, but its result is not available.
+/// The result of a command that was submitted to a replica is not available. Either the command was applied and its
+/// result is no longer stored, or an admin told the replicas to skip the command.
 /// </summary>
 /// <remarks>Do not submit the command with another key, which would apply it twice. Read the state instead.</remarks>
 /// <param name="offset">See <see cref="Offset"/>.</param>
@@ -60,7 +61,10 @@ public sealed class OrdoOffsetOutOfRangeException(
     /// <summary>Gets the offset of the newest checkpoint, or 0 if there is none.</summary>
     public long CheckpointOffset { get; } = checkpointOffset;
 
-    /// <summary>Gets the cursor after the newest checkpoint, or else that of the oldest retained message.</summary>
+    /// <summary>
+    /// Gets the cursor at which reading can continue. It points to the first message after the newest checkpoint, or to
+    /// the oldest retained message if there is no checkpoint.
+    /// </summary>
     public TopicCursor ResumeCursor { get; } = resumeCursor;
 }
 

@@ -13,16 +13,17 @@ internal sealed record RetryPolicy(Random Random)
     /// <summary>How many error replies of a call are retried. By default, only its deadline limits this.</summary>
     public int MaxRetries { get; init; } = int.MaxValue;
 
-    /// <summary>No retry starts with less time than this before the deadline.</summary>
+    /// <summary>The minimum time that must remain before the call's deadline for the client to start a retry.</summary>
     /// <remarks>
-    /// An attempt that is still unanswered at the deadline makes the outcome unknown. If the member is known to reply
-    /// within this time, a call that was never executed ends as unavailable instead.
+    /// If the deadline expires while an attempt awaits its reply, the client must report an unknown outcome. Skipping
+    /// such a late attempt lets the client report the more useful "unavailable" error, which guarantees that nothing
+    /// happened.
     /// </remarks>
     public TimeSpan MinTimeForAttempt { get; init; }
 
     /// <summary>
-    /// Exponential backoff with jitter. The result is between half and all of a bound that doubles with each failure,
-    /// so clients that failed together do not return together.
+    /// Computes an exponential backoff with jitter. The upper bound doubles with each failure, and the result is a
+    /// random 50 to 100 percent of that bound. Clients that failed at the same time therefore retry at different times.
     /// </summary>
     public static TimeSpan ComputeBackoff(TimeSpan initial, TimeSpan max, int earlierFailures, Random random)
     {

@@ -84,7 +84,10 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
             : RequestIdsAsync(issue, idempotencyKey, cancellationToken);
     }
 
-    /// <summary>Most consecutive documents have the same date, so their requests share one payload.</summary>
+    /// <summary>
+    /// Creates the payload of a request for formatted numbers, and caches it. Consecutive requests usually have the
+    /// same date and count, so reusing the payload avoids allocations.
+    /// </summary>
     private Issue CreateAndCacheIssueRequest(DateOnly date, int count)
     {
         var issue = new Issue { Date = date.ToString("O", CultureInfo.InvariantCulture), Count = (uint)count };

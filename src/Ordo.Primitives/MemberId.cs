@@ -19,7 +19,10 @@ public readonly record struct MemberId(int Value, int Generation = 0)
 
     public bool IsNone => Value == 0;
 
-    /// <summary>The ID with generation 0, for state that outlasts the replacement of a member.</summary>
+    /// <summary>
+    /// The ID with only the member number. Use it as the key for state that must survive when the member's data
+    /// directory is replaced, because a replacement changes the generation.
+    /// </summary>
     public MemberId WithoutGeneration => new(Value);
 
     public override string ToString() => Value.ToString(CultureInfo.InvariantCulture);

@@ -64,7 +64,10 @@ internal sealed class FollowerProgress(MemberId member)
     /// <summary>The highest commit index sent to the follower.</summary>
     public LogIndex SentCommitIndex { get; set; }
 
-    /// <summary>Clients of this follower wait until this index is committed.</summary>
+    /// <summary>
+    /// The index that must be committed before this follower can answer its clients. The leader uses the index to
+    /// decide whether to send the follower a new commit index immediately.
+    /// </summary>
     public LogIndex CommitIndexAwaitedByClients { get; set; }
 
     /// <summary>The number of snapshot bytes that the follower has written to disk.</summary>
@@ -124,7 +127,8 @@ internal sealed class FollowerProgress(MemberId member)
     /// <summary>Records how much was sent before a heartbeat, so that its reply can reveal lost messages.</summary>
     public void OnHeartbeatSent(long round)
     {
-        // Keep the earlier round until it is acknowledged. Reads can start rounds faster than a distant member replies.
+        // Keep waiting for the reply to the earlier heartbeat round. Reads can start rounds faster than a distant
+        // member replies, so always waiting for the newest round might never detect a loss.
         if (AckedHeartbeatRound >= LossDetectionHeartbeatRound)
         {
             LossDetectionHeartbeatRound = round;

@@ -19,7 +19,10 @@ public sealed class RaftEffects
     /// <summary>Entries to apply, in log order. Each is committed, flushed locally, and returned only once.</summary>
     public List<RaftEntry> CommittedEntries { get; } = [];
 
-    /// <summary>Read barriers whose reads may proceed once the entry at the given index is applied.</summary>
+    /// <summary>
+    /// The linearizable read requests (read barriers) that a quorum has confirmed. The reads of each barrier may
+    /// proceed once the entry at the given index is applied.
+    /// </summary>
     public List<(long BarrierId, LogIndex Index)> CompletedReadBarriers { get; } = [];
 
     /// <summary>Read barriers that failed, usually because the leader changed. They are safe to retry.</summary>

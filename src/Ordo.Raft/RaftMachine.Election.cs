@@ -28,7 +28,8 @@ public sealed partial class RaftMachine
         _electionDeadline = _now + _random.NextInRange(_options.ElectionTimeoutMin, _options.ElectionTimeoutMax);
 
     /// <summary>
-    /// Returns a member's position in the campaign order. The voter after the lost leader has position 0.
+    /// Returns a member's place in the order in which voters start elections after the leader disconnects. The voter
+    /// whose ID follows that of the lost leader goes first, and has place 0.
     /// </summary>
     private int GetStaggeredCampaignPosition(MemberId member) =>
         _voters.GetRingDistance(_disconnectedLeaderId, member) - 1;
@@ -254,8 +255,8 @@ public sealed partial class RaftMachine
             .FindAll(_voterProgress, voter => voter.Member != _options.Self && voter.MatchIndex > _log.FlushedIndex)
             .Length;
 
-        // After a long stall, one voter is enough. The others may lag only because the leader cannot read its snapshot
-        // for them.
+        // Normally a quorum must be ahead of the leader. After a long disk stall, one voter is enough, because the
+        // other voters may be waiting for a snapshot that the leader cannot read from its stalled disk.
         return ahead >= (_now - _persistStartedAt < 2 * _options.ElectionTimeoutMax ? _voters.QuorumSize : 1);
     }
 

@@ -30,7 +30,8 @@ public sealed partial class RaftMachine
     /// Proposes a command. Returns false if this member is not the leader or is busy. The caller may then retry.
     /// </summary>
     /// <param name="notifyAll">
-    /// Whether all members are notified as soon as the entry commits, instead of only its origin.
+    /// Whether all members are notified as soon as the entry commits. If false, only the member that submitted the
+    /// command is notified immediately.
     /// </param>
     public bool TryPropose(MemberId origin, ReadOnlyMemory<byte> command, bool notifyAll = false) =>
         TryAppendProposal(origin, command, EntryKind.Command, notifyAll);

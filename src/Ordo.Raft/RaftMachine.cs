@@ -366,8 +366,9 @@ public sealed partial class RaftMachine
                 Send(from, new AppendRejected(Term, request.PrevLogIndex, default, default));
                 break;
             case Heartbeat:
-                // Do not echo the round. Rounds restart in each term, and the sender may lead the new term too. It
-                // would then mistake the old round for the confirmation of a new read.
+                // Reply with round 0 instead of the stale heartbeat's round number. Round numbers restart in each term,
+                // and the sender may lead the new term too. The sender could then mistake the old number for the
+                // confirmation of a new read.
                 Send(from, new HeartbeatReply(Term, Round: 0, default, default));
                 break;
             case SnapshotChunk chunk:

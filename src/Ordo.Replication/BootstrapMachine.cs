@@ -20,12 +20,16 @@ public sealed record DirectoryIdentity(MemberId Member, Guid DirectoryId, Cluste
     public ClusterOrigin ClusterOrigin { get; init; }
 
     /// <summary>
-    /// The ID of an existing cluster that this directory has found and does not belong to, or an empty ID. A directory
-    /// without a cluster never bootstraps one after that. A directory with a cluster belongs to a duplicate.
+    /// The ID of another, existing cluster that this member has discovered, or an empty ID. If the ID is set and this
+    /// directory has no cluster, the member never bootstraps one. If the ID is set and this directory has a cluster,
+    /// that cluster was created by mistake as a duplicate of the discovered cluster.
     /// </summary>
     public Guid DiscoveredClusterId { get; init; }
 
-    /// <summary>The member's ID, including the generation that the cluster assigned to this directory.</summary>
+    /// <summary>
+    /// The member's ID, including its generation. The generation distinguishes this data directory from earlier
+    /// directories with the same member number.
+    /// </summary>
     public MemberId MemberIdWithGeneration => Configuration?.FindByDirectoryId(DirectoryId)?.Id ?? Member;
 }
 
@@ -33,8 +37,8 @@ public sealed record DirectoryIdentity(MemberId Member, Guid DirectoryId, Cluste
 /// <param name="To">The intended receiver, or none if the sender only wants to identify the listener.</param>
 /// <param name="MaxFeatureLevel">The highest feature level that the sender supports.</param>
 /// <param name="LastSeenReceiverIncarnation">
-/// The receiver's latest incarnation and flushed record that the sender knows of. Null until the sender has read its
-/// log.
+/// The receiver's latest process start (incarnation) and flushed log record that the sender knows of. The receiver uses
+/// them to detect that its own directory is an outdated copy. Null until the sender has read its log.
 /// </param>
 /// <param name="PeerAddress">The address at which other members reach the sender.</param>
 /// <param name="ApiAddress">The address at which clients reach the sender.</param>
@@ -117,14 +121,18 @@ public enum BootstrapState
     Corrupt,
 
     /// <summary>
-    /// The cluster no longer relies on this directory. The member may quarantine its files and rejoin empty.
+    /// The cluster no longer relies on this directory. The member may move its files into a quarantine folder, and
+    /// rejoin with an empty directory.
     /// </summary>
     Replaced,
 
     /// <summary>The member was removed, or another directory has taken its place.</summary>
     Removed,
 
-    /// <summary>Its cluster was bootstrapped beside an existing one and has stopped for good.</summary>
+    /// <summary>
+    /// The member's cluster was bootstrapped by mistake while an older cluster existed. The newer cluster has stopped
+    /// permanently, because it could issue duplicate numbers.
+    /// </summary>
     DuplicateCluster,
 }
 
@@ -138,15 +146,16 @@ public enum BootstrapState
 /// configuration in the handshake. <see cref="BootstrapPolicy"/> decides which member creates the first one.
 /// </para>
 /// <para>
-/// A rolled-back directory has the right ID. It is detected because a peer remembers an incarnation or a log record
-/// that the directory lacks. This follows the crash vectors of Michael et al., "Recovering Shared Objects Without
-/// Stable Storage", DISC 2017.
+/// A rolled-back directory, which was overwritten with an older copy of itself, still has the right ID. The rollback is
+/// detected because a peer remembers a process start or a log record that the directory lacks. This follows the crash
+/// vectors of Michael et al., "Recovering Shared Objects Without Stable Storage", DISC 2017.
 /// </para>
 /// </remarks>
 public sealed class BootstrapMachine
 {
     /// <summary>
-    /// How many starts a directory records. A peer that has missed more starts than this cannot detect a rollback.
+    /// The number of recent process starts that a data directory records. If a peer last saw this member before all
+    /// recorded starts, that peer's report cannot show whether the directory is an outdated copy.
     /// </summary>
     private const int MaxStoredIncarnations = 1000;
 
@@ -262,8 +271,8 @@ public sealed class BootstrapMachine
     }
 
     /// <summary>
-    /// Returns the identity with a new incarnation added. The caller must save it before calling
-    /// <see cref="OnStorageOpened"/>.
+    /// Returns the directory's identity with the current process start (incarnation) added. The caller must save the
+    /// identity before calling <see cref="OnStorageOpened"/>.
     /// </summary>
     public DirectoryIdentity CreateIdentityForStart(IncarnationRecord incarnation) =>
         Identity with
@@ -279,7 +288,9 @@ public sealed class BootstrapMachine
                     : Identity.ClusterOrigin,
         };
 
-    /// <summary>Reports that the new incarnation is durable, so that handshakes can now be accepted.</summary>
+    /// <summary>
+    /// Reports that the current process start has been recorded on disk, so that handshakes can now be accepted.
+    /// </summary>
     public void OnStorageOpened(DirectoryIdentity identity)
     {
         Identity = identity;
@@ -329,8 +340,9 @@ public sealed class BootstrapMachine
     /// contacting the remaining members.
     /// </summary>
     /// <remarks>
-    /// An emptied directory derives the same ID again. Peers detect it because they remember its earlier starts.
-    /// <see cref="BootstrapPolicy"/> replaces half of the cluster ID, so that every bootstrap has its own.
+    /// A member whose directory was emptied derives the same directory ID again. Peers still detect the data loss,
+    /// because they remember the member's earlier starts. <see cref="BootstrapPolicy"/> replaces half of the derived
+    /// cluster ID with random bytes, so that every bootstrap has a different cluster ID.
     /// </remarks>
     public static DirectoryIdentity CreateNamedClusterDirectoryIdentity(
         string name,
@@ -359,7 +371,8 @@ public sealed class BootstrapMachine
     /// <summary>Handles a peer's handshake. Returns the rejection, or null if the connection may be used.</summary>
     public HandshakeRejection? HandleHandshake(Handshake handshake)
     {
-        // This comes first, because another cluster may list this address under any member number.
+        // Look for another cluster before checking the member numbers, because another cluster may list this address
+        // under any member number.
         DetectOtherCluster(handshake);
         if (State == BootstrapState.DuplicateCluster)
         {
@@ -563,7 +576,8 @@ public sealed class BootstrapMachine
             return;
         }
 
-        // A handshake without a receiver comes from 'ordo cluster add'. A mistyped address must not stop a cluster.
+        // A handshake that names no receiver comes from 'ordo cluster add'. Ignore such a handshake here, so that a
+        // mistyped address cannot make this cluster stop as a duplicate.
         if (State != BootstrapState.Bootstrapped || handshake.To.IsNone)
         {
             return;
@@ -581,7 +595,8 @@ public sealed class BootstrapMachine
             && localConfiguration.FindByDirectoryId(handshake.DirectoryId) is not null
         )
         {
-            // The existing cluster may list only some of the members, so they pass the stop on to the others.
+            // The peer has found that this cluster duplicates an older cluster, so this member stops too. The older
+            // cluster may not know every member's address, which is why the members notify each other.
             OnOtherClusterDiscovered(handshake.DiscoveredClusterId, BootstrapState.DuplicateCluster);
         }
     }

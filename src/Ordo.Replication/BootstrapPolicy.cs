@@ -10,9 +10,10 @@ namespace Ordo.Replication;
 /// </para>
 /// <para>
 /// A cluster without a name needs all configured members to be ready, and the member with the lowest number creates it.
-/// A named cluster needs a quorum to be ready and all other members to be unreachable. The lowest ready member that may
-/// bootstrap creates it, and the others join. The first half of its ID is derived from the name and the member numbers,
-/// so that an empty directory recognizes it. The second half is random, so that two bootstraps never share an ID.
+/// A named cluster needs a quorum to be ready and all other members to be unreachable. Among the ready members that may
+/// bootstrap, the member with the lowest number creates the named cluster. The first half of that cluster's ID is
+/// derived from the name and the member numbers, so that a member with an empty directory recognizes the cluster. The
+/// second half is random, so that two bootstraps never share an ID.
 /// </para>
 /// </remarks>
 internal sealed class BootstrapPolicy
@@ -90,8 +91,9 @@ internal sealed class BootstrapPolicy
 
     /// <summary>Whether the sender of a handshake belongs to an existing cluster that rules out a bootstrap.</summary>
     /// <remarks>
-    /// A member may join its own named cluster late, but only once. If that cluster remembers or has replaced the
-    /// member, the member has lost its data.
+    /// A member with an empty directory may join the cluster with its configured name after the bootstrap, but only if
+    /// the member has never run in that cluster. If the cluster remembers or has replaced the member, the empty
+    /// directory means that the member has lost its data.
     /// </remarks>
     public bool IsFromExistingCluster(Handshake handshake)
     {
@@ -154,7 +156,10 @@ internal sealed class BootstrapPolicy
 
     /// <summary>Records a connection attempt that ended without a handshake.</summary>
     /// <param name="peer">The configured member that was dialed.</param>
-    /// <param name="isReachable">Whether something accepted the connection. It may belong to a cluster.</param>
+    /// <param name="isReachable">
+    /// Whether a process accepted the connection. That process may be a member of an existing cluster, so the peer must
+    /// not count as unreachable.
+    /// </param>
     public void OnDialFailed(MemberId peer, bool isReachable)
     {
         if (isReachable)
@@ -164,8 +169,9 @@ internal sealed class BootstrapPolicy
             return;
         }
 
-        // This attempt may have begun before the last handshake, when the peer was not running yet. Attempts do not
-        // overlap, so the next one decides.
+        // The failed connection attempt may have begun before the last handshake, when the peer was not running yet.
+        // Mark the peer as unreachable only if the next attempt fails too. Attempts do not overlap, so the next attempt
+        // begins after that handshake.
         if (_peersContactedSinceDialFailure.Remove(peer))
         {
             return;
@@ -228,7 +234,8 @@ internal sealed class BootstrapPolicy
         var mayStart = !isDiscovering && hasQuorum && UnreadyMembers.All(_unreachablePeers.Contains);
         if (existing is not null)
         {
-            // With a leader the bootstrap is over, and this member joins late.
+            // If the peer knows a leader, the bootstrap has already finished, and this member can join the running
+            // cluster without further waiting.
             return existing.HasLeader || (mayStart && !IsWaitingForLeader)
                 ? namedIdentity with
                 {

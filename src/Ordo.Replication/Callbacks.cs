@@ -24,8 +24,9 @@ public interface ICommandCallback
     /// <summary>The command has a result. This member's state already includes its effect.</summary>
     /// <param name="result">The result, which may be a rejection.</param>
     /// <param name="position">
-    /// The position of the command. If the member did not apply the command itself, this is the position of the state
-    /// in which it found the result. All events up to this position have been delivered.
+    /// The command's sequence number among all applied commands (see <see cref="IStateView.Position"/>). If the member
+    /// found the result in its state without applying the command, this is the position of that state. All events up to
+    /// this position have been delivered.
     /// </param>
     void OnCompleted(in CommandResult result, ulong position);
 
@@ -37,7 +38,7 @@ public interface ICommandCallback
 public interface IStateReadCallback
 {
     /// <summary>Reads the state. All events up to <see cref="IStateView.Position"/> have been delivered.</summary>
-    /// <param name="state">The view, which must not be kept.</param>
+    /// <param name="state">Read-only access to the live state. Do not use it after this call returns.</param>
     void OnReadReady(IStateView state);
 
     void OnFailed(in Failure failure);

@@ -14,14 +14,16 @@ namespace Ordo.Replication;
 /// of each leader replaces the estimate, so starting with a wrong wall clock has no lasting effect.
 /// </para>
 /// <para>
-/// A new cluster starts at the current Unix time, only so that expiry times are readable. A new member of a named
-/// cluster may be joining late, so it reports no time. Such a cluster starts from the clock of its first leader.
+/// A new cluster starts at the current Unix time, only so that expiry times are readable. In a cluster with a
+/// configured name, a new member may join long after the bootstrap. A new member of such a cluster therefore reports no
+/// time, and the cluster starts from the clock of its first leader.
 /// </para>
 /// </remarks>
 internal sealed class ClusterClock
 {
     /// <summary>
-    /// How long a new leader waits for the reports of all voters, unless a quorum has confirmed estimates.
+    /// How long a new leader waits for all voters to report their estimate of the cluster time. The wait ends early if
+    /// a quorum reports estimates that an earlier leader has confirmed.
     /// </summary>
     private static readonly TimeSpan TimeReportTimeout = TimeSpan.FromMilliseconds(300);
     private const long CheckpointIntervalMs = 1000;

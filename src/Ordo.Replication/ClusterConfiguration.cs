@@ -39,7 +39,8 @@ public sealed record ClusterConfiguration(
     internal const int NameBasedUuidVersion = 8;
 
     /// <summary>
-    /// Whether the cluster was bootstrapped by name. Such a cluster can list members that have never connected.
+    /// Whether the cluster was bootstrapped with a configured cluster name. Such a bootstrap needs only a quorum, so
+    /// the configuration can list members that have never connected.
     /// </summary>
     public bool IsNamedCluster => ClusterId.Version == NameBasedUuidVersion;
 
@@ -64,8 +65,9 @@ public sealed record ClusterConfiguration(
     }
 
     /// <summary>
-    /// Fills in missing addresses from the settings. A configuration has no addresses until its first change, and that
-    /// change copies the entries of the unchanged members from this result.
+    /// Returns a copy in which missing member addresses are filled in from the settings. The initial configuration
+    /// stores no addresses. The first membership change is built from this copy, and so stores the addresses of all
+    /// members.
     /// </summary>
     public ClusterConfiguration WithDefaultAddresses(IReadOnlyList<MemberEntry> configuredMembers)
     {
@@ -91,7 +93,10 @@ public sealed record ClusterConfiguration(
     public MemberEntry? FindByDirectoryId(Guid directoryId) =>
         Members.FirstOrDefault(entry => entry.DirectoryId == directoryId);
 
-    /// <summary>Returns the entry with a member's number and generation, or null.</summary>
+    /// <summary>
+    /// Returns the entry with exactly this ID, or null. An ID from before the member's data directory was replaced does
+    /// not match, because its generation differs.
+    /// </summary>
     public MemberEntry? FindMember(MemberId member) => Members.FirstOrDefault(entry => entry.Id == member);
 
     /// <summary>Creates the configuration of a newly bootstrapped cluster.</summary>

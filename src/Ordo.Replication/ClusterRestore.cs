@@ -21,7 +21,10 @@ public static class ClusterRestore
     /// <param name="isSecure">
     /// Whether peer connections must use TLS. Otherwise, anyone could join as a waiting member and receive all data.
     /// </param>
-    /// <param name="initialCommands">Commands to apply before the cluster starts, such as fence releases.</param>
+    /// <param name="initialCommands">
+    /// Commands to apply before the cluster starts, for example to unblock sequences that the restore has blocked from
+    /// issuing IDs.
+    /// </param>
     /// <param name="logBackend">The log backend of the new cluster, or null for the default.</param>
     /// <param name="newGuid">Creates the IDs of the cluster and the directory. Null for random IDs.</param>
     /// <exception cref="RestoreCommandRejectedException">An initial command was rejected.</exception>
@@ -39,7 +42,8 @@ public static class ClusterRestore
         newGuid ??= Guid.NewGuid;
         List<MemberId> others = [.. otherMembers.Select(number => new MemberId(number))];
 
-        // A static configuration is not part of the state, because each member derives it from its settings.
+        // Some log backends, such as etcd, let each member derive the cluster configuration from its settings. Such a
+        // static configuration is not stored in the replicated state.
         var members = new ByteWriter();
         var configuration = logBackend?.CreateStaticConfiguration([firstMember, .. others], firstMember, newGuid());
         if (configuration is null)
@@ -97,7 +101,7 @@ public static class ClusterRestore
     /// <param name="configuration">The result of <see cref="ResetStateAndCreateConfiguration"/>.</param>
     /// <param name="state">The state that was passed to <see cref="ResetStateAndCreateConfiguration"/>.</param>
     /// <param name="options">The options of the log.</param>
-    /// <param name="random">Random bits for the member's first incarnation.</param>
+    /// <param name="random">Random bits for the ID of the member's first process start (incarnation).</param>
     /// <param name="predecessorId">The ID of the cluster that the state comes from, or an empty ID.</param>
     /// <returns>The identity of the directory, which the caller must save.</returns>
     public static DirectoryIdentity WriteDataDirectory(

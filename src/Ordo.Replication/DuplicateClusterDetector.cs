@@ -19,7 +19,7 @@ public readonly record struct ClusterOrigin(
     public static ClusterOrigin NewlyBootstrapped => new(CreatedAtUnixMs: 0, WasCreatedByBootstrap: true);
 }
 
-/// <summary>What a running member contributes to the decisions that follow from a handshake.</summary>
+/// <summary>The current status of the local member, which is needed to create and evaluate handshakes.</summary>
 /// <param name="NowUnixMs">The wall-clock time in Unix milliseconds.</param>
 /// <param name="HasLeader">Whether the member knows a leader, which implies that its cluster has a quorum.</param>
 /// <param name="Metadata">What the member remembers of its peers, or null until it has read its log.</param>
@@ -35,9 +35,10 @@ public readonly record struct LocalHandshakeContext(
 /// Decides whether this member's cluster was bootstrapped beside an existing one that was unreachable at the time.
 /// </summary>
 /// <remarks>
-/// Stopping a cluster is drastic, so it takes more than meeting another one. This cluster must be the newer one and
-/// recently bootstrapped. The older cluster must list this member's address or have the same name. It must also have a
-/// leader, or show as many members as this cluster needs for a quorum. For a cluster of one, that is a single member.
+/// A duplicate cluster stops permanently, so several conditions must hold. This cluster must be the newer of the two,
+/// and must have been bootstrapped recently. The older cluster must list this member's address or have the same name.
+/// Finally, the older cluster must have a leader, or enough of its members must have sent handshakes. The required
+/// number of members is the quorum size of this cluster.
 /// </remarks>
 /// <param name="nameHash">This member's <see cref="Handshake.ClusterNameHash"/>.</param>
 internal sealed class DuplicateClusterDetector(Guid nameHash)
@@ -67,7 +68,8 @@ internal sealed class DuplicateClusterDetector(Guid nameHash)
             return false;
         }
 
-        // The predecessor of a restored cluster is the older of the two, whatever the clocks say.
+        // If the peer's cluster was restored from a backup of this cluster, this cluster is the older one regardless of
+        // the recorded times. It is therefore not the duplicate.
         var configuration = identity.Configuration!;
         if (handshake.ClusterOrigin.RestoredFromClusterId == configuration.ClusterId)
         {
@@ -81,8 +83,9 @@ internal sealed class DuplicateClusterDetector(Guid nameHash)
             handshake.ClusterOrigin.CreatedAtUnixMs > 0
             && handshake.ClusterOrigin.CreatedAtUnixMs < identity.ClusterOrigin.CreatedAtUnixMs;
 
-        // A member without a leader serves nothing. It may be a data directory that was mounted on the wrong machine,
-        // and then it must not carry a stop back to its own cluster.
+        // A member without a leader issues no numbers, so it does not need to stop. Its data directory may also have
+        // been mounted on the wrong machine. Marking that directory as a duplicate would stop its healthy cluster once
+        // the directory is moved back.
         if (!isRecent || !isPeerOlder || !status.HasLeader)
         {
             return false;
@@ -93,18 +96,21 @@ internal sealed class DuplicateClusterDetector(Guid nameHash)
             return true;
         }
 
-        // The older cluster has no quorum, perhaps because the members that lost their data were its quorum.
+        // The older cluster has no leader. The reason may be that most of its members lost their data and then
+        // bootstrapped this cluster, so this cluster can still be a duplicate.
         if (configuration[handshake.From.Value] is { } entry)
         {
-            // Only a named cluster starts without having seen all of its members. Any other member's address held an
-            // empty directory at the bootstrap, so the peer's directory was put there afterwards.
+            // The peer's number is also in this cluster's configuration. That indicates a duplicate only if this
+            // cluster has never seen the member, which is possible only after a bootstrap by cluster name. Otherwise
+            // the member had an empty directory at the bootstrap, and the peer's directory was put there afterward.
             var isUnseen =
                 configuration.IsNamedCluster
                 && entry.Id.Generation == 0
                 && status.Metadata?.GetPeerIncarnationRecord(entry.Id) is { Incarnation: 0 };
 
-            // The peer may have created a named cluster that never had a quorum, and so issued nothing. If it had one,
-            // that quorum overlaps ours: the peer remembers one of our members, which then stops the others.
+            // The peer may have created a named cluster that never had a quorum, and so issued no numbers. That is no
+            // reason to stop. If the peer's cluster did have a quorum, that quorum shares a member with this cluster's
+            // quorum. The peer remembers the shared member, which detects the duplicate and stops this cluster.
             var mayHaveServed =
                 handshake.SenderConfiguration is not { IsNamedCluster: true, Version: 0 }
                 || handshake.LastSeenReceiverIncarnation is { Incarnation: > 0 };

@@ -37,7 +37,7 @@ internal sealed class ForwardedCommandDeduplicator
     }
 
     /// <summary>Proposes the commands that are not in the log yet, and stamps them with the cluster time.</summary>
-    /// <returns>The rejection to send to the origin, or null.</returns>
+    /// <returns>The rejection to send to the member that submitted the commands, or null.</returns>
     public ForwardRejected? DeduplicateAndPropose(
         RaftMachine raft,
         MemberId origin,
@@ -79,7 +79,8 @@ internal sealed class ForwardedCommandDeduplicator
                 );
             }
 
-            // Stamping copies the command, so only the first command with a new time is stamped.
+            // Writing the cluster time into a command requires a copy of the command. Do so only when the time has
+            // advanced, because the state machine keeps the latest time for the following commands.
             var hasTimeAdvanced = clusterTimeMs > _lastStampedClusterTimeMs;
             if (
                 rejectionReason is not null

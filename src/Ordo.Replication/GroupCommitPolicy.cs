@@ -18,17 +18,29 @@ namespace Ordo.Replication;
 /// </remarks>
 internal sealed class GroupCommitPolicy
 {
-    /// <summary>With fewer callers, batching saves too little to justify the added latency.</summary>
+    /// <summary>
+    /// The minimum number of concurrent callers for which commands are held. With fewer callers, batching saves too
+    /// little to justify the added latency.
+    /// </summary>
     private const int MinCallersToBatch = 8;
 
-    /// <summary>The longest time that a command is held. Slower commits are pipelined instead.</summary>
+    /// <summary>
+    /// The longest time that a command is held. If the previous batch takes longer to commit, the next batch is
+    /// proposed without waiting for that commit.
+    /// </summary>
     public static readonly TimeSpan MaxBatchDelay = TimeSpan.FromMilliseconds(4);
 
-    /// <summary>Long enough to count the callers over several round trips on a local network.</summary>
+    /// <summary>
+    /// The shortest time for which batching is paused. It is long enough to count the concurrent callers over several
+    /// round trips on a local network.
+    /// </summary>
     private static readonly TimeSpan MinBatchingPause = TimeSpan.FromMilliseconds(8);
     private static readonly TimeSpan MaxBatchingPause = TimeSpan.FromSeconds(1);
 
-    /// <summary>This many consecutive full batches indicate a stable set of callers.</summary>
+    /// <summary>
+    /// The number of consecutive full batches after which the next pause in batching is shortened. Such a series
+    /// indicates a stable set of callers.
+    /// </summary>
     private const int FullBatchesToShortenPause = 16;
 
     private TimeSpan _nextBatchingPauseDuration = MinBatchingPause;
@@ -72,7 +84,8 @@ internal sealed class GroupCommitPolicy
         BatchDeadline = _waitingSince + MaxBatchDelay;
         if (inFlight == 0)
         {
-            // The previous batch is committed. Its callers have twice the commit latency to return.
+            // The previous batch is committed. Wait up to twice the commit latency for its callers to send their next
+            // commands, so that those commands join this batch.
             BatchDeadline = Instant.Min(
                 BatchDeadline,
                 Instant.Max(_batchCommittedAt, _waitingSince) + (2 * _commitLatency)

@@ -4,21 +4,28 @@ using Ordo.Raft;
 namespace Ordo.Replication;
 
 /// <summary>
-/// Holds linearizable reads until a read barrier is confirmed and the member has applied the barrier's index.
+/// Holds linearizable reads until a read barrier is confirmed and the member has applied the barrier's index. A read
+/// barrier is a request for a log index that includes all acknowledged writes, like ReadIndex in Raft.
 /// </summary>
 public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions options)
 {
-    /// <summary>Two barriers keep the connection busy. More would only make the batches smaller.</summary>
+    /// <summary>
+    /// The maximum number of unconfirmed read barriers. Two keep the connection busy. With more, each barrier would
+    /// only serve fewer reads.
+    /// </summary>
     private const int MaxInFlightBarriers = 2;
 
     private readonly List<ReadBatch> _inFlightBatches = [];
     private readonly PriorityQueue<ReadInput, long> _confirmedReadsAwaitingApply = new();
 
-    /// <summary>A read must use a barrier that is requested after its arrival, or it could miss a write.</summary>
+    /// <summary>
+    /// The reads that wait for the next barrier. A read must not join a barrier that was requested before the read
+    /// arrived, because the read could then miss a write.
+    /// </summary>
     private List<ReadInput> _readsAwaitingBarrierRequest = [];
 
-    // Barrier IDs include the low bits of the incarnation, so that a late reply from before a restart cannot confirm a
-    // new barrier.
+    // Barrier IDs include the low bits of the incarnation, which is different for each process start. A late reply from
+    // before a restart therefore cannot confirm a new barrier.
     private long _lastBarrierId = (long)(incarnation << 32);
     private Instant _nextDeadline = Instant.DistantFuture;
 

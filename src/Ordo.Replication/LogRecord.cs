@@ -4,7 +4,10 @@ using Ordo.Replication.Wire;
 
 namespace Ordo.Replication;
 
-/// <summary>One record of the write-ahead log, with a Raft batch and the member's incarnation and metadata.</summary>
+/// <summary>
+/// One record of the write-ahead log. It holds a Raft batch, the ID of the process start that wrote it (the
+/// incarnation), and the member's metadata.
+/// </summary>
 /// <remarks>
 /// Every record repeats the term, the vote, the incarnation and the metadata, so that deleting older segments never
 /// loses them.

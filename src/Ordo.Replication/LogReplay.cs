@@ -40,7 +40,9 @@ internal sealed class LogReplay
         _entries.AddRange(batch.Entries.Span);
     }
 
-    /// <summary>Combines the log with the latest snapshot, and chooses the next incarnation.</summary>
+    /// <summary>
+    /// Combines the log with the latest snapshot, and chooses the ID of this process start (the incarnation).
+    /// </summary>
     /// <param name="random">Random bits that distinguish starts from different copies of one directory.</param>
     /// <param name="baseIncarnation">An exclusive lower bound for the new incarnation.</param>
     public RecoveredState BuildRecoveredState(
@@ -84,7 +86,8 @@ internal sealed class LogReplay
 
 /// <summary>The state that a member recovers from its disk at startup.</summary>
 /// <param name="IncarnationRecord">
-/// The new incarnation, which is higher than all earlier ones, and the first log record that it writes.
+/// The ID of this process start, which is higher than the IDs of all earlier starts, and the number of the first log
+/// record that this process writes.
 /// </param>
 public sealed record RecoveredState(
     RaftRecoveredState RaftState,

@@ -2,7 +2,9 @@ using Ordo.Raft;
 
 namespace Ordo.Replication;
 
-/// <summary>A request to write a log record or to release log segments.</summary>
+/// <summary>
+/// A request to write a log record, or to free the log segments that a snapshot has made unnecessary.
+/// </summary>
 /// <param name="ReleaseSegmentsUpToIndex">The last entry that a durable snapshot covers, or 0.</param>
 public readonly record struct LogJob(LogRecord? Record, LogIndex ReleaseSegmentsUpToIndex);
 
@@ -25,7 +27,10 @@ public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
 {
     private static readonly TimeSpan FreeSpacePollInterval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>How long the log is idle before a tail marker is appended.</summary>
+    /// <summary>
+    /// How long the log is idle before a tail marker is appended. The marker is an empty record that lets recovery
+    /// distinguish corruption of the preceding record from an interrupted write.
+    /// </summary>
     private static readonly TimeSpan TailMarkerIdleDelay = TimeSpan.FromSeconds(1);
 
     private LogRecord? _pendingRecord;
@@ -99,7 +104,8 @@ public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
     }
 
     /// <summary>
-    /// Runs the queued jobs and appends a tail marker. Jobs that do not fit on the disk were not acknowledged.
+    /// Runs the queued jobs, and appends an empty record that marks the end of the log. A record that does not fit on
+    /// the disk is dropped, which is safe because it was never acknowledged.
     /// </summary>
     public void DrainAndAppendTailMarker()
     {

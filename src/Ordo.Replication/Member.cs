@@ -10,11 +10,15 @@ namespace Ordo.Replication;
 /// </summary>
 /// <remarks>
 /// The member passes commands to its <see cref="ILogBackend"/>, applies the committed entries to its state, and answers
-/// callers only from that state. The event loop around it moves bytes and time, and stops the member if a step throws.
+/// callers only from that state. The event loop that hosts the member performs the I/O, supplies the time, and stops
+/// the member if a step throws.
 /// </remarks>
 public sealed class Member
 {
-    /// <summary>The time between scrub batches. It keeps the load on an idle member negligible.</summary>
+    /// <summary>
+    /// The time between two batches of the scrub, which verifies the member's files in the background. The interval
+    /// keeps the load on an idle member negligible.
+    /// </summary>
     private static readonly TimeSpan ScrubInterval = TimeSpan.FromSeconds(2);
 
     internal const string DiskFullMessage =
@@ -42,7 +46,8 @@ public sealed class Member
     private bool _isSavingSnapshot;
 
     /// <summary>
-    /// The index that the next snapshot must cover to replace corrupt files, or because it was requested.
+    /// The log index that an extra snapshot must include, or null if no such snapshot is due. An extra snapshot is due
+    /// when a corrupt file must be replaced, or when a snapshot was explicitly requested.
     /// </summary>
     private LogIndex? _pendingRepairUpToIndex;
     private int _snapshotFeatureLevel; // The feature level of the latest snapshot, including one being saved.
@@ -56,8 +61,8 @@ public sealed class Member
     private bool _hasFinalSnapshotFailed;
 
     /// <summary>
-    /// Creates a member from its recovered state. The new incarnation must already be durable, so that no command
-    /// origin is ever used twice.
+    /// Creates a member from its recovered state. The ID of this process start (the incarnation) must already be
+    /// durable. It is part of every command's ID, and command IDs must not repeat after a crash.
     /// </summary>
     public Member(MemberOptions options, RecoveredState recovered, ulong seed, StepTime start)
     {
@@ -86,7 +91,10 @@ public sealed class Member
         _nextStatusBroadcastAt = Now;
     }
 
-    /// <summary>Identifies this start of the member. It is part of the origin of every command.</summary>
+    /// <summary>
+    /// The ID of this process start. Every command that the member submits carries it, so that commands from different
+    /// starts are not mistaken for duplicates.
+    /// </summary>
     public ulong Incarnation { get; }
 
     /// <summary>How many inputs the last step processed. This is all of them unless the step threw.</summary>
@@ -262,7 +270,10 @@ public sealed class Member
 
     private Instant Now => _stepTime.Now;
 
-    /// <summary>The voters compare their state hashes. In a cluster without voters, all members do.</summary>
+    /// <summary>
+    /// The number of members that compare their state hashes. These are the voters, or all members if the log backend
+    /// uses no voters.
+    /// </summary>
     private int HashCheckMemberCount =>
         Configuration.Voters.Count is > 0 and var voters ? voters : Configuration.Members.Count;
 
@@ -304,7 +315,8 @@ public sealed class Member
             case MembershipChangeInput change
                 when LogBackend.CheckCanChangeMembership() is null
                     && !State.AccessControl.IsAllowed(change.Principal, Permission.Admin, ""):
-                // Only a leader proposes a change, and its state contains every acknowledged revocation.
+                // The sender is no longer an admin. Checking the local state is sufficient, because only the leader
+                // proposes membership changes, and its state contains every acknowledged revocation.
                 _effects.CommandFailures.Add(
                     (change.Callback, new Failure(FailureKind.Rejected, AdminPermissionLostMessage))
                 );
@@ -313,7 +325,8 @@ public sealed class Member
                 _membershipManager.HandleChangeRequest(change, LogBackend, State, Now, _effects);
                 break;
             case PeerRolledBackInput rolledBack:
-                // A report from a replaced generation must not erase what is known about the current one.
+                // Ignore the report if it comes from a data directory that has since been replaced. Such a report must
+                // not erase what is known about the peer's current directory.
                 Metadata = Configuration.FindMember(rolledBack.Peer) is null
                     ? Metadata
                     : Metadata.WithPeerIncarnationUnknown(rolledBack.Peer);
@@ -355,7 +368,8 @@ public sealed class Member
             _effects.CommandFailures.Add((submit.Callback, new Failure(FailureKind.Unavailable, reason)));
         }
         else if (
-            // A user could learn from this shortcut how far another user's session is, so users do not get it.
+            // Reject a session request that is certain to fail without adding it to the log. Requests of authenticated
+            // users skip this check, because the result could reveal the progress of another user's session.
             submit is { SessionRequestId: { } session, Principal.IsUser: false }
             && State.Sessions.PrecheckRequest(session) is not CommandStatus.None and var status
         )
@@ -399,7 +413,10 @@ public sealed class Member
         }
     }
 
-    /// <summary>Returns the smallest capacity among the members, or null until all have reported theirs.</summary>
+    /// <summary>
+    /// Returns the largest quotas that every member has enough memory for, or null until all members have reported
+    /// their capacity.
+    /// </summary>
     private Quotas? GetSmallestQuotaCapacity()
     {
         var smallest = _options.QuotaCapacity;
@@ -486,7 +503,7 @@ public sealed class Member
     }
 
     /// <summary>
-    /// Answers the caller of an applied command, if it was submitted to this incarnation of this member.
+    /// Answers the caller of an applied command, if the command was submitted to this member since its last start.
     /// </summary>
     private void CompleteOwnCommand(in ApplyResult applied)
     {
@@ -535,9 +552,10 @@ public sealed class Member
             : ClusterConfigurationCodec.ReadLogEntry(state.EncodedClusterConfiguration.Span);
 
     /// <remarks>
-    /// A snapshot writes the whole state. One is taken when the log since the last one is as large as the state, so
-    /// the cost per command stays constant as the state grows. A new feature level gets a snapshot at once: a program
-    /// that does not know the level then fails at start, before it has written anything.
+    /// A snapshot writes the whole state. It is due when the log written since the previous snapshot is as large as the
+    /// state, so the cost per command stays constant as the state grows. A snapshot is also saved as soon as the
+    /// feature level (the version of the command set) rises. An older version of Ordo then fails on that snapshot at
+    /// startup, before it has written anything.
     /// </remarks>
     private void SaveSnapshotIfDue()
     {

@@ -66,7 +66,7 @@ public sealed class MemberEffects
     /// <summary>A newly applied configuration. The host must connect to its members and disconnect others.</summary>
     public ClusterConfiguration? NewConfiguration { get; set; }
 
-    /// <summary>When the member needs a step even if no input arrives.</summary>
+    /// <summary>The time at which the member needs its next step, even if no input arrives.</summary>
     public Instant NextStepAt { get; set; }
 
     /// <summary>
@@ -136,7 +136,8 @@ public sealed record SnapshotToSave(LogIndex Index, Term Term, StateSnapshot Sta
 
 /// <summary>The status that a member periodically sends to its peers.</summary>
 /// <param name="LastFlushedRecord">
-/// The member's incarnation and last flushed record. Peers store it to detect a rolled-back data directory.
+/// The ID of the member's current process start, and its last flushed log record. Peers store both to detect if the
+/// member later starts with an older copy of its data directory.
 /// </param>
 /// <param name="StateHash">The hash of the state at <paramref name="AppliedIndex"/>, which peers compare.</param>
 /// <param name="QuotaCapacity">The largest quotas that the member can honor.</param>
@@ -164,7 +165,10 @@ public sealed record ForwardedCommands(
 /// <param name="HasMissingCommands">
 /// True if earlier commands are missing and must be resent at once. False if the leader cannot accept the commands now.
 /// </param>
-/// <param name="Reason">The error for new commands in the meantime, or null if they should wait.</param>
+/// <param name="Reason">
+/// The error with which the forwarding member rejects new commands until the leader accepts commands again. Null if new
+/// commands should wait instead.
+/// </param>
 public sealed record ForwardRejected(
     ulong Incarnation,
     ulong ExpectedCommandNumber,

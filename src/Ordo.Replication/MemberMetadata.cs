@@ -8,7 +8,8 @@ namespace Ordo.Replication;
 /// record of that start. In a status or handshake, it is the last flushed record.
 /// </summary>
 /// <remarks>
-/// From high to low, an incarnation has 20 bits of generation, a 20-bit start counter and 24 random bits.
+/// An incarnation is a 64-bit ID. Its highest 20 bits are the member's generation, which increases when the data
+/// directory is replaced. A 20-bit start counter and 24 random bits follow.
 /// </remarks>
 public readonly record struct IncarnationRecord(ulong Incarnation, ulong RecordNumber)
 {
@@ -16,18 +17,23 @@ public readonly record struct IncarnationRecord(ulong Incarnation, ulong RecordN
     private const int RandomBitCount = 24;
 
     /// <summary>
-    /// The highest generation that fits in an incarnation. This also limits the number of configuration changes.
+    /// The largest value of <see cref="MemberId.Generation"/>, which must fit in 20 bits of the ID of a process start.
+    /// An added or replaced member gets the version number of the cluster configuration as its generation. A cluster
+    /// therefore cannot have more configuration changes than this value.
     /// </summary>
     public const int MaxGeneration = 0xF_FFFF;
 
     private const int GenerationShift = 44;
 
-    /// <summary>Represents a member that has run but whose starts are unknown. Real incarnations are higher.</summary>
+    /// <summary>
+    /// A placeholder for a member that has run before, but whose process starts are unknown. The ID of every real start
+    /// is higher, so any report from the member replaces the placeholder.
+    /// </summary>
     public static IncarnationRecord Unknown => new(Incarnation: 1, RecordNumber: 0);
 
     /// <summary>
-    /// Returns a value that is below all incarnations of the member's generation and above those of earlier
-    /// generations.
+    /// Returns the lower bound for the process start IDs (incarnations) of the member's current data directory. The
+    /// bound is above all IDs that the member used with earlier, replaced directories.
     /// </summary>
     public static ulong GetBaseIncarnation(MemberId member) => (ulong)member.Generation << GenerationShift;
 
@@ -59,8 +65,8 @@ public sealed record MemberMetadata(
         checkpoint == ClusterTimeCheckpoint ? this : this with { ClusterTimeCheckpoint = checkpoint };
 
     /// <summary>
-    /// Returns the metadata with a peer's last flushed record. An older report is ignored, because messages from an
-    /// earlier incarnation can arrive late.
+    /// Returns a copy of the metadata that includes a peer's last flushed record. A report that is older than the
+    /// stored report is ignored, because messages from before the peer's restart can arrive late.
     /// </summary>
     public MemberMetadata WithPeerIncarnationRecord(MemberId member, IncarnationRecord flushed)
     {
@@ -82,7 +88,8 @@ public sealed record MemberMetadata(
     /// the peer's correct directory appear to be rolled back as well.
     /// </summary>
     /// <remarks>
-    /// The fact that the member has run is kept. Otherwise a named cluster would accept it with an empty directory.
+    /// The metadata still records that the peer has run before. Otherwise a cluster that was bootstrapped by name would
+    /// mistake the peer for a first-time member, and accept it with an empty directory.
     /// </remarks>
     public MemberMetadata WithPeerIncarnationUnknown(MemberId member) =>
         GetPeerIncarnationRecord(member).Incarnation > IncarnationRecord.Unknown.Incarnation

@@ -46,7 +46,10 @@ public sealed record MemberOptions
     /// </summary>
     public bool ScaleSnapshotIntervalWithStateSize { get; init; } = true;
 
-    /// <summary>The largest quotas that this member can honor. The smallest member sets the cluster's.</summary>
+    /// <summary>
+    /// The largest quotas that this member has enough memory for. The cluster uses the lowest values among all its
+    /// members.
+    /// </summary>
     public Quotas QuotaCapacity { get; init; } = Quotas.Default;
 
     /// <summary>How many entries a snapshot leaves in memory, for followers that lag slightly.</summary>

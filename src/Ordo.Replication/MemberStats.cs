@@ -4,7 +4,9 @@ namespace Ordo.Replication;
 
 /// <summary>A member's counters after a step. This is a struct, so that a step does not allocate for it.</summary>
 /// <param name="LeaderId">The number of the leader, or 0 if no leader is known.</param>
-/// <param name="LeaderChangeCount">How many leaders this member has followed or been.</param>
+/// <param name="LeaderChangeCount">
+/// The number of leader changes that this member has seen, including its own elections.
+/// </param>
 /// <param name="IsBackendHealthy">Whether the member's log backend can commit commands.</param>
 public readonly record struct MemberStats(
     ConsensusRole Role,

@@ -15,7 +15,10 @@ public sealed class MemberStorage : IDisposable
     /// <summary>The maximum size of a snapshot part. The size of a log segment also limits it.</summary>
     private const int MaxSnapshotPartBytes = 1024 * 1024;
 
-    /// <summary>With one batch every two seconds, the scrub reads 1 MiB per second.</summary>
+    /// <summary>
+    /// The number of bytes that the background file verification (scrub) reads in one batch. With one batch every two
+    /// seconds, it reads 1 MiB per second.
+    /// </summary>
     private const int ScrubBatchBytes = 2 * 1024 * 1024;
 
     /// <summary>The scrub uses small reads, so that it does not delay a flush for long.</summary>
@@ -73,7 +76,10 @@ public sealed class MemberStorage : IDisposable
         );
     }
 
-    /// <summary>The state that was recovered at startup. Its new incarnation is durable.</summary>
+    /// <summary>
+    /// The state that was recovered at startup. The ID of this process start, which it contains, is already flushed to
+    /// the log.
+    /// </summary>
     public RecoveredState RecoveredState { get; }
 
     public int LogSegmentCount => _wal.SegmentCount;
@@ -83,7 +89,10 @@ public sealed class MemberStorage : IDisposable
     /// <summary>Whether the disk has space for a record of the maximum size.</summary>
     public bool HasFreeSpace => !_isDiskFull || _wal.HasCapacityFor(_maxRecordPayloadBytes);
 
-    /// <summary>Recovers the state from the directory, and flushes a record with a new incarnation.</summary>
+    /// <summary>
+    /// Recovers the state from the directory, and flushes a log record with a new ID for this process start (the
+    /// incarnation).
+    /// </summary>
     /// <param name="random">The random bits of the new incarnation.</param>
     /// <param name="baseIncarnation">The result of <see cref="IncarnationRecord.GetBaseIncarnation"/>.</param>
     /// <param name="modules">The modules of the state, or null for those of the product.</param>
@@ -161,7 +170,7 @@ public sealed class MemberStorage : IDisposable
     /// <summary>Marks the end of an idle log. See <see cref="WriteAheadLog.AppendAndFlushEmptyTailRecord"/>.</summary>
     public void AppendTailMarker() => _wal.AppendAndFlushEmptyTailRecord();
 
-    /// <summary>Releases the segments whose entries are all covered by a durable snapshot.</summary>
+    /// <summary>Recycles or deletes the log segments whose entries are all included in a durable snapshot.</summary>
     /// <remarks>
     /// A corrupt active segment is released too. The term and the vote are first flushed to a new segment, so that they
     /// are not lost.
@@ -217,7 +226,8 @@ public sealed class MemberStorage : IDisposable
         }
         catch (CorruptFileException exception) when (!_disk.ListFiles().Contains(exception.FileName))
         {
-            // The file was released during the read, and may have been recycled as a new segment.
+            // This is not real corruption. The file was removed from the log during the read, and may have been
+            // overwritten as a new segment.
         }
         catch (CorruptLogException exception)
         {

@@ -316,7 +316,10 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
         };
     }
 
-    /// <summary>Creates an ID whose generation has never been used, even by a member that was removed.</summary>
+    /// <summary>
+    /// Creates the ID for a member that joins with a new data directory. The next configuration version serves as the
+    /// generation, so the ID differs from that of every earlier member with this number.
+    /// </summary>
     private MemberId CreateNextGenerationId(int number) => new(number, (int)Configuration.Version + 1);
 
     private (ClusterConfiguration? NextConfiguration, string? Error) PlanAddMember(

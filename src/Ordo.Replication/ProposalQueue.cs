@@ -75,7 +75,8 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
             );
         }
 
-        // One user gets at most half of the queue, so that the others, and an admin who revokes that user, get through.
+        // Limit each user to half of the queue. A user who floods the member then cannot block other users, or the
+        // admin who wants to revoke that user.
         if (input.Principal.IsUser)
         {
             var (count, bytes) = _queueUsageByUser.GetValueOrDefault(input.Principal);
@@ -178,7 +179,8 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
     }
 
     /// <summary>
-    /// Handles a rejection from the leader. Missing commands are resent at once, and others after the resend timeout.
+    /// Handles a rejection from the leader. If the leader is missing earlier commands, they are resent at once. After
+    /// any other rejection, commands are resent when the resend timeout expires.
     /// </summary>
     public void HandleLeaderRejection(ForwardRejected rejection)
     {
@@ -282,7 +284,10 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
         ExpireUnnumberedCommands(now, outage, effects);
     }
 
-    /// <summary>Fails all commands. Numbered ones have an unknown outcome, and the rest fail as unavailable.</summary>
+    /// <summary>
+    /// Fails all pending commands. A command that already has a number may have reached the log, so its outcome is
+    /// unknown. A command without a number was never sent, so it fails as unavailable.
+    /// </summary>
     public void FailAll(string reason, MemberEffects effects)
     {
         foreach (
@@ -369,7 +374,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
         }
     }
 
-    /// <summary>Removes a command that leaves the queue from the share of its user.</summary>
+    /// <summary>Subtracts a command that leaves the queue from its user's count and size of pending commands.</summary>
     private void DecrementUserUsage(SubmitCommandInput input)
     {
         if (input.Principal.IsUser && _queueUsageByUser.Remove(input.Principal, out var usage) && usage.Count > 1)

@@ -29,8 +29,8 @@ internal sealed class QuotaProposer(Quotas capacity) : ICommandCallback
             return new SetQuotasCommand(capacity, OnlyIfLower: true);
         }
 
-        // Each value is considered once. Otherwise a member with outdated information would keep raising the quotas
-        // that a smaller member keeps lowering.
+        // Try to raise the quotas only when the smallest known capacity changes. Otherwise a member with outdated
+        // information would keep raising the quotas while a member with less memory keeps lowering them.
         if (smallest is not { } target || target == _lastSmallestCapacity)
         {
             return null;

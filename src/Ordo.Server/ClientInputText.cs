@@ -3,7 +3,9 @@ namespace Ordo.Server;
 /// <summary>Quotes a client's input in an error message.</summary>
 internal static class ClientInputText
 {
-    /// <summary>Long enough for any number, and for names and keys of common length.</summary>
+    /// <summary>
+    /// The number of characters after which input is truncated. Numbers and typical names and keys fit completely.
+    /// </summary>
     private const int MaxQuotedLength = 60;
 
     public static string QuoteAndTruncate(string? text) =>

@@ -14,11 +14,15 @@ internal sealed partial class ConnectionLimits : IDisposable
     public const int ReadAheadBytes = 64 * 1024;
 
     /// <summary>
-    /// A connection with full buffers uses about a third of this, so connections get a third of the heap.
+    /// The heap size that the member needs for each API connection that it allows. A connection with full buffers uses
+    /// about a third of this amount, so all connections together use at most about a third of the heap.
     /// </summary>
     private const int HeapBytesPerConnection = 512 * 1024;
 
-    /// <summary>Each peer needs one connection. The rest allow for reconnects and unrelated connections.</summary>
+    /// <summary>
+    /// The connection limit of the peer port. Each peer needs only one connection, but the limit leaves capacity for
+    /// reconnects and for connections from unrelated programs.
+    /// </summary>
     private const int MaxPeerConnections = 1024;
 
     /// <summary>Lets even a port with a low limit accept a burst of connections that have sent no data yet.</summary>
@@ -28,8 +32,9 @@ internal sealed partial class ConnectionLimits : IDisposable
     private static int _inProcessMemberCount;
 
     /// <summary>
-    /// The highest number of members that have run in this process at once. File descriptors are divided by this
-    /// number, so that a member's share is still free when it restarts.
+    /// The highest number of members that have run in this process at once. The file descriptors are divided by this
+    /// peak and not by the current count, so that other members cannot use up the descriptors of a member that is
+    /// restarting.
     /// </summary>
     private static volatile int _peakInProcessMemberCount = 1;
     private bool _isDisposed;

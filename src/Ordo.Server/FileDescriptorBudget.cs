@@ -12,7 +12,10 @@ internal readonly struct FileDescriptorBudget(int limit)
     private const int ReservedDescriptors = FileDescriptorLimit.ReservedDescriptors;
     private const int MinAvailableDescriptors = 100;
 
-    /// <summary>Keeps each port usable, even if that exceeds the budget.</summary>
+    /// <summary>
+    /// The lowest connection limit of a port. It applies even if too few file descriptors are available, so that the
+    /// port stays usable.
+    /// </summary>
     private const int MinConnectionLimit = 16;
 
     public static FileDescriptorBudget Current { get; } = new(FileDescriptorLimit.Read());

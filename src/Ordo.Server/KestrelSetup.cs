@@ -149,7 +149,8 @@ internal static class KestrelSetup
         limits.RequestHeadersTimeout = TimeSpan.FromSeconds(10);
         limits.KeepAliveTimeout = TimeSpan.FromSeconds(130); // Common clients close idle connections after 90 s.
         SlowClientGuard.DisableGlobalMinDataRate(limits);
-        // All calls of an application share one connection. The setting requests:maxPending limits its commands.
+        // Allow many streams, because all calls of a client application share one connection. The number of pending
+        // commands is limited separately, by the setting requests:maxPending.
         limits.Http2.MaxStreamsPerConnection = 1000;
         limits.Http2.InitialConnectionWindowSize = 1024 * 1024; // Enough for thousands of small messages.
         limits.Http2.InitialStreamWindowSize = 768 * 1024;

@@ -2,7 +2,10 @@ using Microsoft.Extensions.Hosting;
 
 namespace Ordo.Server;
 
-/// <summary>Leaves signals to the executable, because one process may run several hosts.</summary>
+/// <summary>
+/// A host lifetime that does not handle signals such as Ctrl-C. One process may run several web hosts, so the
+/// executable handles signals for all of them.
+/// </summary>
 internal sealed class NoopHostLifetime : IHostLifetime
 {
     public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;

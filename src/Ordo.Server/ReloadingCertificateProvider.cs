@@ -172,7 +172,10 @@ internal sealed partial class ReloadingCertificateProvider
         }
     }
 
-    /// <summary>.NET cannot use Ed25519 or Ed448 keys for TLS, and reports them as if the key did not match.</summary>
+    /// <summary>
+    /// Rejects Ed25519 and Ed448 keys with a clear message. .NET cannot use them for TLS, and its own error wrongly
+    /// suggests that the key does not match the certificate.
+    /// </summary>
     private static void EnsureSupportedKeyType(X509Certificate2 leaf, TlsFilePaths files)
     {
         const string ed25519 = "1.3.101.112"; // RFC 8410, section 3.

@@ -6,8 +6,9 @@ namespace Ordo.Server;
 
 /// <summary>Limits the memory used by large request bodies, gRPC messages and responses that are in progress.</summary>
 /// <remarks>
-/// Quotas limit the state, but a client decides how long its request or its response stays in a buffer. Each user may
-/// use the same share of this limit as of the quotas, so one user's slow transfers cannot block the others.
+/// Quotas limit only the replicated state. Buffers need their own limit, because a slow client can keep a request or
+/// response in memory for a long time. Each user's quota percentage also applies to this limit, so one user's slow
+/// transfers cannot block other users.
 /// </remarks>
 internal sealed class RequestMemoryLimiter(long maxBytes)
 {
@@ -52,7 +53,8 @@ internal sealed class RequestMemoryLimiter(long maxBytes)
         var userLimit = maxBytes * (user?.EffectiveQuotaPercent ?? 100) / 100;
         lock (_lock)
         {
-            // A user's first request is exempt from the share, which could be smaller than one message.
+            // The per-user limit does not apply if the user has no other reservation. That limit could be smaller than
+            // one message, which the user could then never transfer.
             var userBytes = _reservedBytesByUserId.GetValueOrDefault(userId);
             if (_reservedBytes + bytes > maxBytes || (userBytes > 0 && userBytes + bytes > userLimit))
             {

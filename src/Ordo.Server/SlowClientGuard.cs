@@ -16,7 +16,10 @@ internal static class SlowClientGuard
     /// <summary>The time limit for sending one part of a long response, with either protocol.</summary>
     public static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>A response of this size uses no more memory than its request, so it needs no timeout.</summary>
+    /// <summary>
+    /// The largest response that is sent without a flush timeout. A response this small uses no more memory than its
+    /// request, so a client that does not read it does little harm.
+    /// </summary>
     private const int MaxBytesWithoutFlushTimeout = 4096;
     private static readonly MinDataRate MinResponseRate = new(
         bytesPerSecond: 240,

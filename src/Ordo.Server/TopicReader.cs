@@ -36,7 +36,10 @@ internal sealed class TopicReader(MemberHost member, string topic, TopicCursor f
         return outcome;
     }
 
-    /// <summary>Runs on the event loop, and again after each change of the topic while it returns null.</summary>
+    /// <summary>
+    /// Reads the next page on the event loop. Returns null if there is nothing to read yet, and is then called again
+    /// after the topic changes.
+    /// </summary>
     private TopicPage? ReadPage(ITopicsView topics, int limit)
     {
         _nextCursor = topics.BindCursorToTopicId(topic, _nextCursor);

@@ -13,7 +13,10 @@ public enum CommandStatus
     /// <summary>The command succeeded.</summary>
     Ok = 1,
 
-    /// <summary>The cluster has not reached the feature level that the command requires.</summary>
+    /// <summary>
+    /// The cluster has not reached the feature level that the command requires. The feature level is the version of the
+    /// command set.
+    /// </summary>
     FeatureLevelTooLow = 2,
 
     /// <summary>The command's credential was missing, revoked or replaced.</summary>
@@ -71,15 +74,21 @@ public enum CommandStatus
     SequenceRemoved = 34,
 
     /// <summary>
-    /// The sequence or period is fenced after a restore. The payload is <see cref="FencedSequence"/> or
-    /// <see cref="FencedPeriod"/>.
+    /// The sequence or period is blocked (fenced) after a restore, because it may have issued numbers that the backup
+    /// lacks. The payload is <see cref="FencedSequence"/> or <see cref="FencedPeriod"/>.
     /// </summary>
     FencedAfterRestore = 35,
 
-    /// <summary>The fence is inherited, so only a release that states the last number in use can lift it.</summary>
+    /// <summary>
+    /// The request to unblock a restored sequence must state the last number in use, because the latest backup does not
+    /// show where the sequence ended. See <see cref="RestoreFenceState.Inherited"/>.
+    /// </summary>
     LastNumberRequired = 36,
 
-    /// <summary>A release states that the sequence was never used, but it has issued numbers.</summary>
+    /// <summary>
+    /// A request to unblock a restored sequence states that the sequence was never used, but the sequence has issued
+    /// numbers.
+    /// </summary>
     SequenceAlreadyUsed = 37,
 
     /// <summary>The sequence has no format, so it has no register.</summary>
@@ -111,7 +120,9 @@ public enum CommandStatus
     /// <summary>The number was archived and removed from the register.</summary>
     NumberArchived = 56,
 
-    /// <summary>A release of a register must state numbers that match the register's format.</summary>
+    /// <summary>
+    /// A request to unblock a register after a restore must state the last used numbers in the register's format.
+    /// </summary>
     FormattedNumberRequired = 57,
 
     /// <summary>The register cannot be removed, because it has numbers that are not archived.</summary>

@@ -3,7 +3,10 @@ namespace Ordo.StateMachine;
 /// <summary>The composition root of the state machine. This is the only place that lists the feature modules.</summary>
 public static class OrdoModules
 {
-    /// <summary>The highest feature level that this build supports. Members announce it in the handshake.</summary>
+    /// <summary>
+    /// The highest version of the command set (feature level) that this build supports. Members announce it in the
+    /// handshake.
+    /// </summary>
     public const int MaxFeatureLevel = FeatureLevel.Initial;
 
     /// <summary>The modules of the product.</summary>

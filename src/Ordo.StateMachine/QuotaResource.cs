@@ -11,7 +11,10 @@ public enum QuotaResource
     /// <summary>The idempotency keys of all sequences and topics.</summary>
     Keys,
 
-    /// <summary>The count is the number of register entries. The bytes include periods, formats and voids.</summary>
+    /// <summary>
+    /// The registers of document numbers. Only issued numbers count as records. The byte usage also includes periods,
+    /// formats and the records of voided numbers.
+    /// </summary>
     Registers,
 
     Sessions,

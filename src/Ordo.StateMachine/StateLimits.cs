@@ -33,8 +33,8 @@ public sealed record StateLimits
     public int MaxMessagesExpiredPerCommand { get; init; } = 64;
 
     /// <summary>
-    /// The most expired keys that are removed before each command. This is more than a command can add, and takes only
-    /// about 10 µs.
+    /// The maximum number of expired idempotency keys that are removed before each command. A command adds fewer keys
+    /// than this, so expired keys do not accumulate. Removing this many takes about 10 µs.
     /// </summary>
     public int MaxIdempotencyKeysExpiredPerCommand { get; init; } = 64;
 

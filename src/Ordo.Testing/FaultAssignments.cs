@@ -26,7 +26,10 @@ internal sealed class FaultAssignments(OrdoFaults faults)
     private readonly Lock _lock = new();
     private readonly Dictionary<ulong, SortedList<ulong, Fault>> _faultsBySession = [];
 
-    /// <summary>The faults of calls whose session had expired. The client repeats them in a new session.</summary>
+    /// <summary>
+    /// The faults of calls whose client session had expired. The client repeats such a call in a new session, where it
+    /// looks like a new call, so these faults are assigned first.
+    /// </summary>
     private readonly Queue<Fault> _faultsToReassign = new();
 
     public bool IsLeaderLost => faults.IsLeaderLost;
@@ -80,7 +83,8 @@ internal sealed class FaultAssignments(OrdoFaults faults)
                 _faultsBySession[call.SessionId] = faultsByNumber = [];
             }
 
-            // The client never repeats a request below its lowest pending number.
+            // Forget the faults of finished calls. The client never repeats a request whose number is below
+            // LowestPending.
             while (faultsByNumber.Count > 0 && faultsByNumber.GetKeyAtIndex(0) < call.LowestPending)
             {
                 faultsByNumber.RemoveAt(0);

@@ -12,13 +12,22 @@ internal sealed class FaultInjectingStream : IClientStreamWriter<NextFrame>, IAs
     private readonly AsyncDuplexStreamingCall<NextFrame, NextReplyFrame> _inner;
     private readonly FaultAssignments _faults;
 
-    /// <summary>Merges the member's replies with the injected ones. The client's request window bounds it.</summary>
+    /// <summary>
+    /// The member's replies, merged with the injected error replies. The channel needs no limit, because the client has
+    /// at most 1,024 pending requests on a stream.
+    /// </summary>
     private readonly Channel<NextReplyFrame> _replies = Channel.CreateUnbounded<NextReplyFrame>();
 
-    /// <summary>gRPC allows one write at a time, and a resumed item is written independently of the client.</summary>
+    /// <summary>
+    /// Serializes writes to the inner stream. gRPC allows only one write at a time, and a paused request may be resumed
+    /// while the client is writing.
+    /// </summary>
     private readonly SemaphoreSlim _writeLock = new(1);
 
-    /// <summary>The client uses one session for each stream.</summary>
+    /// <summary>
+    /// The ID of the client session, taken from the latest request. All requests on a stream use the same session, so
+    /// the ID also applies to the replies.
+    /// </summary>
     private ulong _sessionId;
 
     public FaultInjectingStream(AsyncDuplexStreamingCall<NextFrame, NextReplyFrame> inner, FaultAssignments faults)
@@ -50,7 +59,8 @@ internal sealed class FaultInjectingStream : IClientStreamWriter<NextFrame>, IAs
             }
             else
             {
-                _ = FailOrSendAfterPauseAsync(call, item.Clone(), fault); // The client reuses its items.
+                // Clone the item, because the client overwrites it when it builds its next batch.
+                _ = FailOrSendAfterPauseAsync(call, item.Clone(), fault);
             }
         }
 
@@ -78,7 +88,8 @@ internal sealed class FaultInjectingStream : IClientStreamWriter<NextFrame>, IAs
             return;
         }
 
-        // If the stream broke during the pause, the client has already sent the item again on its next stream.
+        // Send the resumed request, and ignore a failure. If the stream broke during the pause, the client repeats the
+        // request on its next stream anyway.
         var frame = new NextFrame
         {
             SessionId = call.SessionId,

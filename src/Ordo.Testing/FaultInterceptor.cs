@@ -9,7 +9,8 @@ namespace Ordo.Testing;
 /// <summary>Applies faults to the gRPC calls of one connection.</summary>
 internal sealed class FaultInterceptor(FaultAssignments faults) : Interceptor
 {
-    // The client reads only the replies and exceptions of a call, and never its headers or final status.
+    // Placeholders for the constructors of gRPC call objects. They are sufficient, because the client reads only the
+    // replies and exceptions of a call.
     private static readonly Task<Metadata> NoHeaders = Task.FromResult(Metadata.Empty);
     private static readonly Func<Status> NoStatus = () => throw new NotSupportedException();
     private static readonly Func<Metadata> NoTrailers = () => throw new NotSupportedException();

@@ -63,8 +63,9 @@ public sealed class OrdoFaults
     /// Holds the next call between the client and the member, until it is resumed or its timeout expires.
     /// </summary>
     /// <remarks>
-    /// Canceling a paused request for IDs or a paused publication throws <see cref="Client.OrdoCanceledException"/>.
-    /// The client sends all other writes one at a time, so pausing one of those also delays the ones after it.
+    /// Canceling a paused <c>NextAsync</c> or <c>PublishAsync</c> call throws
+    /// <see cref="Client.OrdoCanceledException"/>. The client sends other writes, such as <c>CreateAsync</c>, one at a
+    /// time. Pausing such a write therefore also delays the writes that are queued behind it.
     /// </remarks>
     /// <returns>The handle that resumes the call.</returns>
     public PausedCall PauseNextCall()

@@ -94,7 +94,8 @@ internal sealed class BrowserPolicy
     {
         var name = WithoutPort(request.Headers.Host.ToString());
 
-        // A browser always sends the header. HTTP/1.0 health checks do not.
+        // Allow a request without a Host header, such as an HTTP/1.0 health check. It cannot come from a browser,
+        // because browsers always send that header.
         if (name.IsEmpty || IsAllowedHost(name) || IsNativeGrpc(request))
         {
             return null;
@@ -111,8 +112,8 @@ internal sealed class BrowserPolicy
     /// <param name="getChangesState">Returns whether this GET or HEAD request has a side effect.</param>
     public BrowserRequestRejection? CheckOrigin(HttpRequest request, Func<HttpRequest, bool> getChangesState)
     {
-        // A page can neither set nor remove Sec-Fetch-Site. It comes first because it stays correct behind a proxy
-        // that rewrites Host.
+        // Sec-Fetch-Site can be trusted, because a page can neither set nor remove it. Check it before comparing Origin
+        // with Host, because that comparison fails behind a proxy that rewrites Host.
         var site = request.Headers["Sec-Fetch-Site"].ToString();
         if (site == "same-origin")
         {
@@ -133,9 +134,10 @@ internal sealed class BrowserPolicy
             return CreateCrossOriginRejection("The request comes from a link or an embedded resource on another site");
         }
 
-        // Two kinds of foreign request look like an address that the user typed. A link that was opened from another
-        // program has the site "none", even after a foreign server has redirected it. And over cleartext HTTP, browsers
-        // send Sec-Fetch-Site only to localhost. The attacker cannot read the response, so only side effects matter.
+        // The request may still come from another site, in two cases:
+        // - A link opened from another program has the site "none", even after another server has redirected it.
+        // - Over cleartext HTTP, browsers omit Sec-Fetch-Site unless the server is localhost.
+        // In both cases the attacker cannot read the response, so reject only requests that change state.
         if (site == "none" || MayBeCrossSiteRequest(request))
         {
             request.HttpContext.Response.Headers["Cross-Origin-Resource-Policy"] = "same-origin";
@@ -190,7 +192,10 @@ internal sealed class BrowserPolicy
         return colon > host.LastIndexOf(']') ? host[..colon] : host;
     }
 
-    /// <summary>A browser adds <c>Origin</c> to every POST request, so no page sent a gRPC call without it.</summary>
+    /// <summary>
+    /// Returns whether a request is a gRPC call from a client other than a browser. Browsers add <c>Origin</c> to every
+    /// POST request, so a call without that header cannot come from a web page.
+    /// </summary>
     private static bool IsNativeGrpc(HttpRequest request) =>
         HttpProtocol.IsHttp2(request.Protocol)
         && HttpMethods.IsPost(request.Method)
@@ -198,8 +203,9 @@ internal sealed class BrowserPolicy
         && request.ContentType?.StartsWith("application/grpc", StringComparison.Ordinal) == true;
 
     /// <summary>
-    /// A page can suppress <c>Referer</c> but not forge it. Without it, the user agent tells browsers from other
-    /// clients: every browser names "Gecko" there, and a page cannot change that without a preflight request.
+    /// Returns whether a browser may have sent the request for another site. If <c>Referer</c> is present, it decides,
+    /// because a page cannot forge it. Otherwise every request from a browser is suspect. Browsers are recognized by
+    /// "Gecko" in the user agent, which a page cannot change without a preflight request.
     /// </summary>
     private static bool MayBeCrossSiteRequest(HttpRequest request)
     {
@@ -209,7 +215,10 @@ internal sealed class BrowserPolicy
             : request.Headers.UserAgent.ToString().Contains("Gecko", StringComparison.Ordinal);
     }
 
-    /// <summary>The scheme is not compared, because a proxy may have terminated TLS.</summary>
+    /// <summary>
+    /// Returns whether a URL has the same host and port as the request. The scheme is not compared, because a proxy may
+    /// have terminated TLS.
+    /// </summary>
     private static bool IsSameHostUrl(string text, HttpRequest request) =>
         Uri.TryCreate(text, UriKind.Absolute, out var url)
         && url.Authority.Length > 0

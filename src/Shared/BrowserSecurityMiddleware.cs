@@ -10,7 +10,7 @@ namespace Ordo.Shared;
 /// </summary>
 internal sealed class BrowserSecurityMiddleware
 {
-    // These are also the environment variables for a member's settings of the same meaning.
+    // A cluster member reads its settings http:allowedHosts and http:allowedOrigins from the same variables.
     private const string AllowedHostsVariable = "ORDO_HTTP__ALLOWEDHOSTS";
     private const string AllowedOriginsVariable = "ORDO_HTTP__ALLOWEDORIGINS";
 
@@ -83,13 +83,16 @@ internal sealed class BrowserSecurityMiddleware
             return null;
         }
 
-        // The start page contains no data, and other sites may link to it.
+        // The start page is exempt from the origin check, because it contains no data and other sites may link to it.
         var isStartPage = HttpMethods.IsGet(request.Method) && request.Path == "/" && !IsUpgradeRequest(request);
         var isFromPeer =
             Uri.TryCreate(request.Headers.Origin, UriKind.Absolute, out var origin) && IsPeerOrigin(origin);
         return isStartPage || isFromPeer ? null : crossOrigin;
     }
 
-    /// <summary>A WebSocket connection starts as a GET request, and browsers allow it across origins.</summary>
+    /// <summary>
+    /// Detects a WebSocket handshake. It is a GET request that browsers allow across origins, so it must not be
+    /// mistaken for a harmless request for the start page.
+    /// </summary>
     private static bool IsUpgradeRequest(HttpRequest request) => request.Headers.Upgrade.Count > 0;
 }

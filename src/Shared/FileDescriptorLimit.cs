@@ -6,7 +6,10 @@ namespace Ordo.Shared;
 /// <remarks>A server must stay below it, because the runtime aborts a process when it cannot open a file.</remarks>
 internal static class FileDescriptorLimit
 {
-    /// <summary>What to keep free for data files and for the about 250 libraries that the runtime keeps open.</summary>
+    /// <summary>
+    /// The number of file descriptors that connections must not use. They are needed for data files and for the roughly
+    /// 250 libraries that the .NET runtime keeps open.
+    /// </summary>
     public const int ReservedDescriptors = 400;
 
     /// <summary>Returns the limit, or <see cref="int.MaxValue"/> if it is unlimited or this is not Linux.</summary>

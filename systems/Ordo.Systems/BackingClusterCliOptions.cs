@@ -7,7 +7,9 @@ namespace Ordo.Systems;
 /// <summary>The command-line options that select a system's <see cref="BackingCluster"/>.</summary>
 public sealed class BackingClusterCliOptions
 {
-    /// <param name="system">The name of its directory below <c>./ordo-data</c>.</param>
+    /// <param name="system">
+    /// The name of the reference system, which is also its default directory below <c>./ordo-data</c>.
+    /// </param>
     public BackingClusterCliOptions(string system) =>
         DataDirectoryOption = new("--data")
         {

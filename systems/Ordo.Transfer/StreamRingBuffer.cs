@@ -23,7 +23,10 @@ internal sealed class StreamRingBuffer(int size)
     /// <summary>The stream offset after the last readable byte.</summary>
     public long EndOffset => Volatile.Read(ref _endOffset);
 
-    /// <summary>The highest offset that <see cref="CopyTo"/> has reached. Later bytes cannot have been sent.</summary>
+    /// <summary>
+    /// The highest stream offset that <see cref="CopyTo"/> has read up to. The sender fills its packets with that
+    /// method, so bytes after this offset cannot have been sent.
+    /// </summary>
     public long HighestReadOffset => Volatile.Read(ref _highestReadOffset);
 
     /// <summary>

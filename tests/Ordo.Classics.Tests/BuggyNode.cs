@@ -6,7 +6,10 @@ namespace Ordo.Classics.Tests;
 /// <summary>Injects a bug into a correct node from outside, to show that a checker catches it.</summary>
 internal sealed class BuggyNode<TMessage>(INode<TMessage> node) : INode<TMessage>
 {
-    /// <summary>Returns what is sent instead of a message. It also gets the original effects of the step.</summary>
+    /// <summary>
+    /// A function that receives an outgoing message and all original effects of the node's step, and returns the
+    /// messages to send instead.
+    /// </summary>
     public Func<TMessage, Effects<TMessage>, TMessage[]> MessageRewriter { get; init; } = (message, _) => [message];
 
     /// <summary>Adds effects after the node has handled a message. These effects are not rewritten.</summary>

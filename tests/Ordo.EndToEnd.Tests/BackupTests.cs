@@ -26,7 +26,7 @@ public sealed class BackupTests
         );
         await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--count", "5");
 
-        // A new ext4 volume contains this directory.
+        // A new ext4 volume contains a lost+found directory, so the restore must still treat the target as empty.
         Directory.CreateDirectory(Path.Combine(cluster.WorkingDirectory, "restored", "lost+found"));
         var restoredAddress = await RestoreClusterAndGetAddressAsync(
             cluster.WorkingDirectory,
@@ -42,7 +42,7 @@ public sealed class BackupTests
             "ordo seq release --above invoices=ID"
         );
         (await RunOnRestoredAsync("next", "new")).AssertFailedWithOneErrorLine(1, "restored from a backup");
-        // The backup contains this idempotency key.
+        // The backup contains this idempotency key, so the restored cluster must return the original ID.
         Assert.Equal(["1"], (await RunOnRestoredAsync("next", "tickets", "--key", "k")).AssertSuccess());
 
         await File.WriteAllTextAsync(
@@ -65,7 +65,7 @@ public sealed class BackupTests
         );
         (await RunOnRestoredAsync("next", "tickets")).AssertFailedWithOneErrorLine(1, "restored from a backup");
         Assert.StartsWith(
-            "all sequences of the backup are released",
+            "the sequences in the backup can issue IDs again",
             Assert.Single((await RunOnRestoredAsync("seq", "release", "--advance", "100")).AssertSuccess()),
             StringComparison.Ordinal
         );
@@ -336,7 +336,8 @@ public sealed class BackupTests
             "did not finish"
         );
 
-        // A repetition that fails must not remove the marker.
+        // If a second restore attempt fails, it must not remove the marker that identifies the directory as
+        // incompletely restored.
         (
             await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, "restore", "missing", "--data", "restored")
         ).AssertFailedWithOneErrorLine(1, "missing");

@@ -468,7 +468,7 @@ public sealed class BadInputTests
         }
         catch (IOException)
         {
-            // The member reset the connection.
+            // A reset is one way for the member to close the connection, so return the bytes received so far.
         }
 
         return received.ToArray();

@@ -85,7 +85,8 @@ public sealed class ClientConnectionTests
         }
         catch (SocketException)
         {
-            // The member closed the connection because it is at its limit.
+            // The member closed the connection because it has reached its connection limit. The test exceeds that limit
+            // on purpose, so ignore the error.
         }
 
         return client;

@@ -118,7 +118,8 @@ public sealed partial class DocumentedCommandsTests
                 .SelectMany(block => block.Commands)
         )
         {
-            // Variables may be set in front of a command.
+            // A command line may start with environment variable assignments, which are not arguments and must be
+            // skipped.
             var arguments = command
                 .Split(' ')
                 .SkipWhile(argument => argument.Contains('=', StringComparison.Ordinal))

@@ -268,7 +268,7 @@ public sealed class EtcdBackendTests
         await requests.SendAndRecordNewRequestsAsync(cluster.MemberClients.Take(3).ToList());
         await AllocateIdsUntilLogTrimmedAsync(etcd, cluster);
 
-        // Member 3 is treated as having lost its disk.
+        // Replace member 3 with a new member 4, as an operator would if member 3 had lost its disk.
         await Task.WhenAll(cluster.KillMemberAsync(1), cluster.KillMemberAsync(2), cluster.KillMemberAsync(3));
         SetMembers([1, 2, 4]);
         new[] { 1, 2, 4 }.ToList().ForEach(member => cluster.StartMember(member));
@@ -629,7 +629,8 @@ public sealed class EtcdBackendTests
         );
         Assert.Equal(before, await ReadKeysAsync());
 
-        // Every start changes the first key. The second range holds the log.
+        // Reads the etcd keys that would show a write under the old prefix. Member 1 updates "old/starts/1" at every
+        // start, and the second query reads the log.
         async Task<string[]> ReadKeysAsync() =>
             [
                 .. await etcd.RunEtcdctlWithRetryAsync("get", "old/starts/1"),

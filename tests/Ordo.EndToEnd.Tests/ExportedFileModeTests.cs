@@ -3,7 +3,7 @@ using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>The modes of the files that commands write with a cluster's data.</summary>
+/// <summary>Tests the Unix permissions of the files to which CLI commands export a cluster's data.</summary>
 [UnsupportedOSPlatform("windows")]
 public sealed class ExportedFileModeTests
 {

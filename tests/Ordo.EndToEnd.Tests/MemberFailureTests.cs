@@ -7,7 +7,8 @@ namespace Ordo.EndToEnd.Tests;
 public sealed class MemberFailureTests
 {
     /// <summary>
-    /// Shorter than the election timeout, so that only the closed connections can trigger the election in time.
+    /// The maximum time to wait for a new leader. It is shorter than the election timeout, so the test passes only if
+    /// the followers react to the leader's closed connections.
     /// </summary>
     private static readonly TimeSpan FailoverTimeout = TimeSpan.FromSeconds(9);
 

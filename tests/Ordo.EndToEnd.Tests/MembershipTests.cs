@@ -31,7 +31,8 @@ public sealed class MembershipTests
             await cluster.KillMemberAsync(id);
             Directory.Delete(cluster.GetDataDirectory(id), recursive: true);
 
-            // With two members left, a stall of either one ends the term. The command is idempotent, so it is repeated.
+            // With only two members running, a brief stall of either member makes the leader step down, and the command
+            // fails. The command is idempotent, so retry until it succeeds.
             ProcessResult? replaced = null;
             await Eventually.TrueAsync(
                 () => $"member {id} is replaced: {string.Join(" | ", replaced!.ErrorLines)}",

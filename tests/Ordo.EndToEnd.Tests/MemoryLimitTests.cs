@@ -3,7 +3,9 @@ using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>A member with the heap that .NET allows in a container of 512 MiB.</summary>
+/// <summary>
+/// Tests a member whose heap is limited to the size that .NET allows in a container with 512 MiB of memory.
+/// </summary>
 public sealed class MemoryLimitTests
 {
     [Fact]
@@ -24,7 +26,8 @@ public sealed class MemoryLimitTests
 
         await using (await StartAsync())
         {
-            // 400 messages would exceed the default quota of 256 MiB, and the heap with it.
+            // The member must reject a message before 400 have been published. That many would exceed both the default
+            // topic quota of 256 MiB and the heap limit.
             var attempts = 0;
             while (!await IsRejectedAsFullAsync())
             {

@@ -2,7 +2,7 @@ using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>How many members a cluster of each size can lose.</summary>
+/// <summary>Tests how many members a cluster of each size can lose and still issue IDs.</summary>
 public sealed class QuorumTests
 {
     [Theory]

@@ -15,7 +15,8 @@ public sealed class ReleaseScriptTests : IDisposable
     [Fact]
     public async Task Release_contains_working_programs_packages_the_lab_and_checksums()
     {
-        // MSBuild nodes that outlive the script would keep its output open.
+        // Disable node reuse. MSBuild worker processes that outlive the script would keep its output pipe open, and the
+        // test would keep waiting for the output to end.
         var environment = new Dictionary<string, string> { ["MSBUILDDISABLENODEREUSE"] = "1" };
         await using var release = TestChildProcess.Start(
             _folder.Path,

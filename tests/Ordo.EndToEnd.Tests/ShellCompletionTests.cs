@@ -33,7 +33,8 @@ public sealed class ShellCompletionTests
     [Fact]
     public async Task Bash_offers_all_top_level_commands()
     {
-        // The reference systems add further commands.
+        // Check only that these commands are included, because systems such as Chord add their own commands to the
+        // list.
         var completions = Assert.Single(await GetBashCompletionsAsync("ordo ")).Split(' ');
         Assert.Superset(
             new HashSet<string>([

@@ -36,7 +36,8 @@ public sealed class StatusPageBrowserTests(ChromiumFixture chromium) : IClassFix
         await cluster.RunOrdoAndGetOutputAsync("topic", "publish", "news", "one");
         var port = cluster.GetMemberClient(1).ApiPort;
 
-        // The health check at another name of the member serves as a foreign page without a content security policy.
+        // The test needs a page from another origin that has no content security policy. The member's health endpoint,
+        // opened under a different host name, serves as that page.
         await page.GotoAsync($"http://foreign.localhost:{port}/health/live");
         foreach (var host in new[] { "127.0.0.1", "localhost", "0.0.0.0" })
         {

@@ -2,7 +2,9 @@ using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>Text that commands read, such as the table of issued numbers for <c>ordo seq check</c>.</summary>
+/// <summary>
+/// Tests how CLI commands read text input, such as the table of issued numbers for <c>ordo seq check</c>.
+/// </summary>
 public sealed class TextInputTests
 {
     [Fact]

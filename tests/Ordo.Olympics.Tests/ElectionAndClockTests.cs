@@ -136,7 +136,8 @@ public sealed class ElectionAndClockTests
                 var server = _servers.Single(server => server.Address == to);
                 if (!server.IsAlive || (second < FaultsEndAtSecond && _random.NextBool(0.1)))
                 {
-                    // The server crashes and loses the message. The last live server only loses the message.
+                    // The receiving server crashes and the message is lost. If it is the last live server, it stays
+                    // alive, but the message is still lost.
                     server.IsAlive &= _servers.Count(other => other.IsAlive) == 1;
                     continue;
                 }

@@ -16,7 +16,9 @@ public sealed class GroupMulticastTests
         }
     }
 
-    /// <summary>One incarnation of a front end, with its own replica of the group.</summary>
+    /// <summary>
+    /// One front end process, from its start until it crashes, with its own copy of the group's membership.
+    /// </summary>
     private sealed class SimulatedFrontEnd(int pid, long incarnation)
     {
         public int FrontEndId => pid;

@@ -4,7 +4,10 @@ using Ordo.Systems.Core;
 
 namespace Ordo.Olympics.Tests;
 
-/// <summary>Simulates the multicast within one view, with arbitrary message delays and crashes.</summary>
+/// <summary>
+/// Simulates the multicast within one view (one version of the group's member list), with arbitrary message delays and
+/// crashes.
+/// </summary>
 public sealed class SingleViewMulticastTests
 {
     [Fact]

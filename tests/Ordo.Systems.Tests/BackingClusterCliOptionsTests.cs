@@ -55,7 +55,7 @@ public sealed class BackingClusterCliOptionsTests : IDisposable
             BackingCluster.ConnectAsync(unreachable, timeout, TestContext.Current.CancellationToken)
         );
 
-        // A lower bound cannot fail because the machine is slow.
+        // Check only the minimum elapsed time. A check of the maximum could fail on a slow machine.
         Assert.True(stopwatch.Elapsed > timeout * 0.8, $"It gave up after {stopwatch.Elapsed}.");
     }
 

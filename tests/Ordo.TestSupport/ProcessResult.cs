@@ -17,7 +17,8 @@ public sealed record ProcessResult(int ExitCode, IReadOnlyList<string> OutputLin
     /// <summary>Asserts that the exit code is 0 and returns the standard output.</summary>
     public IReadOnlyList<string> AssertSuccess()
     {
-        // A program that runs in a terminal writes its errors to standard output.
+        // A program that runs in a terminal writes its errors to standard output, so report the end of that output if
+        // standard error is empty.
         var lastLines = ErrorLines.Count > 0 ? ErrorLines : OutputLines.TakeLast(20);
         Assert.True(ExitCode == 0, $"The exit code was {ExitCode}: {string.Join(" | ", lastLines)}");
         return OutputLines;

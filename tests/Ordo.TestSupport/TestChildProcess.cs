@@ -24,7 +24,10 @@ public sealed class TestChildProcess : IAsyncDisposable
     private readonly CapturedOutputLines _standardErrorLines = new();
     private int _nextOutputLineIndex;
 
-    /// <summary>A run that times out receives SIGTERM, for which .NET does not raise <c>ProcessExit</c>.</summary>
+    /// <summary>
+    /// Cleans up child processes when the test process receives SIGTERM, as it does when a test run times out. A
+    /// separate handler is needed because .NET does not raise <c>ProcessExit</c> for that signal.
+    /// </summary>
     private static readonly PosixSignalRegistration SigtermRegistration = PosixSignalRegistration.Create(
         PosixSignal.SIGTERM,
         _ => KillAllRunningProcesses()
@@ -163,7 +166,7 @@ public sealed class TestChildProcess : IAsyncDisposable
 
     public Task WriteInputLineAsync(string line) => _process.StandardInput.WriteLineAsync(line);
 
-    /// <summary>Writes all of its standard input and closes it.</summary>
+    /// <summary>Writes the text to the process's standard input, and then closes the input.</summary>
     public async Task WriteAndCloseInputAsync(string input)
     {
         await _process.StandardInput.WriteAsync(input);

@@ -9,13 +9,21 @@ namespace Ordo.TestSupport;
 /// </summary>
 public static class TestPortAllocator
 {
-    /// <summary>Many programs have default ports below this value.</summary>
+    /// <summary>
+    /// The lowest port to allocate. Lower ports are avoided because many programs use them by default.
+    /// </summary>
     private const int MinPort = 10_000;
 
-    /// <summary>The ephemeral ports of Linux start at 32768 (ip_local_port_range).</summary>
+    /// <summary>
+    /// The end of the range to allocate from. It is below 32768, where the ports that Linux assigns to outgoing
+    /// connections start (ip_local_port_range).
+    /// </summary>
     private const int MaxPortExclusive = 32_500;
 
-    /// <summary>The largest test cluster needs 120 ports. This size gives 45 blocks.</summary>
+    /// <summary>
+    /// The number of ports that a test process reserves at a time. A block is large enough for any test cluster, and
+    /// the port range holds 45 blocks.
+    /// </summary>
     private const int PortsPerBlock = 500;
 
     private const int PortBlockCount = (MaxPortExclusive - MinPort) / PortsPerBlock;

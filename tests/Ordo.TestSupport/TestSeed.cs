@@ -6,13 +6,15 @@ using FsCheck.Fluent;
 namespace Ordo.TestSupport;
 
 /// <summary>
-/// The seed of all randomized tests. It is fixed in the default and integration tiers, so that a change cannot fail
-/// because of an unrelated old defect. <c>./test --all</c> draws a fresh one, and <c>ORDO_TEST_SEED</c> replays any.
+/// Provides the seed of all randomized tests. The seed is fixed in the default and integration tiers, so that the tests
+/// of a change do not fail by randomly finding an unrelated defect. <c>./test --all</c> picks a new random seed. Set
+/// <c>ORDO_TEST_SEED</c> to replay a specific seed.
 /// </summary>
 public static class TestSeed
 {
     /// <summary>
-    /// Far above the small seeds 1, 2, 3, ... that many tests also run, so that the ranges do not overlap.
+    /// The seed of the default and integration tiers. Many tests run both the seeds 1, 2, 3, ... and consecutive seeds
+    /// from this value, so it is large enough that no seed runs twice.
     /// </summary>
     private const int FixedSeed = 1_000_000;
 

@@ -10,7 +10,10 @@ namespace Ordo.TestSupport;
 /// </summary>
 public sealed class TieredTestFramework : XunitTestFramework
 {
-    /// <summary>More than twice what the slowest test of the tier takes on a busy machine.</summary>
+    /// <summary>
+    /// The timeout of each test. It is more than twice the time that the slowest test of the current tier takes on a
+    /// busy machine.
+    /// </summary>
     private static TimeSpan DefaultTimeout => TimeSpan.FromMinutes(TestRun.Tier == TestTier.All ? 30 : 10);
 
     protected override ITestFrameworkDiscoverer CreateDiscoverer(Assembly assembly) =>

@@ -53,7 +53,10 @@ internal sealed class SequencerProcess : IAsyncDisposable
 
     public HostAndPort Address { get; }
 
-    /// <summary>How often the sequencer has skipped a server. A valid measurement has no skips.</summary>
+    /// <summary>
+    /// The number of times that the sequencer stopped waiting for an unresponsive server and continued without it. A
+    /// measurement is valid only if this count is 0.
+    /// </summary>
     public int SkippedServerCount => Volatile.Read(ref _skippedServerCount);
 
     /// <summary>Waits until the sequencer accepts connections, and returns how long its start took.</summary>

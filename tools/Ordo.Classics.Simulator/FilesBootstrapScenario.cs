@@ -51,7 +51,9 @@ internal sealed class FilesBootstrapScenario
         _cluster.HealAndRunWithoutFaults(TimeSpan.FromSeconds(1));
         if (_random.NextBool(0.5))
         {
-            RestartAll(); // The old cluster reaches a later epoch than the new one starts with.
+            // A restart forces an election, so the old cluster reaches a higher epoch than the new cluster will start
+            // with.
+            RestartAll();
         }
 
         var oldContents = CreateAndAppendToFile(_serverNumbers, "old");
@@ -72,7 +74,10 @@ internal sealed class FilesBootstrapScenario
         );
     }
 
-    /// <summary>Each survivor keeps running, or is back within two seconds.</summary>
+    /// <summary>
+    /// Erases the disks of a quorum. Each server that keeps its data stays up or returns within two seconds, which is
+    /// early enough to stop the empty servers from forming a new cluster.
+    /// </summary>
     private void WipeQuorumAndReturnSurvivorsEarly()
     {
         RestartServers(_wipedServerNumbers, minSeconds: 0, maxSeconds: 0.5, losesDisk: true);
@@ -87,7 +92,10 @@ internal sealed class FilesBootstrapScenario
         );
     }
 
-    /// <summary>The new history may be shorter or longer than the old one. Both begin with the same command.</summary>
+    /// <summary>
+    /// Erases the disks of a quorum, and keeps the other servers down until the empty servers have formed a new
+    /// cluster. The new history begins with the same command as the old history, and may be shorter or longer.
+    /// </summary>
     private void WipeQuorumAndReturnSurvivorsLate()
     {
         RestartServers(_wipedServerNumbers, minSeconds: 0, maxSeconds: 0.5, losesDisk: true);

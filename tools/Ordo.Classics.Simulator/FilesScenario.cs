@@ -161,8 +161,9 @@ internal sealed class FilesScenario
         });
 
     /// <summary>
-    /// An acknowledged change must be in the sequence. It stays there, because no server may deviate from the sequence
-    /// and every server must return all of it in the end.
+    /// Checks the response to an append against the committed log. An acknowledged change must be in that log. Other
+    /// checks detect a later loss of the change, because every server must follow the log and return all of it at the
+    /// end of the run.
     /// </summary>
     private void CheckAppendResponse(FileCommand command, string response)
     {

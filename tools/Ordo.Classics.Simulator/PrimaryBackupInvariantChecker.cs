@@ -3,7 +3,9 @@ using Ordo.Classics.Core.Primary;
 
 namespace Ordo.Classics.Simulator;
 
-/// <summary>The invariants of the primary-based sequencer, checked on its disks, lines and messages.</summary>
+/// <summary>
+/// Checks the invariants of the primary-based sequencer by observing what each server stores, prints and sends.
+/// </summary>
 internal sealed class PrimaryBackupInvariantChecker(OrderingProtocol protocol, int serverCount)
 {
     public const string UniqueIdsInvariant = "No ID is issued twice";
@@ -80,7 +82,9 @@ internal sealed class PrimaryBackupInvariantChecker(OrderingProtocol protocol, i
             }
         }
 
-        // A primary commits the requests of its own clients without a message. A backup answers in the primary's view.
+        // A primary sends no commit message for the requests of its own clients, so its response to a client counts as
+        // the commit. Backups respond to clients too, so check only the server that is the primary of its stored view
+        // (the equivalent of a Raft term).
         var respondsToClient = effects.OutgoingMessages.Any(sent => sent.Message is IdIssuedResponse);
         if (protocol == OrderingProtocol.Primary && respondsToClient && _storedStates.TryGetValue(server, out var disk))
         {

@@ -6,8 +6,9 @@ namespace Ordo.Classics.Simulator;
 
 /// <summary>Clients take IDs from the primary-based sequencer, under either of its protocols.</summary>
 /// <remarks>
-/// Some runs include forged messages with high numbers. The absurd ones must have no effect. The others move
-/// the cluster far ahead, so servers that were down or have lost their disks must catch up through the jump limit.
+/// Some runs include forged messages with high counters. A message with the maximum value must have no effect. A
+/// moderately high value is accepted and moves the cluster far ahead. Servers that were down or have lost their disks
+/// must then catch up, even though <see cref="CounterJumpFilter"/> limits how fast their counters rise.
 /// </remarks>
 internal sealed class PrimaryBackupScenario
 {
@@ -136,7 +137,10 @@ internal sealed class PrimaryBackupScenario
         });
     }
 
-    /// <summary>Forges a message that raises numbers. Forged commits and acknowledgments are not tolerated.</summary>
+    /// <summary>
+    /// Sends a forged message that tries to raise a server's counters. Commits and acknowledgments are never forged,
+    /// because the protocols are not designed to survive that.
+    /// </summary>
     private void SendForgedHighCounterMessage()
     {
         var number = _random.NextBool(0.3)

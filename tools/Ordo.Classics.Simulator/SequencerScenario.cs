@@ -6,8 +6,8 @@ namespace Ordo.Classics.Simulator;
 
 /// <summary>Runs the fixed sequencer with one to five servers, while clients request IDs in bursts.</summary>
 /// <remarks>
-/// Servers may lose their disks. In half of the runs, the last server is a legacy one that has no disk at all. The
-/// sequencer keeps its disk, because its counter exists nowhere else.
+/// Servers may lose their disks. In half of the runs, the last server imitates the original course project's server,
+/// which stores nothing. The sequencer keeps its disk, because its counter exists nowhere else.
 /// </remarks>
 internal sealed class SequencerScenario
 {
@@ -23,7 +23,10 @@ internal sealed class SequencerScenario
 
     private static readonly TimeSpan FaultPhaseDuration = TimeSpan.FromSeconds(20);
 
-    /// <summary>Enough for a resend that began during the faults to time out, and for the next one to finish.</summary>
+    /// <summary>
+    /// How long the scenario runs after the faults end. This allows a resend that began during the faults to time out,
+    /// and the next resend to finish.
+    /// </summary>
     private static readonly TimeSpan RecoveryPhaseDuration = 3 * ServerDeliveryProgress.ResendTimeout;
 
     private readonly SeededRandom _random;
@@ -194,7 +197,8 @@ internal sealed class SequencerScenario
 
     private void ObserveAcknowledgment(int server, long id)
     {
-        // A legacy server acknowledges several IDs in one message.
+        // The server that imitates the original project is exempt from this check, because it acknowledges several IDs
+        // in one message.
         CheckInvariant(
             id <= _lastDeliveredIdByServer[server] + 1 || server == _legacyServerNumber,
             DeliveryOrderInvariant,

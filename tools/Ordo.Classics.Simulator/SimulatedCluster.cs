@@ -239,7 +239,10 @@ internal sealed class SimulatedCluster<TMessage>(
         );
     }
 
-    /// <summary>A killed process closes its connections. After a power failure, no peer notices at first.</summary>
+    /// <summary>
+    /// Stops a node by either a process crash or a power failure. A crash closes the node's connections, so peers
+    /// notice it. After a power failure, peers are not notified.
+    /// </summary>
     private void KillNode(int number)
     {
         var isSilent = random.NextBool(0.3);
@@ -468,14 +471,20 @@ internal sealed class SimulatedCluster<TMessage>(
         public Instant TimerDueAt { get; set; }
     }
 
-    /// <summary>The TCP connection between two nodes. Only <see cref="NetworkChannelKind.Fifo"/> changes it.</summary>
+    /// <summary>
+    /// The state of the TCP connection between two nodes. The state is updated only if the network is of the kind
+    /// <see cref="NetworkChannelKind.Fifo"/>.
+    /// </summary>
     private sealed class Connection(int low, int high)
     {
         private (INode<TMessage>?, INode<TMessage>?)? _connectedProcesses;
         private Instant _lastArrivalAtLowerNode;
         private Instant _lastArrivalAtHigherNode;
 
-        /// <summary>When the nodes learn of the last break. No new connection exists before that.</summary>
+        /// <summary>
+        /// The time at which both nodes detect the most recent failure of this connection. The nodes cannot reconnect
+        /// before that time.
+        /// </summary>
         public Instant BrokenUntil { get; private set; }
 
         public bool BelongsToEarlierProcess(SimulatedCluster<TMessage> cluster) =>
@@ -494,7 +503,7 @@ internal sealed class SimulatedCluster<TMessage>(
             return last;
         }
 
-        /// <summary>Returns when the nodes learn of the break.</summary>
+        /// <summary>Breaks the connection, and returns the time at which both nodes detect the failure.</summary>
         public Instant BreakAndGetDetectionTime(Instant earliest)
         {
             _connectedProcesses = null;

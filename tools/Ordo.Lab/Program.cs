@@ -21,7 +21,8 @@ internal static partial class Program
 
     private static void Main()
     {
-        // The page drives the simulation through the exported methods.
+        // There is nothing to do at startup, because the web page drives the simulation by calling the exported
+        // methods.
     }
 
     /// <summary>Starts a new simulation.</summary>

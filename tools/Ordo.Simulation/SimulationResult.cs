@@ -5,7 +5,10 @@ namespace Ordo.Simulation;
 /// <summary>How the run of one seed ended, and what happened in it.</summary>
 internal sealed class SimulationResult
 {
-    /// <summary>The checker name of a run that broke no invariant, but did too little to show anything.</summary>
+    /// <summary>
+    /// The checker name that is reported when a run violated no invariant, but had too little simulated time, too few
+    /// operations or too few faults to be meaningful.
+    /// </summary>
     public const string CoverageCheckerName = "MinimumCoverage";
 
     private SimulationResult(SimulationWorld world, ulong seed, InvariantViolationException? violation)
@@ -33,10 +36,12 @@ internal sealed class SimulationResult
     /// <summary>The number of events that ran. A replay must have the same number.</summary>
     public long EventCount { get; }
 
-    /// <summary>The cluster size and the fault theme.</summary>
+    /// <summary>
+    /// A description of the run's cluster size and fault theme (the set of fault kinds that the run favors).
+    /// </summary>
     public string ProfileSummary { get; }
 
-    /// <summary>Where and why it failed, in one line.</summary>
+    /// <summary>A one-line description of where and why the run failed.</summary>
     public string FailureMessage =>
         $"seed {Seed} ({ProfileSummary}) at {SimulatedTime.TotalSeconds:F6} s, event {EventCount}: "
         + $"{Violation!.Message}";

@@ -23,7 +23,7 @@ internal sealed class InProcessTransfer : ITransferUnderTest
 
     /// <summary>Starts the receiver.</summary>
     /// <param name="directory">The directory for received files.</param>
-    /// <param name="isStopAndWait">Whether the classic protocol is measured.</param>
+    /// <param name="isStopAndWait">Whether to measure the stop-and-wait protocol instead of fast mode.</param>
     /// <param name="key">The encryption key for fast mode, if any.</param>
     /// <param name="datagramSize">A fixed datagram size, or null to discover the size.</param>
     public InProcessTransfer(

@@ -53,7 +53,8 @@ internal sealed class BaselineReplyServer : IDisposable
                 socket.Send(AcknowledgmentBytes);
             } while (!isLast);
 
-            // The last acknowledgment may still be queued when the socket closes.
+            // The last acknowledgment may still be queued when the socket closes. The linger time lets libzmq send that
+            // acknowledgment instead of discarding it.
             socket.SetOption(ZmqSocketOption.Linger, ZmqLimits.LingerMs);
         }
     }

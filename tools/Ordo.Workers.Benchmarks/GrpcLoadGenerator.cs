@@ -63,7 +63,8 @@ internal static class GrpcLoadGenerator
         }
         catch (Exception failure) when (failure is RpcException or InvalidOperationException)
         {
-            // The call has ended. The response reader reports the cause.
+            // A write fails once the call has ended. Ignore the exception here, because the task that reads the
+            // responses reports why the call ended.
         }
     }
 

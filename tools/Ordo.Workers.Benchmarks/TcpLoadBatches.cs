@@ -7,7 +7,10 @@ namespace Ordo.Workers.Benchmarks;
 /// <summary>Requests and their expected responses, precomputed so that only the server is measured.</summary>
 internal sealed class TcpLoadBatches
 {
-    /// <summary>Enough batches that consecutive rounds send different numbers.</summary>
+    /// <summary>
+    /// The number of precomputed batches. Clients cycle through the batches, so consecutive rounds send different
+    /// numbers.
+    /// </summary>
     private const int BatchCount = 64;
 
     private readonly List<(byte[] RequestBytes, byte[] ExpectedResponseBytes)> _batches;

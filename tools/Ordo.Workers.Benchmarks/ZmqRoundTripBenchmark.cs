@@ -3,7 +3,10 @@ using Ordo.Workers.ZeroMq;
 
 namespace Ordo.Workers.Benchmarks;
 
-/// <summary>Repeatedly sends a line and waits for its acknowledgment, like a client in classic mode.</summary>
+/// <summary>
+/// Measures round trips by repeatedly sending a line over ZeroMQ and waiting for its acknowledgment before sending the
+/// next line.
+/// </summary>
 internal static class ZmqRoundTripBenchmark
 {
     /// <summary>Returns the round trips per second.</summary>

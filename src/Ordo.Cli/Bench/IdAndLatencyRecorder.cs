@@ -5,8 +5,9 @@ namespace Ordo.Cli.Bench;
 /// <param name="callers">The maximum number of callers. Each may add one sample beyond the capacity.</param>
 internal sealed class IdAndLatencyRecorder(int capacity, int callers)
 {
-    private const int CapacityPerSecondOfRun = 600_000; // More than any run can reach.
-    private const int MaxSamples = 24_000_000; // Each takes 12 bytes.
+    // No benchmark reaches this many requests per second, so a recorder that is sized for this rate does not fill up.
+    private const int CapacityPerSecondOfRun = 600_000;
+    private const int MaxSamples = 24_000_000; // A sample takes 12 bytes, so a recorder uses up to 288 MB.
 
     private readonly long[] _ids = new long[capacity + callers];
     private readonly int[] _latencyTicks = new int[capacity + callers];

@@ -54,7 +54,8 @@ internal sealed class LoadRun(IBenchmarkWorkload load, IdAndLatencyRecorder reco
     )
     {
         var leader = await load.FindLeaderIndexAsync(stop);
-        // The first scrape causes about a second of JIT compilation in the members, which must not be measured.
+        // Read the members' metrics once and discard the result. The first request for metrics causes about a second of
+        // JIT compilation in the members, which would otherwise fall into the measurement.
         load.GetTotalMemberResourceUsage();
         recorder.Clear();
         load.RestartIdNumberingForNewRun();

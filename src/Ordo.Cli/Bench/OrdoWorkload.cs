@@ -76,7 +76,7 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
                     return Math.Max(0, Array.IndexOf(_memberIds, leader));
                 }
 
-                // A healthy backend without a leader serves all members alike.
+                // With the etcd backend, no member is the leader and all members are equivalent. Use the first one.
                 if (infos.All(info => info is { LeaderId: null, Backend.IsHealthy: true }))
                 {
                     return 0;
@@ -187,7 +187,10 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
     private static async ValueTask<long> ValidateRangeAndGetFirstIdAsync(ValueTask<IdRange> request, int count) =>
         ValidateRangeAndGetFirstId(await request, count);
 
-    /// <summary>Scrapes the Prometheus endpoint. It exists only in HTTP, so the client cannot read it.</summary>
+    /// <summary>
+    /// Downloads a member's Prometheus metrics. They are served only over HTTP and not over gRPC, so this method cannot
+    /// use the client library.
+    /// </summary>
     private static string ScrapeMetrics(ApiServerAddress server)
     {
         using var certificate = ClientFactory.LoadCertificate();

@@ -13,11 +13,14 @@ internal static class ClientFactory
     private const string CertificateVariable = "ORDO_CERTIFICATE";
     private const string CertificateKeyVariable = "ORDO_CERTIFICATE_KEY";
 
-    /// <summary>How long to try while no server accepts a connection. It covers a member that is starting.</summary>
+    /// <summary>
+    /// How long a command keeps trying to connect while no server accepts the connection. The time is long enough for a
+    /// member that was just started to open its port.
+    /// </summary>
     private static readonly TimeSpan UnreachableTimeout = TimeSpan.FromSeconds(0.6);
 
-    // A member without a quorum says so after 5 s. A command waits a little longer for that explanation, and has time
-    // to ask a second member.
+    // A member that cannot reach a quorum returns an error after 5 seconds. StallTimeout is slightly longer, so that
+    // the user sees that error instead of a timeout. CallTimeout leaves time to try a second member as well.
     private static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(5.5);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(12);
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromMilliseconds(100);
@@ -30,8 +33,8 @@ internal static class ClientFactory
 
     /// <summary>Returns a connected client for a command that makes a few calls.</summary>
     /// <remarks>
-    /// The client uses no sessions. So the command leaves nothing behind, even if it is killed, and it works while the
-    /// session quota is exhausted.
+    /// The client opens no client sessions, which are the records that the cluster keeps to deduplicate retries. A
+    /// killed command therefore leaves no session behind, and commands still work when the session quota is exhausted.
     /// </remarks>
     /// <exception cref="OrdoException">No member is reachable, or the credentials are invalid.</exception>
     public static async Task<OrdoClient> ConnectAsync(IReadOnlyList<ApiServerAddress> servers)
@@ -84,8 +87,8 @@ internal static class ClientFactory
         );
 
     /// <summary>
-    /// Creates a client with the defaults of an application, for commands that show or measure how one behaves. It
-    /// uses sessions, so dispose of it asynchronously.
+    /// Creates a client with the library's default options, for commands that demonstrate or measure what an
+    /// application would see. Dispose of the client asynchronously, so that it closes its sessions in the cluster.
     /// </summary>
     public static OrdoClient CreateWithSessions(IReadOnlyList<ApiServerAddress> servers) =>
         Create(servers, new OrdoClientOptions());

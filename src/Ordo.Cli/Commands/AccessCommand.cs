@@ -67,10 +67,14 @@ internal static partial class AccessCommand
             "--read",
             "Allow reading the sequences and topics with this prefix. Use '' for all."
         );
-        var write = CreatePrefixOption("--write", "Also allow requesting IDs and publishing.");
+        var write = CreatePrefixOption(
+            "--write",
+            "Allow reading, requesting IDs and publishing for the names with this prefix."
+        );
         var admin = CreatePrefixOption(
             "--admin",
-            "Also allow changing and removing them. With '', also allow managing members and users."
+            "Allow reading, writing, changing and removing the sequences and topics with this prefix. "
+                + "The empty prefix '' also allows managing members and users."
         );
         var keepToken = new Option<bool>("--keep-token")
         {
@@ -78,8 +82,8 @@ internal static partial class AccessCommand
         };
         var quota = CliOptions.IntegerOption(
             "--quota",
-            "The percentage of each cluster quota that the user may use. By default, the share does not change. "
-                + "It is initially 25, or 100 for a cluster admin.",
+            "The percentage of each cluster quota that the user may use. If omitted, an existing user "
+                + "keeps the current value. A new user gets 25, or 100 if the user is a cluster admin.",
             1,
             100
         );
@@ -124,7 +128,8 @@ internal static partial class AccessCommand
             }
             catch (OrdoOutcomeUnknownException) when (token is not null)
             {
-                // If the grant took effect, the old token is gone. Losing this one could lock out the only admin.
+                // If the grant took effect, the old token is no longer valid. Print the new token despite the error,
+                // because losing it could lock out the only admin.
                 StandardError.WriteLine($"If the change took effect, this is the token of {user}:");
                 Console.Out.WriteLine(token);
                 throw;

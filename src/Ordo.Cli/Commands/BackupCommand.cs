@@ -187,7 +187,10 @@ internal static class BackupCommand
         }
     }
 
-    /// <summary>Only files that this command has named may be removed.</summary>
+    /// <summary>
+    /// Returns whether the file has a name that this command generates for backups. <c>--keep</c> deletes only such
+    /// files, so other files in the directory are safe.
+    /// </summary>
     private static bool IsGeneratedFileName(string path) =>
         Path.GetFileName(path) is var name
         && name.StartsWith(FileNamePrefix, StringComparison.Ordinal)
@@ -200,7 +203,10 @@ internal static class BackupCommand
             out _
         );
 
-    /// <summary>The file gets its name only once it is complete, verified and durable.</summary>
+    /// <summary>
+    /// Downloads a backup to a temporary file, verifies and flushes it, and then renames it. A failed download
+    /// therefore never replaces an existing backup.
+    /// </summary>
     private static async Task WriteBackupFileAsync(
         IReadOnlyList<ApiServerAddress> servers,
         string file,

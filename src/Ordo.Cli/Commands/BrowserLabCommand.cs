@@ -125,7 +125,8 @@ internal static class BrowserLabCommand
 
     private static void SetResponseHeaders(IHeaderDictionary headers)
     {
-        headers.CacheControl = "no-cache"; // File names do not change between builds.
+        // File names do not change between builds, so the browser must check that its cached copy is current.
+        headers.CacheControl = "no-cache";
         headers.ContentSecurityPolicy = ContentSecurityPolicy;
         headers.XContentTypeOptions = "nosniff";
         headers["Referrer-Policy"] = "no-referrer";

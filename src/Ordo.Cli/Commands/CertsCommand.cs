@@ -135,7 +135,8 @@ internal static class CertsCommand
             return X509Certificate2.CreateFromPemFile(certificate, key);
         }
 
-        // Operators keep the CA key elsewhere. A new CA would replace the certificate that the members trust.
+        // Only one of the two CA files exists, for example because the operator stores the key elsewhere. Fail instead
+        // of creating a new CA, which would overwrite the CA that the members trust.
         if (File.Exists(certificate) || File.Exists(key))
         {
             var missing = File.Exists(key) ? certificate : key;
@@ -234,10 +235,13 @@ internal static class CertsCommand
         WritePemFile(Path.Combine(directory, $"{name}.pem"), certificate.ExportCertificatePem(), isSecret: false);
     }
 
-    /// <summary>Returns the start of validity for a user's certificate, once that time has come.</summary>
+    /// <summary>
+    /// Waits until the next whole second, and returns it as the start of validity for a user's certificate.
+    /// </summary>
     /// <remarks>
-    /// A cluster rejects a certificate that was already valid when its user name was last revoked. It must therefore
-    /// not be backdated, and X.509 times have whole seconds.
+    /// If a user was revoked and later created again, the cluster rejects certificates whose validity began before the
+    /// revocation. A new certificate must therefore not be backdated. X.509 stores only whole seconds, so the time is
+    /// rounded up.
     /// </remarks>
     private static DateTimeOffset WaitForNextSecond()
     {

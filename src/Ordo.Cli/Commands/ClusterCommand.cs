@@ -12,7 +12,9 @@ namespace Ordo.Cli.Commands;
 /// <summary><c>ordo cluster</c>: shows the status of the cluster, and changes its members and its leader.</summary>
 internal static partial class ClusterCommand
 {
-    /// <summary>How long to wait before reporting that there is no leader. It covers several elections.</summary>
+    /// <summary>
+    /// How long to wait before reporting that there is no leader. The time is long enough for several elections.
+    /// </summary>
     private static readonly TimeSpan LeaderWaitTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LeaderPollInterval = TimeSpan.FromMilliseconds(100);
 
@@ -100,8 +102,9 @@ internal static partial class ClusterCommand
     }
 
     /// <summary>
-    /// Members learn about each other only through an external backend, if they use one. While it is unhealthy, a
-    /// missing status therefore does not show that a member is down.
+    /// Changes the role "unreachable" to "unknown" while an external log backend, such as etcd, is unhealthy. Members
+    /// that use such a backend exchange their status only through it, so a member may be running although its status is
+    /// missing.
     /// </summary>
     internal static ClusterInfo MarkUnknownMembers(ClusterInfo cluster)
     {
@@ -194,7 +197,10 @@ internal static partial class ClusterCommand
     private static bool ReachesQuorum(ClusterInfo cluster) =>
         cluster.LeaderId is not null || cluster.Backend is { IsHealthy: true };
 
-    /// <summary>Counts the members that a status is unsure about. A missing quorum outweighs all of them.</summary>
+    /// <summary>
+    /// Rates how incomplete a status is, by counting its unreachable and joining members. A status without a quorum
+    /// gets a penalty that makes it rank below every status with a quorum.
+    /// </summary>
     private static int CountUnknowns(ClusterInfo cluster) =>
         cluster.Members.Count(member => member.Role is "unreachable" or "joining")
         + (ReachesQuorum(cluster) ? 0 : 1 + cluster.Members.Count);

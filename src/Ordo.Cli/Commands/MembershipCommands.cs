@@ -13,10 +13,16 @@ internal static class MembershipCommands
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>A running replacement connects within this time, since it tries twice a second.</summary>
+    /// <summary>
+    /// How long to wait for a replaced member to connect before telling the operator to start it. A member that is
+    /// already running tries to connect twice a second.
+    /// </summary>
     private static readonly TimeSpan MaxWaitForMemberToConnect = TimeSpan.FromSeconds(1.5);
 
-    /// <summary>Long enough for a member to start and read a large log.</summary>
+    /// <summary>
+    /// How long the member may stay unreachable before the command fails. The time is long enough for a member to start
+    /// and read a large log.
+    /// </summary>
     private static readonly TimeSpan UnreachableTimeout = TimeSpan.FromSeconds(15);
 
     public static IEnumerable<CliCommand> Create() =>

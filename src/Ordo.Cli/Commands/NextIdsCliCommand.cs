@@ -127,8 +127,9 @@ internal static class NextIdsCliCommand
         AppContext.SetSwitch("System.Net.Http.EnableActivityPropagation", false);
         var client = await ClientFactory.ConnectAsync(servers);
 
-        // The process ends next, and closing an HTTP/2 connection is slow because it captures a stack trace. Only
-        // Windows needs the disposal, which deletes the temporary key file of a client certificate.
+        // Dispose of the client only on Windows, where that deletes the temporary key file of a client certificate.
+        // Elsewhere it would only waste time: the process is about to exit, and .NET captures a stack trace when it
+        // closes an HTTP/2 connection.
         using var disposal = OperatingSystem.IsWindows() ? client : null;
         var sequence = client.GetSequence(name);
         var key = userKey ?? ClientErrors.NewIdempotencyKey();

@@ -9,8 +9,12 @@ namespace Ordo.Cli.Commands;
 internal static class RemoveSequenceOrTopicCommand
 {
     /// <param name="kind">"sequence" or "topic".</param>
-    /// <param name="contents">What is removed along with it, for the prompt.</param>
-    /// <param name="remove">Removes it by name, and returns false if it does not exist.</param>
+    /// <param name="contents">
+    /// The text in the confirmation prompt that says what else is removed, such as "its messages".
+    /// </param>
+    /// <param name="remove">
+    /// Removes the sequence or topic with the given name, and returns false if it does not exist.
+    /// </param>
     public static CliCommand Create(
         string kind,
         string contents,

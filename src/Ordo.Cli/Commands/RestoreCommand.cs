@@ -302,7 +302,8 @@ internal static class RestoreCommand
                 return;
             }
 
-            // An interrupted restore can be repeated. The member's own directory is checked once it is locked.
+            // The directory is not empty, which is allowed only if an interrupted restore left the files. The files in
+            // the member's data directory are checked later, after the restore has locked that directory.
             var canRepeat = ConfigPathToWrite is null
                 ? DataDirectories.HasPendingRestore(FirstMemberDataDirectory)
                 : Directory.Exists(FirstMemberDataDirectory)
@@ -321,8 +322,9 @@ internal static class RestoreCommand
 
         /// <summary>Writes the new cluster.</summary>
         /// <param name="prepare">
-        /// Reads the source and prepares the state. This can take long, so the directory is marked before it runs. If
-        /// it fails, the directory is left as it was.
+        /// Reads the backup or the surviving member's data, and builds the new state. That can take long, so the target
+        /// directory is first marked as an unfinished restore, which keeps a member from starting in it. If this
+        /// callback fails, the directory is left as it was before.
         /// </param>
         public (Guid SourceClusterId, OrdoState State, ClusterConfiguration Configuration) WriteRestoredCluster(
             Func<(Guid SourceClusterId, OrdoState State, ClusterConfiguration Configuration)> prepare

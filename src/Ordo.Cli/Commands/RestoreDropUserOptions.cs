@@ -7,13 +7,22 @@ using Ordo.StateMachine;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary><c>--drop-user</c> and <c>--drop-all-users</c>: which users of a backup must not return.</summary>
+/// <summary>
+/// The options <c>--drop-user</c> and <c>--drop-all-users</c>, which exclude users in a backup from the restored
+/// cluster.
+/// </summary>
 internal sealed class RestoreDropUserOptions
 {
-    /// <summary>The user that replaces all others. A cluster without any user would be open to everyone.</summary>
+    /// <summary>
+    /// The name of the admin that <c>--drop-all-users</c> creates. One user is needed, because a cluster without users
+    /// is open to everyone.
+    /// </summary>
     public const string NewAdminName = "restore-admin";
 
-    /// <summary>The admin while an earlier <see cref="NewAdminName"/> is replaced. It has no token.</summary>
+    /// <summary>
+    /// The name of a temporary admin without a token. If the backup already has the user <see cref="NewAdminName"/>,
+    /// the temporary admin ensures that an admin exists while that user is removed and created again.
+    /// </summary>
     private const string InterimAdminName = "restore-interim-admin";
 
     private const int TokenLength = 40;
@@ -65,14 +74,14 @@ internal sealed class RestoreDropUserOptions
         );
     }
 
-    /// <param name="DroppedUserNames">The users that were named.</param>
+    /// <param name="DroppedUserNames">The names that were passed to <c>--drop-user</c>.</param>
     /// <param name="NewAdminToken">The token of the admin that replaces all users. Null if users are kept.</param>
     internal sealed record UserChanges(IReadOnlyList<string> DroppedUserNames, string? NewAdminToken)
     {
         /// <summary>Makes these changes to the state of a backup.</summary>
         /// <remarks>
-        /// A user that was created after the backup is not in it, but its certificates still exist. They must not
-        /// identify a later user with the same name.
+        /// A revocation is recorded even for a name that is not in the backup. That user may have been created after
+        /// the backup and still hold certificates, which must not authenticate a future user with the same name.
         /// </remarks>
         /// <returns>The dropped names that the backup does not know.</returns>
         public IReadOnlyList<string> ApplyTo(OrdoState backup, DateTimeOffset now)
@@ -101,8 +110,8 @@ internal sealed class RestoreDropUserOptions
             string token
         )
         {
-            // An admin must exist at every step, so one is dropped only after the new one was added. The others go
-            // first, which frees capacity.
+            // An admin must exist at every step, so one old admin is kept until the new admin has been added. All other
+            // users are removed first, so that adding the new admin cannot exceed the limit on users.
             var digest = SHA256.HashData(Encoding.UTF8.GetBytes(token));
             var lastAdmin = users.FirstOrDefault(user => user.IsClusterAdmin)?.Name;
             var commands = users
@@ -112,7 +121,8 @@ internal sealed class RestoreDropUserOptions
                 .ToList();
             if (lastAdmin == NewAdminName)
             {
-                // The user from an earlier restore is dropped, too. An update would leave its certificates valid.
+                // An earlier restore already created a user with this name. Remove that user and create it again,
+                // because only replacing its token would leave its client certificates valid.
                 commands.Add(CreateAddAdminCommand(InterimAdminName, digest: default));
                 commands.Add(CreateDropUserCommand(NewAdminName));
                 lastAdmin = InterimAdminName;

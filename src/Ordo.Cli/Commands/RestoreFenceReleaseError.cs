@@ -2,20 +2,24 @@ using Ordo.StateMachine;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary>Explains why a restore could not release a fence, and what to do instead.</summary>
+/// <summary>
+/// Formats the error for a restore option, such as <c>--above</c>, that failed to let a restored sequence issue IDs
+/// again.
+/// </summary>
 internal static class RestoreFenceReleaseError
 {
     public static string Format(ReleaseFenceCommand release, CommandResult result) =>
         result switch
         {
             { Status: CommandStatus.SequenceNotFound } =>
-                $"The backup has no sequence '{release.SequenceName}'. Restore without it, create it with the "
-                    + "settings that it had, and then state its last number with 'ordo seq release'.",
+                $"The backup has no sequence '{release.SequenceName}'. Run the restore again without the "
+                    + "options that name this sequence. Then create the sequence with its previous settings, "
+                    + "and specify its last number with 'ordo seq release'.",
             { Status: CommandStatus.LastNumberRequired } =>
-                $"'{release.SequenceName}' was already fenced in the backup, so it may have issued numbers "
-                    + "that the backup does not know. "
-                    + $"State its last number with --above {release.SequenceName}=NUMBER, or use --never-used "
-                    + $"{release.SequenceName} if it never issued any.",
+                $"When the backup was taken, '{release.SequenceName}' was still blocked after an earlier "
+                    + "restore, so the backup may not contain its latest numbers. Specify its last number with "
+                    + $"--above {release.SequenceName}=NUMBER, or use --never-used {release.SequenceName} if it "
+                    + "never issued a number.",
             { Status: CommandStatus.SequenceAlreadyUsed } =>
                 $"The backup shows that '{release.SequenceName}' has issued numbers. State the last one with "
                     + $"--above {release.SequenceName}=NUMBER.",
@@ -27,12 +31,15 @@ internal static class RestoreFenceReleaseError
                     + "If the format changed after the backup, restore without this number, set the format again, "
                     + "and then run 'ordo seq release'.",
             { Payload: ExceededQuota { Resource: QuotaResource.Registers } } =>
-                $"The register of '{release.SequenceName}' has no capacity for the missing numbers. Check the "
-                    + "number. If it is correct, restore without it, archive the register, and then run 'ordo seq "
-                    + "release'.",
+                $"Recording the numbers that '{release.SequenceName}' issued after the backup would exceed "
+                    + "the register quota. Check the number that you passed to --above. If it is correct, run "
+                    + "the restore again without that option, free space with 'ordo seq register --archive', "
+                    + "and then pass the number to 'ordo seq release'.",
             { Status: CommandStatus.QuotaExceeded } =>
-                $"There is no capacity for the sequence '{release.SequenceName}'. Restore without it, and "
-                    + "remove another sequence first.",
+                $"Adding the sequence '{release.SequenceName}' would exceed the cluster's quota. Run the "
+                    + "restore again without the options that name this sequence. Then start the cluster, "
+                    + "remove an unused sequence with 'ordo seq rm', and pass those options to 'ordo seq "
+                    + "release'.",
             _ =>
                 $"{(release.SequenceName.Length == 0 ? "A sequence" : $"'{release.SequenceName}'")} would exceed {long.MaxValue}. Use a smaller number.",
         };

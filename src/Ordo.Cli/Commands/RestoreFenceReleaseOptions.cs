@@ -5,7 +5,11 @@ using Ordo.StateMachine;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary>The options that lift the fences of a restored cluster.</summary>
+/// <summary>
+/// The options that say where sequences continue after a restore. A restored sequence is fenced, which means that it
+/// issues no IDs, because it could repeat IDs that were issued after the backup. These options release (remove) the
+/// fence.
+/// </summary>
 internal sealed class RestoreFenceReleaseOptions
 {
     private static readonly char[] NameAndNumberSeparators = ['=', ' ', '\t', ',', ';'];
@@ -21,20 +25,23 @@ internal sealed class RestoreFenceReleaseOptions
 
     private readonly Option<long?> _skipIdCountOption = CliOptions.IntegerOption(
         "--advance",
-        "Skip this many IDs in all other sequences of the backup.",
+        "Let the sequences in the backup continue after skipping this many IDs. This does not "
+            + "apply to sequences with a format, or to those named in --above.",
         1,
         long.MaxValue
     );
     private readonly Option<bool> _assumeBackupCompleteOption = new("--assume-complete")
     {
-        Description = "Assume that no IDs were issued after the backup. All other sequences continue from it.",
+        Description =
+            "Assume that no IDs were issued after the backup. Sequences that are not named in --above "
+            + "continue after their last ID in the backup.",
     };
 
     private readonly Option<bool> _allowNewNamesOption = new("--allow-new-names")
     {
         Description =
-            "Allow sequence names that the backup does not know. First use --above for every sequence that "
-            + "was created after the backup. Everything else stays fenced.",
+            "Let sequences that are not in the backup issue IDs. First use --above for every sequence "
+            + "that was created after the backup. This does not unblock the sequences in the backup.",
     };
 
     private readonly Option<string[]> _allowNewPeriodsOption = new("--allow-new-periods")
@@ -48,7 +55,9 @@ internal sealed class RestoreFenceReleaseOptions
 
     private readonly Option<string[]> _neverUsedSequencesOption = new("--never-used")
     {
-        Description = "Release this sequence because it has never issued a number. Can be repeated.",
+        Description =
+            "Confirm that this sequence has never issued a number, so that it may start issuing them. "
+            + "Can be repeated.",
         HelpName = "NAME",
         AllowMultipleArgumentsPerToken = false,
     };
@@ -63,7 +72,10 @@ internal sealed class RestoreFenceReleaseOptions
         command.Add(_allowNewPeriodsOption);
     }
 
-    /// <summary>Returns the requested releases, if any. Those for individual sequences come first.</summary>
+    /// <summary>
+    /// Converts the options to commands that let restored sequences issue IDs again. Commands for a single sequence
+    /// come before commands for all sequences.
+    /// </summary>
     /// <exception cref="CommandException">A value is invalid, or the options contradict each other.</exception>
     public IReadOnlyList<ReleaseFenceCommand> ParseReleaseCommands(ParseResult parsed)
     {
@@ -90,7 +102,8 @@ internal sealed class RestoreFenceReleaseOptions
             releases.Add(new ReleaseFenceCommand(EnsureValidName(name)) { IsSequenceNeverUsed = true });
         }
 
-        // These come after the last numbers, so that nothing is allowed as new before its number is stated.
+        // Add these commands after those for --above. Otherwise, a period that began after the backup could start again
+        // at its first number before the cluster learns which numbers it has already used.
         foreach (var name in parsed.GetValue(_allowNewPeriodsOption) ?? [])
         {
             releases.Add(new ReleaseFenceCommand(EnsureValidName(name)) { AllowNewNamesOrPeriods = true });
@@ -109,10 +122,16 @@ internal sealed class RestoreFenceReleaseOptions
         return releases;
     }
 
-    /// <summary>Describes what a successful release did.</summary>
-    /// <param name="release">The release.</param>
-    /// <param name="existed">Whether the sequence existed before. It matters only if a last ID was stated.</param>
-    /// <param name="exists">Whether the sequence exists now. It matters only if a last ID was stated.</param>
+    /// <summary>
+    /// Returns the line to print after a command that lets restored sequences issue IDs again has succeeded.
+    /// </summary>
+    /// <param name="release">The command that succeeded.</param>
+    /// <param name="existed">
+    /// Whether the sequence existed before the command. Used only if the command has a last ID from <c>--above</c>.
+    /// </param>
+    /// <param name="exists">
+    /// Whether the sequence exists after the command. Used only if the command has a last ID from <c>--above</c>.
+    /// </param>
     public static string FormatReleaseResult(ReleaseFenceCommand release, bool existed, bool exists) =>
         release switch
         {
@@ -131,9 +150,11 @@ internal sealed class RestoreFenceReleaseOptions
                     + "its other periods, including future ones (see --allow-new-periods)",
             { SequenceName.Length: > 0 } => $"{release.SequenceName} is released",
             { SkipIdCount: > 0 } =>
-                "all sequences of the backup are released, except those with a format and those that were already "
-                    + "fenced in the backup; this does not allow new names (see --allow-new-names)",
-            _ => "all sequences are released, except those that were already fenced in the backup",
+                "the sequences in the backup can issue IDs again. Sequences that have a format or were "
+                    + "still blocked by an earlier restore need --above. Names that are not in the backup need "
+                    + "--allow-new-names.",
+            _ => "all sequences can issue IDs again, except those that an earlier restore was still "
+                + "blocking when the backup was taken. Use --above for those sequences.",
         };
 
     private static string EnsureValidName(string name) =>
@@ -165,8 +186,14 @@ internal sealed class RestoreFenceReleaseOptions
         }
     }
 
-    /// <summary>Creates the release for one sequence, from one ID or from one formatted number per period.</summary>
-    /// <remarks>A plain integer is sent as an ID. The cluster decides whether it is a formatted number.</remarks>
+    /// <summary>
+    /// Combines the <c>--above</c> values of one sequence into one command. The values are either a single ID, or one
+    /// formatted number for each period.
+    /// </summary>
+    /// <remarks>
+    /// A plain integer could be either, because a format may consist only of digits. It is sent as an ID, and the
+    /// cluster, which knows the format, interprets it.
+    /// </remarks>
     private static ReleaseFenceCommand CreateReleaseFenceCommand(IGrouping<string, string> lastNumbers)
     {
         if (

@@ -4,14 +4,20 @@ using Ordo.StateMachine;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary>Warns if a number that the operator stated is lower than what the cluster itself has issued.</summary>
+/// <summary>
+/// Warns if the last used number that the operator passed to <c>--above</c> is lower than a number that the restored
+/// sequence has already issued.
+/// </summary>
 /// <remarks>
-/// That is harmless if the later numbers were never used. But it is also how an outdated list or a typing error looks,
-/// and then the numbers that were issued after the backup are issued again.
+/// A low number is harmless if the application never used the later numbers. But it may also come from outdated records
+/// or a typing error. In that case, the sequence would repeat the numbers that were issued after the backup.
 /// </remarks>
 internal static partial class RestoreFenceReleaseWarning
 {
-    /// <summary>Compares a release that succeeded with the sequence as it is afterwards.</summary>
+    /// <summary>
+    /// Prints a warning for each <c>--above</c> value that is below the sequence's last number. Call this method after
+    /// the command has succeeded.
+    /// </summary>
     /// <param name="lastId">The last ID of the sequence.</param>
     /// <param name="lastNumbers">The last printed number of each period. Empty for a sequence without a format.</param>
     public static void WriteIfBelowLastIssuedNumber(
@@ -39,7 +45,10 @@ internal static partial class RestoreFenceReleaseWarning
         }
     }
 
-    /// <summary>A number with the ID 0 states that its period has issued nothing.</summary>
+    /// <summary>
+    /// Matches a formatted number with the ID 0, such as INV-2026-00000. Operators pass such a number to say that a
+    /// period has issued nothing, so it causes no warning.
+    /// </summary>
     [GeneratedRegex(@"(^|\D)0+(\D|$)")]
     private static partial Regex ZeroIdRegex();
 }

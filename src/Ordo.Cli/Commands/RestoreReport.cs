@@ -43,8 +43,9 @@ internal static class RestoreReport
         }
 
         output.WriteLine(
-            "Revocations after the backup are forgotten. If you create such a user again, its old certificates "
-                + "work, unless you restored with --drop-user NAME or --drop-all-users."
+            "The restored cluster does not know which users were revoked after the backup. If you "
+                + "create a user with such a name again, the revoked user's certificates work again. To "
+                + "prevent that, restore with --drop-user NAME or --drop-all-users."
         );
         if (users.Count == 0)
         {
@@ -76,10 +77,10 @@ internal static class RestoreReport
         }
 
         output.WriteLine();
-        output.WriteLine("These are fenced, and issue no numbers until you release them:");
+        output.WriteLine("To avoid duplicates, the following issue no numbers until you specify where to continue:");
         foreach (var fence in fences.Take(MaxRestoreFencesListed))
         {
-            var suffix = fence.State == RestoreFenceState.Inherited ? " (already fenced in the backup)" : "";
+            var suffix = fence.State == RestoreFenceState.Inherited ? " (still blocked by an earlier restore)" : "";
             output.WriteLine($"  {FormatRestoreFence(fence, state)}{suffix}");
         }
 

@@ -97,7 +97,9 @@ internal static partial class SeqCommand
         };
         var chronological = new Option<bool>("--chronological")
         {
-            Description = "Never date a document earlier than the previous one. It gets the later date instead.",
+            Description =
+                "Keep document dates in order. A request that is dated earlier than the previous number "
+                + "gets the date of that number instead.",
         };
         var servers = new ServerOption();
         var json = CliOptions.JsonOption();
@@ -204,7 +206,8 @@ internal static partial class SeqCommand
     {
         var name = CreateNameArgument();
         var retention = DurationOption.ForIdempotencyKeyRetention(
-            "How long new idempotency keys are kept. A key never expires before an older one."
+            "How long new idempotency keys are kept. After you shorten this time, new keys are still "
+                + "kept until all older keys have expired."
         );
         var format = CreateFormatOption("How numbers are formatted, starting with the next period.");
         var servers = new ServerOption();

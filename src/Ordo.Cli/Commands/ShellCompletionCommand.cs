@@ -12,7 +12,10 @@ internal static class ShellCompletionCommand
 {
     private static readonly string[] Shells = ["bash", "zsh", "pwsh"];
 
-    /// <summary>Offers subcommands and values if there are any, and otherwise options. It omits help aliases.</summary>
+    /// <summary>
+    /// The completion script for bash. It suggests subcommands and values if there are any, and otherwise options. It
+    /// omits the aliases of <c>--help</c>.
+    /// </summary>
     private const string BashScript = """
         # Completes ordo in bash:  source <(ordo completion bash)
         _ordo() {
@@ -38,8 +41,8 @@ internal static class ShellCompletionCommand
         """;
 
     /// <summary>
-    /// PowerShell counts the cursor position from the start of the line, which may contain other commands. No test
-    /// covers this script.
+    /// The completion script for PowerShell. It subtracts the command's offset from the cursor position, because other
+    /// commands may precede it on the line. No test covers this script.
     /// </summary>
     private const string PowerShellScript = """
         # Completes ordo in PowerShell:  ordo completion pwsh | Out-String | Invoke-Expression

@@ -363,7 +363,9 @@ internal static partial class TopicCommand
         public Option<bool?> RequireCheckpoint { get; } =
             new("--require-checkpoint")
             {
-                Description = "Retain each message until a checkpoint covers it. Replicas need this.",
+                Description =
+                    "Retain each message until a checkpoint (a saved replica state) includes its effect. "
+                    + "Topics that replicas use need this option.",
             };
 
         public TopicRetentionUpdate Parse(ParseResult parsed) =>

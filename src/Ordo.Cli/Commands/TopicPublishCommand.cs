@@ -108,7 +108,8 @@ internal static class TopicPublishCommand
 
         public async Task PublishLinesAsync(Stream input, string? key)
         {
-            // How lines are batched depends on timing. A key must mean the same in the next run, so it covers one line.
+            // With an idempotency key, publish each line on its own. The size of a batch depends on timing, so a
+            // repeated run could otherwise use the same key for different lines.
             var batches = new LineBatchReader(input, key is null ? TopicRules.MaxMessagesPerPublish : 1);
             var output = StandardOutput.OpenBuffered();
             for (long line = 1; batches.ReadBatch(out var lineCount) is var text && lineCount > 0; line += lineCount)

@@ -16,7 +16,8 @@ internal static partial class TopicReadCommand
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan LongPollTime = TimeSpan.FromSeconds(4);
 
-    // The last one is what curl sends by default.
+    // Messages with these content types are printed as text. The form type is included because curl sends it by
+    // default.
     private static readonly string[] TextMediaTypes =
     [
         "",
@@ -120,7 +121,8 @@ internal static partial class TopicReadCommand
 
         if (options.Consumer is not null)
         {
-            // Reading at the cursor stores it. A message in this page is left for the next run.
+            // The cluster saves a consumer's offset when the consumer reads from that offset. Read once more to save
+            // the progress. If this read returns a message, it is discarded here and printed by the next run.
             await topic.ReadPageAsync(cursor, maxCount: 1, consumer: options.Consumer);
         }
     }
@@ -145,7 +147,10 @@ internal static partial class TopicReadCommand
         }
     }
 
-    /// <summary>A cluster that has answered before may come back, so following continues after an outage.</summary>
+    /// <summary>
+    /// Prints the error and waits before the next attempt. With <c>--follow</c>, the command keeps retrying, because
+    /// the cluster was reachable before and may recover.
+    /// </summary>
     private static Task ReportOutageAsync(OrdoUnavailableException failure)
     {
         StandardError.WriteLine(ClientErrors.GetMessage(failure));

@@ -4,7 +4,10 @@ using Ordo.Server.Options;
 
 namespace Ordo.Cli.Local;
 
-/// <summary>Reports when the cluster has a quorum, and every member is ready, has exited or is late.</summary>
+/// <summary>
+/// Reports that a local cluster has started. The report waits for a quorum, and gives each running member up to five
+/// seconds to become ready.
+/// </summary>
 /// <remarks>
 /// A member is ready only after a quorum has confirmed a read, so one ready member is proof of a quorum. Counting
 /// members would be wrong, because learners and members on etcd do not vote.
@@ -46,11 +49,14 @@ internal sealed class ClusterStartupMonitor(
         }
         catch (OperationCanceledException)
         {
-            // Stopped before all were ready.
+            // The cluster was stopped before all members were ready, so there is nothing more to report.
         }
     }
 
-    /// <summary>Waits until each member is ready, has exited or is late, and then until one is ready.</summary>
+    /// <summary>
+    /// Waits until every member is ready or has exited, for at most <see cref="ExpectedStartupTime"/>. If no member is
+    /// ready by then, it keeps waiting for the first ready member.
+    /// </summary>
     private async Task WaitForQuorumAsync(Dictionary<ClusterFileMember, Task> readyTasks, CancellationToken stop)
     {
         var gracePeriod = Task.Delay(ExpectedStartupTime, stop);
@@ -62,7 +68,7 @@ internal sealed class ClusterStartupMonitor(
         stop.ThrowIfCancellationRequested();
         if (!readyTasks.Values.Any(task => task.IsCompletedSuccessfully))
         {
-            // LocalCluster reports the members that have exited.
+            // Omit members that have exited from this message, because LocalCluster already reports them.
             var late = members
                 .Select(member => member.Id)
                 .Where(id => !_exitSignalsByMemberId[id].Task.IsCompleted)

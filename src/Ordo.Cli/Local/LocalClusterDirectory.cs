@@ -242,8 +242,8 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
     }
 
     /// <summary>
-    /// Bootstraps a cluster. The configuration file is written last, so no member can have committed anything while it
-    /// is missing.
+    /// Creates the files of a new cluster. <c>ordo.json</c> is written last, and members cannot start without it. If
+    /// that file is missing after a crash, nothing has been committed, so it is safe to bootstrap again.
     /// </summary>
     private static ClusterFile Bootstrap(
         PosixDisk disk,

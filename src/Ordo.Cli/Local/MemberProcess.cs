@@ -55,7 +55,10 @@ internal sealed class MemberProcess : IRunningMember
     public static bool WasStoppedExternally(string reason) =>
         reason == ExternalStopExitReason || reason.StartsWith(KilledReasonPrefix, StringComparison.Ordinal);
 
-    /// <summary>Waits briefly for a signal to reach this process, because Ctrl-C may stop a member first.</summary>
+    /// <summary>
+    /// Waits briefly to see whether this process is being stopped, too. Ctrl-C goes to all processes, and a member may
+    /// exit before this process handles the signal. Such an exit must not be reported as a failure.
+    /// </summary>
     public static async Task WaitForSignalPropagationAsync(CancellationToken stop) =>
         await Task.Delay(SignalPropagationDelay, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 

@@ -3,7 +3,10 @@ namespace Ordo.Cli.Local;
 /// <summary>Delays the restart of a member that repeatedly exits soon after it starts.</summary>
 internal sealed class RestartBackoff
 {
-    /// <summary>A shorter run counts as a failed start. A member needs a second or two to detect corruption.</summary>
+    /// <summary>
+    /// How long a member must run for its start to count as successful. A member with corrupt data runs for a second or
+    /// two before it detects the corruption and exits.
+    /// </summary>
     public static readonly TimeSpan MinHealthyUptime = TimeSpan.FromSeconds(5);
 
     public static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(30);

@@ -6,7 +6,8 @@ namespace Ordo.Cli.Local;
 /// <summary>A new directory that is deleted on disposal.</summary>
 internal sealed class TemporaryDirectory : IDisposable
 {
-    // It survives a restart of the machine (Filesystem Hierarchy Standard 3.0, §5.15), and so is on a disk.
+    // Unlike /tmp, which is often in memory, /var/tmp is on a disk, because its files must survive a reboot (Filesystem
+    // Hierarchy Standard 3.0, §5.15).
     private const string DiskBackedTempPath = "/var/tmp";
 
     private TemporaryDirectory(string path) => Path = path;

@@ -12,14 +12,15 @@ internal static class RegisterArchiver
 
     /// <summary>Archives all entries, or those of one period, and returns a line that describes the result.</summary>
     /// <remarks>
-    /// If a number is voided after it was written, the cluster rejects the removal, and everything starts again. So the
-    /// file is never less current than the entries that are removed.
+    /// If another client voids a number after its entry was written to the file, the cluster refuses to remove the
+    /// entries. This method then writes the file again, so that the archive does not lose the record of the voided
+    /// number.
     /// </remarks>
     public static async Task<string> ArchiveAsync(ISequence sequence, string? period, string file)
     {
         EnsureValidDestination(file);
 
-        // An interruption must unwind the stack, so that the partial file is deleted.
+        // Turn Ctrl-C into a cancellation instead of an immediate exit, so that the partial file is deleted.
         using var stop = new ShutdownSignals();
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
@@ -77,7 +78,10 @@ internal static class RegisterArchiver
         }
     }
 
-    /// <summary>The file gets its name only once it is complete and durable. It never replaces another file.</summary>
+    /// <summary>
+    /// Writes the register to a temporary file, flushes it, and renames it to <paramref name="file"/>. The rename fails
+    /// if that file exists.
+    /// </summary>
     private static async Task<(ulong Position, long Count)> WriteFileAsync(
         ISequence sequence,
         string? period,

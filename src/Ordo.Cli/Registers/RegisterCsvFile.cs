@@ -16,7 +16,9 @@ internal static class RegisterCsvFile
     private static readonly SearchValues<char> CharactersThatNeedQuotes = SearchValues.Create(",;\t\"\n\r");
 
     /// <summary>Writes a register. Nothing is written if the read fails before its first page.</summary>
-    /// <returns>The log position of the read, and the number of entries.</returns>
+    /// <returns>
+    /// The position in the cluster's log at which the register was read, and the number of entries written.
+    /// </returns>
     public static async Task<(ulong Position, long Count)> WriteAsync(
         IAsyncEnumerable<RegisterEntryPage> pages,
         TextWriter output

@@ -28,8 +28,11 @@ internal sealed class RegisterReconciliation
     public int OlderThanRegisterCount { get; private set; }
 
     /// <summary>Reads the first column of the user's table. A line without a digit is a header.</summary>
-    /// <remarks>The table may be derived from an export of the register, so its escaping is undone.</remarks>
-    /// <exception cref="CommandException">It cannot be read.</exception>
+    /// <remarks>
+    /// A CSV export of the register escapes values that look like spreadsheet formulas. The user's table may come from
+    /// such an export, so this method removes that escaping.
+    /// </remarks>
+    /// <exception cref="CommandException">The file cannot be read.</exception>
     public void LoadUserDocumentNumbers(string file)
     {
         try

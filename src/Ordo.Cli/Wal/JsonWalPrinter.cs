@@ -5,7 +5,7 @@ using Ordo.Storage;
 
 namespace Ordo.Cli.Wal;
 
-/// <summary>One JSON object for each item, one per line.</summary>
+/// <summary>Prints each item of a write-ahead log, such as a segment or a record, as one line of JSON.</summary>
 internal sealed class JsonWalPrinter(TextWriter output) : WalPrinter
 {
     protected override void WriteSegment(ScannedSegment segment) => WriteItem("segment", segment, json =>

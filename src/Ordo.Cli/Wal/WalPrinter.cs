@@ -78,7 +78,10 @@ internal abstract partial class WalPrinter
 
     protected static string FormatMemberId(MemberId member) => member.IsNone ? "none" : member.ToString();
 
-    /// <summary>Formats the cluster time of a command in UTC. Returns null if the command has none.</summary>
+    /// <summary>
+    /// Formats the timestamp that is stored with a command in the log, in UTC. Returns null if the command has no
+    /// timestamp.
+    /// </summary>
     protected static string? FormatCommandClusterTime(CommandEnvelope envelope) =>
         envelope.ClusterTimeMs == 0
             ? null

@@ -47,7 +47,7 @@ internal sealed class IdRequestLoop(
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // No request was in flight.
+            // The user stopped the loop while no request was in flight, so there is no response left to print.
         }
     }
 
@@ -69,7 +69,7 @@ internal sealed class IdRequestLoop(
         }
         catch (OrdoException failure) when (statistics.IdCount > 0)
         {
-            // A cluster that has answered before may do so again.
+            // Earlier requests succeeded, so the failure is probably temporary. Report it and continue the loop.
             RecordFailure(isOutcomeUnknown: failure is OrdoOutcomeUnknownException);
             status.Clear();
             StandardError.WriteLine(ClientErrors.GetMessage(failure));

@@ -6,7 +6,8 @@ namespace Ordo.Cli.Watch;
 internal sealed class IdRequestStatistics(TimeProvider clock)
 {
     /// <summary>
-    /// A slower response counts as a stall. A healthy cluster in one data center responds much faster.
+    /// The latency above which the status line counts a response as a stall. A healthy cluster in one data center
+    /// responds much faster.
     /// </summary>
     public static readonly TimeSpan SlowResponseThreshold = TimeSpan.FromMilliseconds(100);
 

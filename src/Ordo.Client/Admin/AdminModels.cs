@@ -3,14 +3,15 @@ namespace Ordo.Client;
 /// <summary>The name prefixes on which a user has each permission. An empty prefix matches all names.</summary>
 public sealed record UserPermissions
 {
-    /// <summary>Where the user may read sequences and topics.</summary>
+    /// <summary>The name prefixes of the sequences and topics that the user may read.</summary>
     public IReadOnlyList<string> Read { get; init; } = [];
 
-    /// <summary>Where the user may also request IDs and publish messages.</summary>
+    /// <summary>The name prefixes for which the user may request IDs and publish messages, as well as read.</summary>
     public IReadOnlyList<string> Write { get; init; } = [];
 
     /// <summary>
-    /// Where the user may also change and remove sequences and topics. An admin on all names administers the cluster.
+    /// The name prefixes of the sequences and topics that the user may change and remove, as well as read and write.
+    /// The empty prefix also allows managing the cluster's members and users.
     /// </summary>
     public IReadOnlyList<string> Admin { get; init; } = [];
 }
@@ -19,11 +20,11 @@ public sealed record UserPermissions
 /// <param name="Name">The name of the user.</param>
 /// <param name="HasToken">Whether the user has a token. Without one, the user needs a client certificate.</param>
 /// <param name="Permissions">What the user may do.</param>
-/// <param name="QuotaPercent">The share of each quota that the user may use, from 1 to 100.</param>
+/// <param name="QuotaPercent">The percentage of each cluster-wide quota that the user may use, from 1 to 100.</param>
 public sealed record UserInfo(string Name, bool HasToken, UserPermissions Permissions, int QuotaPercent);
 
 /// <summary>The usage and the limit of one quota.</summary>
-/// <param name="User">The user whose share this is, or null for the whole cluster.</param>
+/// <param name="User">The user to whom the usage and the limit apply, or null for the whole cluster.</param>
 /// <param name="Resource">What is limited, such as <c>sequences</c>, <c>keys</c> or <c>messages</c>.</param>
 /// <param name="Count">The number of records in use.</param>
 /// <param name="MaxCount">The maximum number of records.</param>
@@ -31,13 +32,18 @@ public sealed record UserInfo(string Name, bool HasToken, UserPermissions Permis
 /// <param name="MaxBytes">The maximum memory, in bytes.</param>
 public sealed record QuotaInfo(string? User, string Resource, long Count, long MaxCount, long Bytes, long MaxBytes);
 
-/// <summary>Something that issues no numbers after a restore, until it is released.</summary>
-/// <param name="Sequence">The sequence, or null for the fence on all names that the backup does not know.</param>
-/// <param name="PeriodStart">
-/// The first day of the fenced period. It is null for a sequence without a format, and for the fence on the periods of
-/// a register that the backup does not know.
+/// <summary>
+/// A fence, which blocks a sequence or one of its periods after a restore so that it cannot repeat numbers that were
+/// issued after the backup. An admin removes a fence with a <see cref="FenceRelease"/>.
+/// </summary>
+/// <param name="Sequence">
+/// The blocked sequence, or null if the fence blocks every sequence name that is not in the backup.
 /// </param>
-/// <param name="NeedsLastNumber">Whether only stating the last number in use releases this fence.</param>
+/// <param name="PeriodStart">
+/// The first day of the blocked period. Null if the sequence has no format, or if the fence blocks every period of the
+/// sequence that is not in the backup.
+/// </param>
+/// <param name="NeedsLastNumber">Whether the admin must specify the last number in use to remove this fence.</param>
 /// <param name="BackupTime">The time of the backup. Numbers that were issued later are unknown to the cluster.</param>
 public sealed record FenceInfo(
     string? Sequence,

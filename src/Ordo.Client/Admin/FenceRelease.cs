@@ -2,8 +2,11 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Client;
 
-/// <summary>States what was issued between a backup and its restore, so that a fence can be released.</summary>
-/// <remarks>The cluster cannot verify the statement. If it is wrong, numbers are issued twice.</remarks>
+/// <summary>
+/// Tells a restored cluster which numbers were issued after its backup was taken. Until it has this information, its
+/// sequences are fenced, which means that they issue no numbers.
+/// </summary>
+/// <remarks>The cluster cannot verify the information. If it is wrong, numbers can be issued twice.</remarks>
 public sealed class FenceRelease
 {
     private readonly ReleaseFenceRequest _request;
@@ -14,8 +17,9 @@ public sealed class FenceRelease
     public static FenceRelease AssumeComplete { get; } = new(new ReleaseFenceRequest());
 
     /// <summary>
-    /// Releases only what the backup does not know: the new periods of one register or, with
-    /// <see cref="OrdoAdmin.ReleaseAllFencesAsync"/>, new sequence names.
+    /// Lets a sequence issue numbers in periods that are not in the backup. With
+    /// <see cref="OrdoAdmin.ReleaseAllFencesAsync"/>, it instead allows sequence names that are not in the backup. It
+    /// does not unblock sequences or periods that are in the backup.
     /// </summary>
     public static FenceRelease AllowNew { get; } = new(new ReleaseFenceRequest { AllowNew = true });
 
@@ -24,7 +28,7 @@ public sealed class FenceRelease
 
     /// <summary>States the last ID in use. The sequence continues above it.</summary>
     /// <param name="lastId">The highest ID in use, at least 1.</param>
-    /// <returns>The release.</returns>
+    /// <returns>A value to pass to <see cref="OrdoAdmin.ReleaseFenceAsync"/>.</returns>
     /// <exception cref="ArgumentOutOfRangeException">The ID is not positive.</exception>
     public static FenceRelease AboveId(long lastId)
     {
@@ -32,10 +36,15 @@ public sealed class FenceRelease
         return new FenceRelease(new ReleaseFenceRequest { AboveId = lastId });
     }
 
-    /// <summary>States the last numbers in use of a register. Their periods continue above them.</summary>
-    /// <param name="lastNumbers">The highest formatted number in use, for each period to release.</param>
-    /// <returns>The release.</returns>
-    /// <exception cref="ArgumentException">There is no number.</exception>
+    /// <summary>
+    /// Specifies the last numbers in use for a sequence with a format. Each period for which a number is given
+    /// continues after that number.
+    /// </summary>
+    /// <param name="lastNumbers">
+    /// The highest formatted number in use in each period that should issue numbers again.
+    /// </param>
+    /// <returns>A value to pass to <see cref="OrdoAdmin.ReleaseFenceAsync"/>.</returns>
+    /// <exception cref="ArgumentException">The list is empty.</exception>
     public static FenceRelease AboveNumbers(IReadOnlyList<string> lastNumbers)
     {
         ArgumentNullException.ThrowIfNull(lastNumbers);
@@ -43,9 +52,17 @@ public sealed class FenceRelease
         return new FenceRelease(new ReleaseFenceRequest { AboveNumbers = { lastNumbers } });
     }
 
-    /// <summary>Skips a safety margin of IDs, which leaves a gap. It does not release registers.</summary>
-    /// <param name="count">At least as many IDs as were issued after the backup, and at least 1.</param>
-    /// <returns>The release.</returns>
+    /// <summary>
+    /// Lets a sequence continue after skipping a number of IDs, which leaves a gap. Sequences with a format must not
+    /// have gaps, so they stay blocked.
+    /// </summary>
+    /// <param name="count">
+    /// The number of IDs to skip. It must be positive, and at least the number of IDs that were issued after the
+    /// backup.
+    /// </param>
+    /// <returns>
+    /// A value to pass to <see cref="OrdoAdmin.ReleaseFenceAsync"/> or <see cref="OrdoAdmin.ReleaseAllFencesAsync"/>.
+    /// </returns>
     /// <exception cref="ArgumentOutOfRangeException">The count is not positive.</exception>
     public static FenceRelease Advance(long count)
     {

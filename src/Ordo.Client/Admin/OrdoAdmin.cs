@@ -7,15 +7,17 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Client;
 
-/// <summary>Administers a cluster: its users, quotas, members, backups and restore fences.</summary>
+/// <summary>
+/// Manages the users, quotas, members and backups of a cluster, and lets sequences issue IDs again after a restore.
+/// </summary>
 /// <remarks>
 /// <para>
 /// Get it from <see cref="IOrdoClient.Admin"/>. It shares that client's connection, credentials and timeout, and it is
 /// thread-safe. In a cluster that has users, its methods need the admin permission.
 /// </para>
 /// <para>
-/// Several of these operations are not idempotent. The client sends one again only if the cluster can recognize the
-/// copy, or if the earlier attempt certainly had no effect. Otherwise it throws
+/// Several of these operations are not idempotent. The client retries such an operation only if the cluster can detect
+/// the duplicate request, or if the earlier attempt certainly had no effect. Otherwise, the client throws
 /// <see cref="OrdoOutcomeUnknownException"/>. Each method says how to find out what happened.
 /// </para>
 /// </remarks>
@@ -68,8 +70,8 @@ public sealed class OrdoAdmin
     /// certificate.
     /// </param>
     /// <param name="quotaPercent">
-    /// The user's share of each quota, from 1 to 100, or null to keep the current share. The initial share is 100 for
-    /// an admin on all names and 25 for other users.
+    /// The percentage of each cluster-wide quota that the user may use, from 1 to 100, or null to keep the current
+    /// value. The initial value is 100 for an admin on all names and 25 for other users.
     /// </param>
     /// <param name="cancellationToken">Ends the wait. The change may still take effect.</param>
     /// <returns>The user after the change.</returns>
@@ -143,7 +145,10 @@ public sealed class OrdoAdmin
 
     /// <summary>Lists the usage and the limit of each quota.</summary>
     /// <param name="cancellationToken">Cancels the call.</param>
-    /// <returns>The quotas of the cluster, followed by each user's share of those that the user uses.</returns>
+    /// <returns>
+    /// One entry for each cluster-wide quota, followed by one entry for each user and each resource that this user
+    /// currently uses.
+    /// </returns>
     /// <inheritdoc cref="ListUsersAsync" path="/exception"/>
     public async Task<IReadOnlyList<QuotaInfo>> ListQuotasAsync(CancellationToken cancellationToken = default)
     {
@@ -234,8 +239,8 @@ public sealed class OrdoAdmin
 
     /// <summary>Writes a backup of the whole cluster, in the format that <c>ordo restore</c> reads.</summary>
     /// <remarks>
-    /// The backup shows the state at one log position. A member sends at most 25 MB/s, and the client's timeout applies
-    /// to each chunk instead of the whole call. If the call fails, discard what was written.
+    /// The backup is a consistent snapshot of the cluster at one moment. A member sends at most 25 MB/s, and the
+    /// client's timeout applies to each chunk instead of the whole call. If the call fails, discard what was written.
     /// </remarks>
     /// <param name="destination">Receives the backup. It is neither flushed nor closed.</param>
     /// <param name="progress">Receives the number of bytes written so far, after each chunk.</param>
@@ -267,9 +272,15 @@ public sealed class OrdoAdmin
         return size;
     }
 
-    /// <summary>Lists what is still fenced after a restore, and therefore issues no numbers.</summary>
+    /// <summary>
+    /// Lists the fences that remain after a restore. A fence blocks a sequence or period from issuing numbers until an
+    /// admin specifies where to continue.
+    /// </summary>
     /// <param name="cancellationToken">Cancels the enumeration.</param>
-    /// <returns>The fence on new names if there is one, and then the others by sequence and period.</returns>
+    /// <returns>
+    /// The fences, ordered by sequence and period. If sequence names that are not in the backup are blocked, that fence
+    /// comes first.
+    /// </returns>
     /// <inheritdoc cref="ListUsersAsync" path="/exception"/>
     public async IAsyncEnumerable<FenceInfo> ListFencesAsync(
         [EnumeratorCancellation] CancellationToken cancellationToken = default
@@ -307,11 +318,13 @@ public sealed class OrdoAdmin
     /// <summary>Lets one sequence of a restored cluster issue numbers again.</summary>
     /// <param name="sequence">The name of the sequence.</param>
     /// <param name="release">What you know about the numbers that were issued after the backup.</param>
-    /// <param name="cancellationToken">Ends the wait. The fence may still be released.</param>
-    /// <returns>A task that completes when the release is in effect.</returns>
+    /// <param name="cancellationToken">Ends the wait. The change may still take effect.</param>
+    /// <returns>A task that completes when the change is in effect.</returns>
     /// <exception cref="ArgumentException">An argument is invalid.</exception>
-    /// <exception cref="OrdoRejectedException">This kind of release is not possible, or not sufficient.</exception>
-    /// <exception cref="OrdoUnavailableException">Nothing was released.</exception>
+    /// <exception cref="OrdoRejectedException">
+    /// The information does not fit the sequence, or is not enough to continue safely.
+    /// </exception>
+    /// <exception cref="OrdoUnavailableException">Nothing was changed.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">Use <see cref="ListFencesAsync"/> to see the outcome.</exception>
     public Task ReleaseFenceAsync(string sequence, FenceRelease release, CancellationToken cancellationToken = default)
     {
@@ -322,13 +335,15 @@ public sealed class OrdoAdmin
         return SendReleaseAsync(request, cancellationToken);
     }
 
-    /// <summary>Applies a release to everything that the latest restore fenced.</summary>
+    /// <summary>
+    /// Lets the sequences that the latest restore blocked issue numbers again, using the same rule for all.
+    /// </summary>
     /// <param name="release">
     /// <see cref="FenceRelease.Advance"/>, <see cref="FenceRelease.AssumeComplete"/> or
     /// <see cref="FenceRelease.AllowNew"/>. Some fences can remain; <see cref="ListFencesAsync"/> shows them.
     /// </param>
-    /// <param name="cancellationToken">Ends the wait. The fences may still be released.</param>
-    /// <returns>A task that completes when the release is in effect.</returns>
+    /// <param name="cancellationToken">Ends the wait. The change may still take effect.</param>
+    /// <returns>A task that completes when the change is in effect.</returns>
     /// <inheritdoc cref="ReleaseFenceAsync" path="/exception"/>
     public Task ReleaseAllFencesAsync(FenceRelease release, CancellationToken cancellationToken = default)
     {

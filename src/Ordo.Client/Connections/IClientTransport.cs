@@ -10,13 +10,15 @@ namespace Ordo.Client.Connections;
 internal interface IClientTransport
 {
     /// <summary>
-    /// Whether the transport can reach any member. The client then checks each member's cluster ID, discovers the other
-    /// members, and leaves a member that stays unavailable. Otherwise, the transport always leads to the same member.
+    /// Whether the transport can connect to different members. If true, the client checks each member's cluster ID,
+    /// discovers the other members, and switches members when one stays unavailable. If false, as for an embedded
+    /// member, every connection goes to the same member.
     /// </summary>
     bool SupportsFailover { get; }
 
     /// <summary>
-    /// Why no member will ever be reachable again, or null. Once it is set, calls fail immediately.
+    /// The reason why the transport has shut down permanently, or null while it is usable. After a shutdown, calls fail
+    /// immediately.
     /// </summary>
     string? ShutdownReason { get; }
 

@@ -18,7 +18,8 @@ internal static class InitialConnection
             && connections.BootstrappingDescribeReply is null
         )
         {
-            // The first attempt can time out just because the process is still starting, so it does not count.
+            // Measure retryFor from the end of the first attempt. That attempt can time out merely because this process
+            // is still starting, and it should not use up the time for retries.
             firstFailureAt ??= settings.ElapsedSinceCreation;
             var failures = connections.ConnectFailures;
             if (failures.Values.FirstOrDefault(failure => failure.IsAuthenticationFailure) is { } denial)

@@ -7,7 +7,8 @@ namespace Ordo.Client.Connections;
 /// <remarks>It connects only on demand, so an idle client does not poll a cluster that is down.</remarks>
 internal sealed partial class MemberConnectionManager : IAsyncDisposable
 {
-    // This exceeds the jitter after a lost connection plus the backoff after a first failure.
+    // A call that must fail fast, such as a health check, still waits this long for the next connection attempt. The
+    // value exceeds the jitter plus the first backoff, so that a single lost connection does not fail such a call.
     private static readonly TimeSpan MaxConnectDelayBeforeFailFast = TimeSpan.FromMilliseconds(50);
 
     private readonly ClientSettings _settings;
@@ -69,14 +70,20 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     }
 
     /// <summary>
-    /// The reply of the last member that was tried, if its cluster is not bootstrapped yet. Otherwise, null.
+    /// The Describe reply from the latest connection attempt, if that member's cluster is not bootstrapped yet.
+    /// Otherwise, null. The client keeps no connection to such a member, so Describe calls return this reply.
     /// </summary>
     public DescribeReply? BootstrappingDescribeReply { get; private set; }
 
-    /// <summary>Set permanently if the endpoints belong to several clusters, or not to the expected one.</summary>
+    /// <summary>
+    /// The error for all calls once the client has found that its endpoints belong to several clusters, or to the wrong
+    /// cluster. Null until then.
+    /// </summary>
     public OrdoRejectedException? ClusterMismatchError { get; private set; }
 
-    /// <summary>Set while TLS or authentication keeps failing at every member.</summary>
+    /// <summary>
+    /// The error for calls while TLS or authentication keeps failing at every member. Otherwise, null.
+    /// </summary>
     public OrdoException? CertificateTrustError { get; private set; }
 
     /// <summary>Why no member can ever be used again, or null while a retry can succeed.</summary>
@@ -215,7 +222,8 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
 
     private MemberConnection? DetachCurrentConnection()
     {
-        // A concurrent connect either publishes its connection before this lock, or sees that the client is closing.
+        // The lock ensures that no connection leaks. A concurrent connection attempt has either already stored its
+        // connection, which is returned here, or will see that the client is closing and close the connection itself.
         lock (_lock)
         {
             var connection = _currentConnection;
@@ -412,7 +420,8 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
         catch (MemberCallException)
         {
-            return (address, null); // Its cluster ID is checked when the client connects to it.
+            // Ignore an unreachable endpoint for now. Its cluster ID is checked if the client connects to it later.
+            return (address, null);
         }
     }
 

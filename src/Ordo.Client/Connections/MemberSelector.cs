@@ -8,7 +8,8 @@ internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
 {
     private static readonly TimeSpan InitialBackoff = TimeSpan.FromMilliseconds(20);
 
-    // One failure is not conclusive. A host name can lead to several members, of which only one has a bad certificate.
+    // The number of consecutive TLS or authentication failures after which an address counts as untrusted. One failure
+    // is not enough, because a host name can resolve to several members, of which only one has a bad certificate.
     private const int TrustFailureThreshold = 3;
 
     // All clients of a crashed member lose their connections at the same time. This spreads out their reconnections.
@@ -17,7 +18,10 @@ internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
     private readonly Dictionary<Uri, MemberHealth> _healthByAddress = [];
     private TimeSpan _reconnectNotBefore;
 
-    /// <summary>The reason for one exclusion if all members are excluded. Otherwise, null.</summary>
+    /// <summary>
+    /// If every known member was excluded because it belongs to another cluster, the error message for the first
+    /// member. Otherwise, null.
+    /// </summary>
     public string? AllMembersExcludedReason =>
         _healthByAddress.Count > 0 && _healthByAddress.Values.All(entry => entry.ExclusionReason is not null)
             ? _healthByAddress.Values.First().ExclusionReason

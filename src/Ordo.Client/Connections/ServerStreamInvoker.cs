@@ -4,11 +4,14 @@ using Ordo.Client.Requests;
 
 namespace Ordo.Client.Connections;
 
-/// <summary>Reads a finite stream that shows the state at one log position, such as a backup or a register.</summary>
+/// <summary>
+/// Reads a finite gRPC response stream that contains a consistent snapshot, such as a backup or the entries of a
+/// register.
+/// </summary>
 /// <remarks>
-/// The call moves to another member only until the first message has arrived. After that, another member would answer
-/// for a different log position, so a failure ends the stream. The stall timeout applies to each member's first
-/// message, and the call timeout to each later one.
+/// The client fails over to another member only before the first message has arrived. A later failure ends the read,
+/// because another member would send a different snapshot. The client waits up to <c>StallTimeout</c> for the first
+/// message from each member, and up to <c>CallTimeout</c> for each later message.
 /// </remarks>
 internal sealed class ServerStreamInvoker(
     UnaryCallInvoker invoker,
@@ -72,7 +75,7 @@ internal sealed class ServerStreamInvoker(
             }
             catch (ObjectDisposedException)
             {
-                // Another call has just closed the connection.
+                // Another call has just closed the shared connection. The next iteration opens a new connection.
             }
             finally
             {

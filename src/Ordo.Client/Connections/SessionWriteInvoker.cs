@@ -7,7 +7,9 @@ namespace Ordo.Client.Connections;
 /// Sends infrequent writes, such as creating a sequence, one at a time in a dedicated client session. The session
 /// ensures that each write takes effect at most once, however often it is retried.
 /// </summary>
-/// <param name="sessionless">Sends the writes instead, if the client does not use sessions.</param>
+/// <param name="sessionless">
+/// The invoker to which all writes are forwarded if the client does not use sessions. Otherwise, null.
+/// </param>
 #pragma warning disable CA1001 // The semaphore needs no disposal, because its wait handle is never created.
 internal sealed class SessionWriteInvoker(UnaryCallInvoker invoker, SessionlessWriteInvoker? sessionless = null)
 #pragma warning restore CA1001
@@ -118,7 +120,7 @@ internal sealed class SessionWriteInvoker(UnaryCallInvoker invoker, SessionlessW
 
             if (failure.ReasonCode == ProtocolMapper.ResponseDiscardedReasonCode)
             {
-                // A retry cannot recover a discarded response.
+                // The cluster has deleted its stored response to this request, so a retry cannot reveal the outcome.
                 throw new OrdoOutcomeUnknownException(
                     "The cluster no longer stores the response to the request. The request may have taken effect."
                 );
@@ -126,8 +128,9 @@ internal sealed class SessionWriteInvoker(UnaryCallInvoker invoker, SessionlessW
 
             if (ProtocolMapper.ToRejectedExceptionOrNull(failure) is { } rejection)
             {
-                // A rejection that the session stores is the result of all attempts. Any other rejection says nothing
-                // about the earlier attempts.
+                // The cluster stores some rejections in the session and returns them for every attempt of the request.
+                // Such a rejection proves that no earlier attempt succeeded. Any other rejection applies only to this
+                // attempt, so an earlier unknown outcome stays unknown.
                 IsOutcomeUnknown &= !ProtocolMapper.IsRejectionStoredInSession(rejection.ErrorCode);
             }
             else

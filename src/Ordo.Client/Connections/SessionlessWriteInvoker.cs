@@ -5,8 +5,9 @@ using Ordo.Protocol.V1;
 namespace Ordo.Client.Connections;
 
 /// <summary>
-/// Sends writes that no client session protects: those that the protocol offers only without a session, and all writes
-/// of a client whose <see cref="OrdoClientOptions.UseSessions"/> is off.
+/// Sends writes without a client session, which the cluster would otherwise use to deduplicate retries. It handles
+/// operations that do not support sessions, such as membership changes, and all writes if
+/// <see cref="OrdoClientOptions.UseSessions"/> is off.
 /// </summary>
 /// <remarks>
 /// The cluster cannot recognize a second copy of such a write. So a write is sent again only if the earlier attempts
@@ -27,8 +28,9 @@ internal sealed class SessionlessWriteInvoker(
 
     /// <summary>Sends a write that only the leader accepts.</summary>
     /// <remarks>
-    /// The client leaves each member that declines, until it is connected to the leader. It does not simply dial the
-    /// address that the leader advertises, because that may be unreachable from behind a proxy or a port forwarding.
+    /// When a member replies that it is not the leader or is unavailable, the client disconnects and tries another
+    /// member. The client does not go straight to the leader's advertised address, which may be unreachable from behind
+    /// a proxy or a forwarded port.
     /// </remarks>
     public Task<TReply> InvokeOnLeaderAsync<TRequest, TReply>(
         UnaryRpc<TRequest, TReply> method,
@@ -36,10 +38,14 @@ internal sealed class SessionlessWriteInvoker(
         CancellationToken cancellationToken
     ) => InvokeAsync(method, request, needsLeader: true, cancellationToken);
 
-    /// <summary>Sends a request for IDs or a publication as a unary call, and completes it.</summary>
+    /// <summary>
+    /// Sends a request to issue IDs or publish messages as a unary call, and passes the result or the error to the
+    /// waiting caller.
+    /// </summary>
     public async Task CompleteAsync(PendingRequest request)
     {
-        // As on a session's stream, the request continues after its caller has stopped waiting.
+        // Cancellation ends only the caller's wait and not the request, as in a client with sessions. The caller can
+        // still get the result from OrdoCanceledException.Outcome.
         var outcome = SendAsync(request);
         try
         {
@@ -173,7 +179,8 @@ internal sealed class SessionlessWriteInvoker(
         }
         catch (OrdoException failure) when (isOutcomeUnknown && failure is not OrdoOutcomeUnknownException)
         {
-            // A rejection describes only the last attempt. An earlier one may have succeeded, and even caused it.
+            // The error describes only the last attempt. An earlier attempt may have succeeded, and that success may
+            // even be the reason why the last attempt was rejected.
             throw CreateOutcomeUnknownException(failure);
         }
 

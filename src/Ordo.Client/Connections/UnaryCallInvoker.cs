@@ -176,7 +176,7 @@ internal sealed class UnaryCallInvoker(
         }
         catch (MemberCallException)
         {
-            // The cluster ends an idle session by itself after a day.
+            // A failure to close a session is harmless, because the cluster expires idle sessions after a day.
         }
     }
 
@@ -263,8 +263,9 @@ internal sealed class UnaryCallInvoker(
                 catch (OrdoOutcomeUnknownException)
                     when (failure.ReasonCode != ProtocolMapper.ResponseDiscardedReasonCode)
                 {
-                    // This write cannot be retried, but later calls must still fail over. Its attempt may have
-                    // lasted for the whole call timeout, so compare with the stall timeout to detect a hung member.
+                    // This write cannot be retried, but report the failure so that later calls use another member. A
+                    // timeout counts as the member's fault if the member had at least StallTimeout to respond, even if
+                    // the caller's deadline ended the attempt.
                     ReportCallFailure(connection, failure, isCallerDeadline: attemptTimeout < settings.StallTimeout);
                     throw;
                 }
@@ -381,7 +382,8 @@ internal sealed class UnaryCallInvoker(
         }
         else if (!isCallerDeadline || failure.StatusCode != StatusCode.DeadlineExceeded)
         {
-            // A call that only ran out of its own time says nothing about the member, and is excluded here.
+            // Disconnect after any transport failure, except when the caller's own deadline expired. In that case, the
+            // member may be healthy and merely had too little time.
             connections.ReportFailureAndDisconnect(connection, failure.Message);
         }
     }

@@ -8,8 +8,9 @@ namespace Ordo.Client;
 /// <param name="GrpcStatus">The gRPC status code.</param>
 /// <param name="Kind">What the error says about the outcome, which selects the .NET exception.</param>
 /// <param name="IsStoredInSession">
-/// Whether a client session stores the rejection as the response to the request number. Every other copy of the request
-/// then gets the same rejection. An error that is not stored says only that this copy was not executed.
+/// Whether the cluster saves this rejection in the client session, which it uses to deduplicate retries. If so, every
+/// attempt of the request gets the same rejection. Otherwise, the error means only that this attempt was not executed,
+/// and another attempt may have been.
 /// </param>
 internal readonly record struct ErrorDefinition(
     string WireCode,
@@ -41,19 +42,21 @@ internal enum ErrorVariant
     Default,
 
     /// <summary>
-    /// One user's share of a quota is exhausted, and not the cluster's quota. The status is 429 instead of 503, so that
-    /// a load balancer does not consider the member unhealthy.
+    /// One user has reached their personal limit, while the cluster still has capacity. The status is 429 instead of
+    /// 503, so that a load balancer does not consider the member unhealthy.
     /// </summary>
     UserQuota,
 
     /// <summary>
-    /// The missing session is the target of the request and not a precondition, so the status is 404.
+    /// The request tried to close a client session that does not exist. The status is 404, unlike the 409 for a write
+    /// that refers to a missing session.
     /// </summary>
     ClosingSession,
 
     /// <summary>
-    /// Releasing a register would exceed the quota. The status is 409 instead of 503, because the likely cause is a
-    /// mistyped number, which a retry does not fix.
+    /// After a restore, an admin specified a last used number so high that recording the missing numbers would exceed
+    /// the register quota. The status is 409 instead of 503, because the number is probably mistyped, which a retry
+    /// does not fix.
     /// </summary>
     ReleasingFence,
 }

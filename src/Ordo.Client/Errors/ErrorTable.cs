@@ -26,7 +26,7 @@ internal static class ErrorTable
     public static ErrorDefinition Get(OrdoErrorCode code) =>
         code switch
         {
-            // Any request.
+            // Errors that any request can return.
             OrdoErrorCode.InvalidRequest => NotStored("invalid", 400, InvalidArgument),
             OrdoErrorCode.Unavailable => new("unavailable", 503, Unavailable, ErrorKind.Unavailable),
             OrdoErrorCode.OutcomeUnknown => new("outcome-unknown", 504, DeadlineExceeded, ErrorKind.OutcomeUnknown),
@@ -93,7 +93,7 @@ internal static class ErrorTable
             OrdoErrorCode.CheckpointOutdated => Stored("checkpoint-outdated", 409, FailedPrecondition),
             OrdoErrorCode.CheckpointIncomplete => Stored("checkpoint-incomplete", 409, FailedPrecondition),
 
-            // The cluster.
+            // Errors about readiness, leadership and the cluster's identity.
             OrdoErrorCode.NotReady => new("not-ready", 503, Unavailable, ErrorKind.Unavailable),
             OrdoErrorCode.NotLeader => new("not-leader", 503, Unavailable, ErrorKind.Unavailable),
             OrdoErrorCode.LeaderTransferFailed => NotStored("transfer-failed", 409, Aborted),
@@ -140,11 +140,17 @@ internal static class ErrorTable
     public static bool TryParse(string wireCode, out OrdoErrorCode code) =>
         CodesByWireCode.TryGetValue(wireCode, out code);
 
-    /// <summary>A rejection that results from executing a command, which the client session stores.</summary>
+    /// <summary>
+    /// Defines a rejection that results from executing a command. The cluster saves it in the client session, so a
+    /// retry of the request gets the same rejection.
+    /// </summary>
     private static ErrorDefinition Stored(string wireCode, int httpStatus, StatusCode grpcStatus) =>
         new(wireCode, httpStatus, grpcStatus, ErrorKind.Rejected, IsStoredInSession: true);
 
-    /// <summary>A rejection that is temporary, that precedes execution, or that belongs to no command.</summary>
+    /// <summary>
+    /// Defines a rejection that the cluster does not save for retries. This applies to temporary conditions such as
+    /// quotas, to checks before execution such as authentication, and to reads.
+    /// </summary>
     private static ErrorDefinition NotStored(string wireCode, int httpStatus, StatusCode grpcStatus) =>
         new(wireCode, httpStatus, grpcStatus, ErrorKind.Rejected);
 

@@ -36,13 +36,19 @@ public enum OrdoErrorCode
     /// <summary>The client session has ended, or belongs to another user.</summary>
     SessionNotFound = 10,
 
-    /// <summary>The request number is too far above the lowest pending number of the session.</summary>
+    /// <summary>
+    /// The client numbers the requests in its session, and this request's number is too far ahead of the oldest request
+    /// that still awaits a response.
+    /// </summary>
     SessionWindowExceeded = 11,
 
     /// <summary>The session has used this request number for a different request.</summary>
     RequestNumberReused = 12,
 
-    /// <summary>The client has already acknowledged this request, so its response is no longer stored.</summary>
+    /// <summary>
+    /// The client repeated a request after reporting that it no longer needs the response, so the cluster has deleted
+    /// that response.
+    /// </summary>
     ResponseDiscarded = 13,
 
     /// <summary>The idempotency key was used for a different request.</summary>
@@ -81,7 +87,10 @@ public enum OrdoErrorCode
     /// <summary>The sequence or topic exists with different settings.</summary>
     ConfigurationMismatch = 25,
 
-    /// <summary>The cluster was restored from a backup, and the sequence has not been released yet.</summary>
+    /// <summary>
+    /// The cluster was restored from a backup. To avoid duplicates, the sequence issues no IDs until an admin specifies
+    /// where it continues, for example with <c>ordo seq release</c>.
+    /// </summary>
     FencedAfterRestore = 26,
 
     /// <summary>The sequence has no format.</summary>
@@ -99,10 +108,15 @@ public enum OrdoErrorCode
     /// <summary>The register has not issued this number.</summary>
     NumberNotFound = 31,
 
-    /// <summary>Releasing a register requires formatted numbers that match its format.</summary>
+    /// <summary>
+    /// To continue a sequence with a format after a restore, the admin must specify its last numbers as they are
+    /// printed. The numbers are missing or do not match the format.
+    /// </summary>
     NumberRequired = 32,
 
-    /// <summary>Several periods have issued this ID.</summary>
+    /// <summary>
+    /// Several periods have issued this ID, so it does not identify one number. Use the formatted number.
+    /// </summary>
     NumberAmbiguous = 33,
 
     /// <summary>The number is void, or a number that was issued for the idempotency key is void.</summary>
@@ -120,7 +134,10 @@ public enum OrdoErrorCode
     /// <summary>The new format could produce a number that the register has already issued.</summary>
     FormatConflict = 38,
 
-    /// <summary>The format cannot change, because the register has only one period.</summary>
+    /// <summary>
+    /// The format cannot change. A new format takes effect with the next period, and the numbering of this sequence
+    /// never restarts.
+    /// </summary>
     FormatImmutable = 39,
 
     /// <summary>The topic does not exist.</summary>
@@ -141,7 +158,9 @@ public enum OrdoErrorCode
     /// <summary>The topic has no such checkpoint.</summary>
     CheckpointNotFound = 45,
 
-    /// <summary>An existing checkpoint already covers this offset.</summary>
+    /// <summary>
+    /// The checkpoint was not saved, because the topic already has one at the same or a later offset.
+    /// </summary>
     CheckpointOutdated = 46,
 
     /// <summary>Another upload of a checkpoint started before this one was complete.</summary>

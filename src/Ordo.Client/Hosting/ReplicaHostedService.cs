@@ -22,7 +22,10 @@ internal sealed partial class ReplicaHostedService<TState>(Replica<TState> repli
 
     public Replica<TState> Replica => replica;
 
-    /// <summary>Waits for a limited time, because the quorum may depend on hosts that start after this one.</summary>
+    /// <summary>
+    /// Starts the replica, and waits up to <c>StartTimeout</c> for it to catch up. An unlimited wait could deadlock,
+    /// because the quorum may need members in hosts that start only after this host.
+    /// </summary>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         _joinRetryLoopTask = DetachedExecutionContext.RunAsync(() =>
@@ -59,7 +62,7 @@ internal sealed partial class ReplicaHostedService<TState>(Replica<TState> repli
             }
             catch (OrdoException failure) when (failure is not OrdoRejectedException)
             {
-                // The replica logs why the cluster is unavailable.
+                // The failure is temporary, so retry after the delay below. The replica itself logs the cause.
             }
             catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
             {

@@ -17,7 +17,7 @@ public partial interface ISequence
         CancellationToken cancellationToken = default
     );
 
-    /// <summary>Reads the entries of the register, all as they were at one log position.</summary>
+    /// <summary>Reads the entries of the register. All pages show the register as it was at the same moment.</summary>
     /// <remarks>The client's timeout applies to each page instead of the whole read.</remarks>
     /// <param name="filter">The entries to read, or null for all that are not archived.</param>
     /// <param name="readLevel">The consistency of the read.</param>
@@ -60,7 +60,10 @@ public partial interface ISequence
     Task ReopenPeriodAsync(string period, CancellationToken cancellationToken = default);
 
     /// <summary>Removes entries that you have read with <see cref="ReadRegisterAsync"/> and stored elsewhere.</summary>
-    /// <remarks>Read without a filter, or filter only by the same period. Other filters do not apply here.</remarks>
+    /// <remarks>
+    /// This method removes entries regardless of the ID, date or number filter of your read. To avoid losing entries,
+    /// read without a filter, or filter only by the period that you archive.
+    /// </remarks>
     /// <param name="position">
     /// The <see cref="RegisterEntryPage.Position"/> of the read. Numbers that were issued later stay in the register.
     /// </param>

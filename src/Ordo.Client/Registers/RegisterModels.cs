@@ -62,8 +62,8 @@ public sealed record RegisterFilter
 /// <summary>Consecutive entries of a register.</summary>
 /// <param name="Entries">The entries. A page can be empty even if more pages follow.</param>
 /// <param name="Position">
-/// The log position at which the register was read. It is the same in all pages of one read. Pass it to
-/// <see cref="ISequence.ArchiveAsync"/>.
+/// The position in the cluster's log at which the register was read. It is the same in all pages of one read. Pass it
+/// to <see cref="ISequence.ArchiveAsync"/>, so that numbers issued after the read are not removed.
 /// </param>
 public sealed record RegisterEntryPage(IReadOnlyList<RegisterEntry> Entries, ulong Position);
 

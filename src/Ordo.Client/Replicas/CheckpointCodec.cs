@@ -3,7 +3,10 @@ using System.Text.Json;
 namespace Ordo.Client;
 
 /// <summary>Encodes and decodes the checkpoints of a replica. It never returns an unverified checkpoint.</summary>
-/// <remarks>A checkpoint is one line of JSON with the stored results, followed by the serialized state.</remarks>
+/// <remarks>
+/// A checkpoint starts with one line of JSON that holds the results of recent commands with an idempotency key. The
+/// serialized state follows.
+/// </remarks>
 internal sealed class CheckpointCodec<TState>
     where TState : class, new()
 {
@@ -17,7 +20,8 @@ internal sealed class CheckpointCodec<TState>
     {
         try
         {
-            // The initial state shows what the declared types do not, such as a comparer made from a lambda.
+            // Save a new instance once as a trial. This finds problems early that the declared field types do not
+            // reveal, such as a dictionary whose comparer was made from a lambda.
             _serializer = serializer ?? new DefaultSerializer();
             EncodeAndVerify(new TState(), []);
         }

@@ -6,7 +6,8 @@ namespace Ordo.Client;
 /// Saves a checkpoint after a certain number of commands or bytes, unless another replica has already saved one.
 /// </summary>
 /// <param name="isUnderTest">
-/// Whether to checkpoint early: after each of the first commands, and then whenever the topic has grown by a tenth.
+/// Whether the replica runs in a unit test. To expose serialization bugs, it then saves a checkpoint after each of the
+/// first 100 commands, and later whenever the topic has grown by a tenth.
 /// </param>
 internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions options, bool isUnderTest)
 {
@@ -22,7 +23,10 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
     /// <summary>Why the state could not be saved at the last attempt, or null if it could.</summary>
     public Exception? LastSaveFailure => _lastSaveFailure;
 
-    /// <summary>Creates the topic with a retention that trims only commands that checkpoints cover.</summary>
+    /// <summary>
+    /// Creates the topic. Its retention settings delete an old command only after a checkpoint includes the command's
+    /// effect.
+    /// </summary>
     public async Task CreateTopicWithRetentionAsync(CancellationToken cancellationToken)
     {
         try
@@ -57,7 +61,7 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
     /// <summary>
     /// Saves a checkpoint, unless another replica has saved one meanwhile. A failure is logged and retried later.
     /// </summary>
-    /// <param name="lastMessage">The last message that the state covers.</param>
+    /// <param name="lastMessage">The last message that was applied to the state.</param>
     /// <param name="encode">Creates a verified checkpoint, or throws.</param>
     public async Task SaveUnlessNewerCheckpointExistsAsync(
         TopicMessage lastMessage,
@@ -100,11 +104,14 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
         }
     }
 
-    /// <summary>Whether a later attempt can succeed without anyone's help.</summary>
+    /// <summary>
+    /// Returns whether a later attempt to save a checkpoint can succeed without a fix by an operator or developer.
+    /// </summary>
     private static bool IsTransient(Exception failure) =>
         failure switch
         {
-            // Another replica was faster, or the topic was removed and this replica is about to start over.
+            // These errors mean that another replica saved a checkpoint at the same time, or that the topic was
+            // removed. After a removal, this replica reloads its state by itself.
             OrdoRejectedException rejection => rejection.ErrorCode
                 is OrdoErrorCode.CheckpointOutdated
                     or OrdoErrorCode.CheckpointIncomplete

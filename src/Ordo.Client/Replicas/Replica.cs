@@ -25,8 +25,9 @@ internal sealed partial class Replica<TState>(
     private const string CommandContentTypePrefix = "application/json; id=";
 
     /// <summary>
-    /// The type of a command with an idempotency key, followed by the key's hash. It does not name the submitter,
-    /// because the cluster accepts a retry only if the whole message is the same.
+    /// The start of the content type of a command with an idempotency key. The key's hash follows. The content type
+    /// contains no ID of the submitting replica, because a retry from another process must produce an identical message
+    /// or the cluster rejects it.
     /// </summary>
     private const string KeyedCommandContentTypePrefix = "application/json; key=";
 
@@ -55,7 +56,7 @@ internal sealed partial class Replica<TState>(
     private long _lastCommandNumber;
     private long _applyingSinceMs; // Zero while no command is being applied.
     private volatile bool _hasJoined;
-    private volatile Exception? _lastTopicFailure; // What keeps the loop from following the topic.
+    private volatile Exception? _lastTopicFailure; // Why the apply loop cannot read the topic, or null if it can.
     private volatile StallInfo? _currentStall;
 
     /// <summary>Describes the command or checkpoint at which the replica is stuck.</summary>
@@ -85,7 +86,10 @@ internal sealed partial class Replica<TState>(
         }
     }
 
-    /// <summary>Reports whether the replica keeps up. It takes no lock, because a command may hang inside it.</summary>
+    /// <summary>
+    /// Reports whether the replica is applying commands normally. The check does not take the state's lock, because a
+    /// command that hangs would hold that lock and block the check.
+    /// </summary>
     public Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context,
         CancellationToken cancellationToken = default
@@ -125,7 +129,8 @@ internal sealed partial class Replica<TState>(
                 && _currentStall is { OccurredWhileLoadingCheckpoint: false } stall
             )
         {
-            // Join with the state before the failed command, so that reads work. The failure has been logged.
+            // A command in the topic threw an exception, which has already been logged. Finish joining with the state
+            // just before that command, so that the application can at least read.
             await WaitUntilAppliedAsync(stall.Cursor with { Offset = stall.Cursor.Offset - 1 })
                 .WaitAsync(cancellationToken)
                 .ConfigureAwait(false);
@@ -314,7 +319,9 @@ internal sealed partial class Replica<TState>(
         _pendingResultsByCommandId[id] = applied;
         try
         {
-            ThrowIfCannotSubmit(); // This follows the registration, so that a later stop also ends this wait.
+            // Check only after adding the command to the pending results. If the replica is disposed or gets stuck
+            // after this check, it then finds the command and fails it, so the caller cannot wait forever.
+            ThrowIfCannotSubmit();
             await topic
                 .PublishAsync(json, CommandContentTypePrefix + id, cancellationToken: cancellationToken)
                 .ConfigureAwait(false);
@@ -350,7 +357,8 @@ internal sealed partial class Replica<TState>(
                 }
                 else if (_lastTopicFailure is not null)
                 {
-                    // A quiet topic would not show that the failure is over.
+                    // Check with an explicit request that the topic is reachable again before clearing the failure.
+                    // Waiting for messages would not show that, because the topic may have no new messages.
                     await topic.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
                 }
 
@@ -367,8 +375,9 @@ internal sealed partial class Replica<TState>(
                             or OrdoRejectedException { ErrorCode: OrdoErrorCode.TopicNotFound }
                 )
             {
-                // The next message was trimmed, or the topic was removed, so reload the state. The checkpoint may cover
-                // pending commands, whose results this replica will then never see.
+                // The next message was trimmed, or the topic was removed, so reload the state from a checkpoint. That
+                // checkpoint may already include commands that callers are waiting for. This replica would never apply
+                // those commands or see their results, so fail the waiting calls.
                 _state = null;
                 FailPendingCommands(
                     new OrdoOutcomeUnknownException(
@@ -414,7 +423,8 @@ internal sealed partial class Replica<TState>(
                 ?? throw new OrdoUnavailableException("The topic was removed.");
         }
 
-        // The checkpoint is read second, so that it covers every message that was found to be trimmed.
+        // Read the checkpoint after the topic's offsets. In the opposite order, another replica could save a checkpoint
+        // and cause trimming between the two reads, and the trimmed messages would appear to be lost.
         var checkpoint = await topic.GetCheckpointAsync(cancellationToken).ConfigureAwait(false);
         var cursor = checkpoint?.NextCursor ?? new TopicCursor(1, topicInfo.Id);
         try
@@ -560,7 +570,10 @@ internal sealed partial class Replica<TState>(
         return true;
     }
 
-    /// <summary>Returns what the caller waits for, if this replica submitted the message without a key.</summary>
+    /// <summary>
+    /// Returns the completion source of the local caller that submitted this message without an idempotency key, or
+    /// null if no such caller is waiting.
+    /// </summary>
     private TaskCompletionSource<object?>? FindPendingResult(TopicMessage message) =>
         message.ContentType.StartsWith(CommandContentTypePrefix, StringComparison.Ordinal)
             ? _pendingResultsByCommandId.GetValueOrDefault(message.ContentType[CommandContentTypePrefix.Length..])
@@ -667,7 +680,10 @@ internal sealed partial class Replica<TState>(
         }
     }
 
-    /// <summary>Creates a rejection, because a retry cannot succeed until an operator intervenes.</summary>
+    /// <summary>
+    /// Creates the exception for calls to a stuck replica. It is a rejection rather than a temporary error, because a
+    /// retry cannot succeed until an operator intervenes.
+    /// </summary>
     private OrdoRejectedException CreateStallException(StallInfo stall) =>
         new(OrdoErrorCode.InvalidRequest, FormatStallMessage(stall), stall.Cause);
 

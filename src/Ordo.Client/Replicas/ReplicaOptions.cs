@@ -29,8 +29,9 @@ public sealed record ReplicaOptions
     public int CheckpointInterval { get; init; } = 10_000;
 
     /// <summary>
-    /// For how many of the newest commands with an idempotency key the result is stored, so that a retry can return it.
-    /// The results are part of each checkpoint and take at most 8 MiB. It must be at least 1. The default is 10,000.
+    /// The maximum number of command results to keep, so that a retry with the same idempotency key can return the
+    /// original result. The oldest results are dropped first. The results are part of each checkpoint and take at most
+    /// 8 MiB. The value must be at least 1. The default is 10,000.
     /// </summary>
     public int MaxStoredResults { get; init; } = 10_000;
 

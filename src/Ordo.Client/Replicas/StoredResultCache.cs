@@ -4,11 +4,17 @@ namespace Ordo.Client;
 
 /// <summary>The result of a command that was submitted with an idempotency key.</summary>
 /// <param name="Offset">The offset of the command.</param>
-/// <param name="KeyHash">Identifies the key, because an offset alone may belong to a recreated topic.</param>
+/// <param name="KeyHash">
+/// The hash of the idempotency key. Lookups also compare it, because a topic that was removed and created again reuses
+/// offsets.
+/// </param>
 /// <param name="Data">The serialized result, or null if it cannot be serialized.</param>
 internal sealed record StoredCommandResult(long Offset, string KeyHash, byte[]? Data)
 {
-    /// <summary>The original result, in case it cannot be copied. Only replicas that applied it have it.</summary>
+    /// <summary>
+    /// The result object itself, as a fallback if it cannot be serialized or deserialized. It is not saved in
+    /// checkpoints, so only a replica that applied the command has it.
+    /// </summary>
     [JsonIgnore]
     public object? Unserialized { get; init; }
 }
@@ -42,7 +48,10 @@ internal sealed class StoredResultCache(Func<FieldSerializer> createSerializer, 
         }
     }
 
-    /// <summary>Keeps the next result for a key until <see cref="Unpin"/>, even if it is evicted.</summary>
+    /// <summary>
+    /// Keeps the next result that is added for this key available until <see cref="Unpin"/>, even if the cache exceeds
+    /// its limits.
+    /// </summary>
     public void Pin(string keyHash)
     {
         var (pinCount, result) = _pinsByKeyHash.GetValueOrDefault(keyHash);

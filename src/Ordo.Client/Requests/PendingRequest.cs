@@ -5,11 +5,13 @@ using Google.Protobuf;
 namespace Ordo.Client.Requests;
 
 /// <summary>
-/// One request for IDs or one publication, and the source of its caller's <see cref="ValueTask{TResult}"/>.
+/// A request to issue IDs or publish messages. The object also backs the <see cref="ValueTask{TResult}"/> that the
+/// caller awaits.
 /// </summary>
 /// <remarks>
-/// Its stream decides under a lock who completes it, and completes it outside the lock. It returns to the pool when the
-/// caller has consumed the result. Times are timestamps of the client's clock.
+/// To complete a request exactly once, a thread first removes it from its <see cref="SessionStream"/> under the
+/// stream's lock, and then completes it outside the lock. The request returns to the pool when the caller has read the
+/// result. All times are timestamps of the client's clock.
 /// </remarks>
 internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRange>, IValueTaskSource<long>
 {
@@ -50,21 +52,25 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
 
     public bool WasSent { get; set; }
 
-    /// <summary>Whether it was sent on the current stream, and that attempt has no reply yet.</summary>
+    /// <summary>
+    /// Whether the request was sent on the current gRPC stream and has not received a reply there yet.
+    /// </summary>
     public bool IsAwaitingReply { get; set; }
 
     /// <summary>How many attempts have failed with an error reply.</summary>
     public int RetryCount { get; set; }
 
-    /// <summary>When to send it again, or 0 if no retry is scheduled.</summary>
+    /// <summary>The timestamp at which the request is sent again, or 0 if no retry is scheduled.</summary>
     public long RetryAt { get; set; }
 
     public CancellationToken CancellationToken { get; private set; }
 
-    /// <summary>The caller's trace, or null if none is being recorded.</summary>
+    /// <summary>The W3C trace context of the caller's activity, or null if no trace is being recorded.</summary>
     public string? TraceParent { get; private set; }
 
-    /// <summary>The token of the caller's task.</summary>
+    /// <summary>
+    /// The token for constructing the caller's <c>ValueTask</c>. It changes each time this pooled object is reused.
+    /// </summary>
     public short ValueTaskVersion => _completionSource.Version;
 
     public void Initialize(
@@ -134,7 +140,8 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
     }
 
     /// <summary>
-    /// Detaches the caller from a request that continues. Pass the exception to <see cref="FailCallerTask"/>.
+    /// Handles a cancellation after the request was sent. The request continues, and its result goes to the
+    /// <c>Outcome</c> task of the returned exception. Pass that exception to <see cref="FailCallerTask"/>.
     /// </summary>
     /// <remarks>Call it under the stream's lock, so that the request cannot complete at the same time.</remarks>
     public Exception DetachCallerAndCreateException()
@@ -171,7 +178,8 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
 
     private IdRange ConsumeResult(short token)
     {
-        // A pending request is still in its stream's window, and must not return to the pool.
+        // Reject an attempt to read the result too early. The stream still uses an incomplete request, so the finally
+        // block below must not return it to the pool.
         if (_completionSource.GetStatus(token) == ValueTaskSourceStatus.Pending)
         {
             throw new InvalidOperationException(
@@ -185,7 +193,8 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
         }
         finally
         {
-            // This waits for a cancellation callback that is running.
+            // Dispose waits for a running cancellation callback, so the callback cannot affect this object after the
+            // pool has given it to another caller.
             _cancellationRegistration.Dispose();
             Debug.Assert(_completionSource.Version == token, "A result can be read only once.");
             if (_outcomeSourceAfterCancel is null)

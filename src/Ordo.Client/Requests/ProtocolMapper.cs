@@ -94,7 +94,10 @@ internal static class ProtocolMapper
     public static OrdoRejectedException? ToRejectedExceptionOrNull(MemberCallException failure) =>
         ToRejectedExceptionOrNull(failure.StatusCode, failure.ReasonCode, failure.Message);
 
-    /// <summary>Returns the exception for a rejection, or null if the caller may retry or must find out more.</summary>
+    /// <summary>
+    /// Returns an exception if the member rejected the request. Returns null for other failures, such as an unavailable
+    /// member, an unknown outcome or an expired session.
+    /// </summary>
     /// <remarks>
     /// A status without an error code comes from the transport. It says nothing about the request, unless it reports
     /// that the method does not exist.
@@ -111,13 +114,14 @@ internal static class ProtocolMapper
 
         if (!ErrorTable.TryParse(reason, out var code))
         {
-            // A newer member can send a code that this client does not know. Its status still shows the kind.
+            // A newer member can send an error code that this client does not know. Use the gRPC status to decide
+            // whether the error is a rejection.
             var isRejection =
                 reason.Length > 0 && status is not (StatusCode.Unavailable or StatusCode.DeadlineExceeded);
             return isRejection ? new OrdoRejectedException(OrdoErrorCode.Rejected, detail) : null;
         }
 
-        // The client recovers from a lost session by opening a new one.
+        // A missing session is not reported as a rejection, because the client recovers by opening a new session.
         return
             code != OrdoErrorCode.SessionNotFound
             && ErrorTable.Get(code).Kind is ErrorKind.Rejected or ErrorKind.OffsetOutOfRange

@@ -2,10 +2,16 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Requests;
 
-/// <summary>Refills one frame and its items for every write of a stream, so that sending allocates nothing.</summary>
+/// <summary>
+/// Builds frames, which are the gRPC messages that each carry a batch of requests. It reuses the same objects for every
+/// frame, so that sending allocates nothing.
+/// </summary>
 internal sealed class RequestFrameBuilder
 {
-    /// <summary>Half of the frame size that members accept. A larger message is sent in a frame of its own.</summary>
+    /// <summary>
+    /// The limit for the total size of the topic messages in one frame. It is half of what members accept. A request
+    /// that exceeds the limit shares its frame with no other topic messages.
+    /// </summary>
     private const int MaxPayloadBytes = 512 * 1024;
 
     private readonly List<NextItem> _reusableItems = [];

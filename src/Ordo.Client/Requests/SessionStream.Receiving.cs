@@ -90,7 +90,10 @@ internal sealed partial class SessionStream
         FailRequests(pending);
     }
 
-    /// <summary>Returns whether the loop must continue. Otherwise, the next request restarts it.</summary>
+    /// <summary>
+    /// Returns true if the client is open and has pending requests. Otherwise, marks the receive loop as stopped, so
+    /// that the next request starts it again.
+    /// </summary>
     private bool UpdateReceiveLoopRunningFlag()
     {
         lock (_lock)
@@ -135,7 +138,9 @@ internal sealed partial class SessionStream
     }
 
     /// <summary>Opens the session. Returns false if the member replied with an error.</summary>
-    /// <remarks>The connection stays open in that case, because it works and other calls share it.</remarks>
+    /// <remarks>
+    /// An error reply does not by itself close the connection, because the connection works and other calls share it.
+    /// </remarks>
     private async Task<bool> TryOpenSessionAsync(MemberConnection connection)
     {
         try
@@ -229,7 +234,8 @@ internal sealed partial class SessionStream
     }
 
     /// <summary>
-    /// Forgets the stream. If the session has ended, fails the requests that cannot safely be repeated in a new one.
+    /// Clears the state of a gRPC stream that has ended. If the client session has ended too, this method fails the
+    /// requests that may have been executed, because a new session could not deduplicate their retries.
     /// </summary>
     /// <param name="wasDrained">
     /// Whether the member itself ended the stream as unavailable. It then has replied to every request that it
@@ -271,7 +277,8 @@ internal sealed partial class SessionStream
     }
 
     /// <summary>
-    /// Completes the callers of one reply frame. Returns false if the stream must end for a new session.
+    /// Handles a batch of replies, and passes the results to the waiting callers. Returns false if the session has
+    /// ended and no more replies are expected, so that the client must open a new session and stream.
     /// </summary>
     private bool HandleReplyFrame(NextReplyFrame frame, MemberConnection connection)
     {
@@ -365,8 +372,9 @@ internal sealed partial class SessionStream
         }
     }
 
-    // A rejection that the session does not store says only that this attempt was not executed. While an earlier
-    // attempt is unresolved, the request is retried with the same number, as it is after an unknown outcome.
+    // A rejection is final if the cluster saves it in the session, because then all attempts get the same result. Any
+    // other rejection means only that this attempt was not executed. If an earlier attempt may still have been
+    // executed, the client retries with the same request number to learn the outcome.
     private void FailOrRetryAfterErrorReply(PendingRequest request, NextItemReply item)
     {
         if (
@@ -436,7 +444,10 @@ internal sealed partial class SessionStream
     }
 
     /// <summary>Fails all pending requests if no member can ever be used again.</summary>
-    /// <remarks>A TLS or authentication problem can be fixed, so requests that were sent keep waiting.</remarks>
+    /// <remarks>
+    /// A TLS or authentication error may be temporary. It fails only the requests that were certainly not executed, and
+    /// the other requests keep waiting for their results.
+    /// </remarks>
     private void FailRequestsIfNoUsableMember()
     {
         if (_connectionManager.PermanentError is not { } error)

@@ -4,15 +4,17 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Requests;
 
-/// <summary>The send loop.</summary>
+/// <summary>The send loop, which writes pending requests to the gRPC stream in batches called frames.</summary>
 internal sealed partial class SessionStream
 {
-    // This runs after the callers that were just completed, so their next requests share one frame.
+    // On the thread pool, the send loop is queued behind the callers that have just received results. Those callers can
+    // therefore add their next requests first, and the loop sends the requests in one batch.
     void IThreadPoolWorkItem.Execute() => _ = SendLoopAsync();
 
     private void StartSendLoop(bool runInline)
     {
-        if (runInline) // A lone caller sends for itself, without waking another thread.
+        // With only one caller there is nothing to batch, so send on the caller's thread to avoid a thread switch.
+        if (runInline)
         {
             _ = SendLoopAsync();
         }
@@ -129,7 +131,7 @@ internal sealed partial class SessionStream
                 {
                     if (!_frameBuilder.HasCapacityFor(request))
                     {
-                        break; // The next frame takes it.
+                        break; // This frame is full, so the request is sent in the next frame.
                     }
 
                     AddToFrame(request);

@@ -5,7 +5,8 @@ using Ordo.Protocol.V1;
 namespace Ordo.Client.Requests;
 
 /// <summary>
-/// One client session and its stream, for up to <see cref="RequestWindow.Capacity"/> concurrent requests.
+/// Sends up to <see cref="RequestWindow.Capacity"/> concurrent requests over one gRPC stream. The requests are numbered
+/// within a client session, which the cluster uses to deduplicate retries.
 /// </summary>
 /// <remarks>
 /// Callers add their requests to the window. A send loop batches all requests that arrived during its previous write,
@@ -75,7 +76,8 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
 
             _requestWindow.Add(request);
 
-            // After a reply frame has completed several callers, more requests are about to follow this one.
+            // Send immediately on this thread only if there seems to be a single caller. If the last batch of replies
+            // completed several calls, more requests are likely to follow, and it is better to batch them.
             runInline = _requestWindow.Count == 1 && _outcomeCountInLastReplyFrame <= 1;
             if (_requestWindow.Count == 1)
             {

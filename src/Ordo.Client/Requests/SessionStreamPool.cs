@@ -9,7 +9,7 @@ internal sealed class SessionStreamPool
 {
     private const int MaxStreams = 64; // A member accepts at most 65,536 pending requests.
 
-    /// <summary>The precision of deadlines and retry delays.</summary>
+    /// <summary>How often the timer checks for expired requests and for retries that are due.</summary>
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly MemberConnectionManager _connectionManager;
@@ -62,7 +62,7 @@ internal sealed class SessionStreamPool
         }
     }
 
-    /// <summary>Fails all requests. No stream accepts another one.</summary>
+    /// <summary>Closes and returns all streams. Their pending requests fail, and they accept no new requests.</summary>
     public IReadOnlyList<SessionStream> Close()
     {
         _tickTimer.Dispose();

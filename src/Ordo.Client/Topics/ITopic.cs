@@ -34,9 +34,9 @@ public interface ITopic
     /// offset in any process.
     /// </param>
     /// <param name="expectedOffset">
-    /// The offset that the message must get, at least 1, or null for any. Otherwise, the call is rejected with
-    /// <see cref="OrdoErrorCode.OffsetMismatch"/>. A retry with the same idempotency key gets its stored result without
-    /// this check.
+    /// The offset that the message must get, at least 1, or null for any offset. If the message would get a different
+    /// offset, the call is rejected with <see cref="OrdoErrorCode.OffsetMismatch"/>. A retry with the same idempotency
+    /// key gets the original result without this check.
     /// </param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
     /// <returns>The offset of the message.</returns>
@@ -56,9 +56,9 @@ public interface ITopic
     /// offsets in any process.
     /// </param>
     /// <param name="expectedOffset">
-    /// The offset that the first message must get, at least 1, or null for any. Otherwise, the call is rejected with
-    /// <see cref="OrdoErrorCode.OffsetMismatch"/>. A retry with the same idempotency key gets its stored result without
-    /// this check.
+    /// The offset that the first message must get, at least 1, or null for any offset. If that message would get a
+    /// different offset, the call is rejected with <see cref="OrdoErrorCode.OffsetMismatch"/>. A retry with the same
+    /// idempotency key gets the original result without this check.
     /// </param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
     /// <returns>The offsets of the messages.</returns>
@@ -87,12 +87,15 @@ public interface ITopic
     /// store <see cref="TopicMessage.NextCursor"/> in the same transaction as its effects, and resume from there.
     /// </remarks>
     /// <param name="from">
-    /// Where to begin, at most at the offset of the next message to be published. The default is the first retained
-    /// message. A read from the start waits for a topic that does not exist yet, unless the topic must exist.
+    /// The first message to read. Its offset can be at most that of the next message to be published. The default is
+    /// the first retained message. A read from the start waits for a missing topic to be created, unless this handle
+    /// was created with <c>mustExist</c>.
     /// </param>
     /// <param name="cancellationToken">Cancels the read.</param>
     /// <returns>The messages in order. The enumeration ends only with an exception, such as a cancellation.</returns>
-    /// <exception cref="OrdoRejectedException">The topic was removed, or it does not exist and must.</exception>
+    /// <exception cref="OrdoRejectedException">
+    /// The topic was removed, or it does not exist and this handle was created with <c>mustExist</c>.
+    /// </exception>
     /// <exception cref="OrdoOffsetOutOfRangeException">
     /// The messages were trimmed, the topic was recreated or restored, or the offset is beyond the end of the topic.
     /// </exception>
@@ -219,12 +222,15 @@ public interface ITopic
     /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
     Task SkipAsync(long offset, ulong topicId, CancellationToken cancellationToken = default);
 
-    /// <summary>Saves a state that covers all messages up to an offset.</summary>
+    /// <summary>
+    /// Saves a checkpoint, which is an application's state after it has applied all messages up to an offset. A new
+    /// reader can load the checkpoint instead of reading those messages.
+    /// </summary>
     /// <remarks>The topic keeps its last two checkpoints and the messages between them.</remarks>
     /// <param name="checkpoint">
-    /// The state, of at most 64 MiB, and the offset of the last message that it covers. The offset must not be below
-    /// that of the newest checkpoint. If the topic ID is set, the state is rejected after the topic was recreated or
-    /// restored.
+    /// The state, of at most 64 MiB, and the offset of the last message that was applied to it. The offset must not be
+    /// below that of the newest checkpoint. If you set the topic ID, the call is rejected if the topic has since been
+    /// recreated or restored.
     /// </param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
     /// <returns>A task that completes when the checkpoint is saved.</returns>
@@ -255,7 +261,8 @@ public readonly record struct NewMessage(ReadOnlyMemory<byte> Data, string Conte
 /// </summary>
 /// <param name="Offset">The offset of the next message, or 0 for the oldest retained message.</param>
 /// <param name="TopicId">
-/// The ID of the topic, which detects that it was recreated, or 0 for any topic of this name.
+/// The ID of the topic that the offset belongs to. A topic that is removed and created again gets a new ID, so an old
+/// cursor is then rejected. Use 0 to skip this check.
 /// </param>
 public readonly record struct TopicCursor(long Offset, ulong TopicId = 0)
 {
@@ -299,9 +306,10 @@ public sealed record TopicMessage(
 /// <summary>The limits beyond which the oldest messages of a topic are trimmed. Null means no limit.</summary>
 /// <param name="MaxMessages">The maximum number of messages.</param>
 /// <param name="MaxBytes">The maximum size of the messages in bytes. The newest message is always kept.</param>
-/// <param name="MaxAge">The maximum age of a message, in cluster time.</param>
+/// <param name="MaxAge">The maximum age of a message, as measured by the cluster's clock.</param>
 /// <param name="RequireCheckpoint">
-/// Whether a message is trimmed only after a checkpoint covers it. Replicas need this.
+/// Whether a message is trimmed only after a checkpoint was saved at or after its offset. Replicas need this setting,
+/// so that they can always rebuild their state.
 /// </param>
 public sealed record TopicRetention(
     long? MaxMessages = null,
@@ -336,12 +344,12 @@ public sealed record TopicInfo(
     public bool AlreadyExisted { get; init; }
 }
 
-/// <summary>A saved state that covers all messages up to an offset.</summary>
-/// <param name="Offset">The offset of the last message that the state covers.</param>
+/// <summary>An application's saved state after it has applied all messages of a topic up to an offset.</summary>
+/// <param name="Offset">The offset of the last message that was applied to the state.</param>
 /// <param name="State">The serialized state.</param>
 /// <param name="TopicId">The ID of the topic.</param>
 public sealed record TopicCheckpoint(long Offset, ReadOnlyMemory<byte> State, ulong TopicId)
 {
-    /// <summary>Gets the cursor of the first message that the state does not cover.</summary>
+    /// <summary>Gets the cursor at which to continue reading after loading this checkpoint.</summary>
     public TopicCursor NextCursor => new(Offset + 1, TopicId);
 }

@@ -6,7 +6,10 @@ namespace Ordo.Client;
 /// <summary>Provides convenience methods for topics, such as publishing text and reading as a consumer.</summary>
 public static class TopicExtensions
 {
-    /// <summary>Saves a state that covers all messages up to and including <paramref name="lastMessage"/>.</summary>
+    /// <summary>
+    /// Saves a checkpoint of the state that results from applying all messages up to and including
+    /// <paramref name="lastMessage"/>.
+    /// </summary>
     /// <param name="topic">The topic that the message was read from.</param>
     /// <param name="lastMessage">The last message that was applied to the state.</param>
     /// <param name="state">The state, of at most 64 MiB.</param>
@@ -28,7 +31,10 @@ public static class TopicExtensions
         );
     }
 
-    /// <summary>Makes replicas skip the message at an offset, in whichever topic has the name now.</summary>
+    /// <summary>
+    /// Makes replicas skip the message at an offset. This overload does not check whether the topic was removed and
+    /// created again since you read the offset.
+    /// </summary>
     /// <param name="topic">The topic.</param>
     /// <param name="offset">The offset of the message.</param>
     /// <param name="cancellationToken">Ends the wait. The message may still be skipped.</param>

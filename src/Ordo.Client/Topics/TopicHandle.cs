@@ -8,7 +8,10 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Client;
 
-/// <summary>Binds the name of a topic to a client. Publications share their frames with requests for IDs.</summary>
+/// <summary>
+/// Implements <see cref="ITopic"/> for one topic name. Messages are published over the same batched gRPC stream as
+/// requests for IDs.
+/// </summary>
 internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist)
     : ITopic,
         IReplicaHealthTrackerProvider
@@ -71,7 +74,8 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
     {
         ClientLimits.CheckOffset(from.Offset, min: 0, nameof(from));
 
-        // A stream that reconnects before its first message must already know which topic the offset belongs to.
+        // Fetch the topic's ID first, and put it in the cursor. Otherwise, a subscription that reconnects before its
+        // first message could not detect that the topic was removed and created again in the meantime.
         var topicInfo = await GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
         var cursor = from.TopicId == 0 ? new TopicCursor(from.Offset, topicInfo?.Id ?? 0) : from;
         using var subscription = new TopicSubscription(client, name, cursor, waitForTopic: !mustExist);
@@ -322,7 +326,8 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
     }
 
     /// <summary>
-    /// Copies the data, because the request can outlive the call, and an in-process member keeps the bytes.
+    /// Creates the protobuf message with a copy of the data, so that the caller can reuse its buffer. The request can
+    /// outlive a canceled call, and an embedded member stores the bytes that it is given.
     /// </summary>
     private static Protocol.V1.NewMessage ToProtoMessage(ReadOnlyMemory<byte> data, string contentType) =>
         new() { Data = ByteString.CopyFrom(data.Span), Type = contentType };

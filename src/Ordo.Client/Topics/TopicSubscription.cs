@@ -44,7 +44,8 @@ internal sealed class TopicSubscription(OrdoClient client, string topic, TopicCu
             }
             catch (ObjectDisposedException)
             {
-                // Another call has closed the connection, or the client is closed.
+                // Another call has closed the shared connection, so subscribe again below. If the whole client was
+                // disposed, that attempt throws and ends the read.
             }
 
             Dispose();
@@ -95,7 +96,7 @@ internal sealed class TopicSubscription(OrdoClient client, string topic, TopicCu
         }
         catch (ObjectDisposedException)
         {
-            return false; // The connection was closed a moment ago.
+            return false; // Another call has just closed the connection. The caller retries with a new one.
         }
     }
 

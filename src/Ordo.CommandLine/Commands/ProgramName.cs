@@ -27,7 +27,7 @@ public static class ProgramName
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            return DefaultName; // No such file outside Linux.
+            return DefaultName; // /proc/self/cmdline exists only on Linux.
         }
     }
 }

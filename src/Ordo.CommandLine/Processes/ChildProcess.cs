@@ -24,7 +24,10 @@ public sealed record ChildExit(int ExitCode, string? LastErrorLine)
 /// </summary>
 public sealed class ChildProcess : IDisposable
 {
-    /// <summary>How long to wait before killing the child. A suspended process would never exit by itself.</summary>
+    /// <summary>
+    /// How long to wait for a graceful exit before killing the child. Without a limit, a suspended child would block
+    /// the parent forever.
+    /// </summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(4);
 
     private readonly Process _process;

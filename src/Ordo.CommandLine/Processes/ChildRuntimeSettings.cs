@@ -10,7 +10,8 @@ public static class ChildRuntimeSettings
 
     public static void ApplyToEnvironment(IDictionary<string, string?> environment, int processCount)
     {
-        // Optimize hot code immediately. The default delay restarts whenever a new method is called.
+        // Let the JIT optimize frequently called methods right away. By default, it waits until no new method has been
+        // called for 100 ms, which can postpone optimization for a long time.
         environment.TryAdd(TieredCompilationDelayVariable, "0");
         if (
             processCount < 2
@@ -21,9 +22,9 @@ public static class ChildRuntimeSettings
             return;
         }
 
-        // Divide the cores among the processes. With one pool thread per core in every process, short work items would
-        // wake other threads instead of running consecutively. The pool still adds threads if work blocks. The runtime
-        // parses both values as hexadecimal.
+        // Give each process's thread pool an equal part of the cores. By default, every process has one thread per
+        // core, and waking those threads costs more than running short work items one after another. The pool still
+        // adds threads if work blocks. The runtime parses these variables as hexadecimal.
         environment[MinThreadsVariable] = $"{Math.Max(1, Environment.ProcessorCount / processCount):X}";
         environment[DisableHillClimbingVariable] = "1";
     }

@@ -6,7 +6,10 @@ namespace Ordo.CommandLine;
 /// Stops a child process when its standard input closes. The parent closes it to stop the child, and the operating
 /// system closes it if the parent dies.
 /// </summary>
-/// <remarks>A parent-death signal would depend on the thread that started the child.</remarks>
+/// <remarks>
+/// Linux's parent-death signal (<c>PR_SET_PDEATHSIG</c>) is not used, because it fires when the thread that started the
+/// child exits, even if the parent process keeps running.
+/// </remarks>
 public static class ParentWatcher
 {
     private const string ExitOnStdinCloseOptionName = "--exit-on-stdin-close";

@@ -14,9 +14,9 @@ namespace Ordo.Replication;
 /// </para>
 /// <para>
 /// In each step, the member calls <see cref="BeginStep"/>, <see cref="HandleInput"/> for each input,
-/// <see cref="DispatchRequests"/> and <see cref="CollectEffects"/>. It then applies <see cref="CommittedEntries"/> and
-/// calls <see cref="EndStep"/>. A command may be committed more than once, because the state machine applies each
-/// origin only once.
+/// <see cref="DispatchRequests"/> and <see cref="CollectEffects"/>. The member then applies
+/// <see cref="CommittedEntries"/> and calls <see cref="EndStep"/>. A backend may commit a command more than once. Each
+/// command has a unique ID, so the state machine ignores the duplicates.
 /// </para>
 /// </remarks>
 public interface ILogBackend
@@ -26,7 +26,8 @@ public interface ILogBackend
     LogBackendHealth Health { get; }
 
     /// <summary>
-    /// Whether other members depend on this one for commits, so that it should hand over before it stops.
+    /// Whether other members need this member to commit entries. If so, this member should transfer leadership before
+    /// it stops.
     /// </summary>
     bool IsNeededByPeers { get; }
 
@@ -40,7 +41,7 @@ public interface ILogBackend
     /// </summary>
     List<RaftEntry> CommittedEntries { get; }
 
-    /// <summary>When the backend needs a step even if no input arrives.</summary>
+    /// <summary>The time at which the backend needs its next step, even if no input arrives.</summary>
     Instant NextStepAt { get; }
 
     void BeginStep(StepTime time);
@@ -68,8 +69,8 @@ public interface ILogBackend
     void OnNoOpApplied(Term term, OrdoState state);
 
     /// <summary>
-    /// Asks the backend to remember locally what has been committed so far, if it can, so that the member can apply it
-    /// again after a restart without reaching a quorum.
+    /// Asks the backend to store the commit index on the local disk, if the backend supports that. After a restart, the
+    /// member can then apply the committed entries again without reaching a quorum.
     /// </summary>
     void PersistCommitIndex();
 
@@ -101,7 +102,8 @@ public interface ILogBackend
 }
 
 /// <summary>
-/// Creates the <see cref="ILogBackend"/> of a member, and describes what is true of it before it runs.
+/// Creates the <see cref="ILogBackend"/> of a member. The factory also describes the properties of the backend that the
+/// member needs to know before the backend is created.
 /// </summary>
 public interface ILogBackendFactory
 {
@@ -134,7 +136,7 @@ public interface ILogBackendFactory
     ILogBackend Create(LogBackendSetup setup);
 }
 
-/// <summary>What a backend starts with.</summary>
+/// <summary>The settings, recovered data and request queues that are passed to a new log backend.</summary>
 /// <param name="Options">The options of the member.</param>
 /// <param name="Recovered">What the member found in its data directory.</param>
 /// <param name="Configuration">The cluster configuration as of the recovered snapshot.</param>
@@ -156,7 +158,9 @@ public sealed record LogBackendSetup(
 /// <param name="Role">The role of this member.</param>
 /// <param name="Leader">The leader, or <see cref="MemberId.None"/>.</param>
 /// <param name="Term">The current term.</param>
-/// <param name="LeaderChangeCount">How many leaders this member has followed or been.</param>
+/// <param name="LeaderChangeCount">
+/// The number of leader changes that this member has seen, including its own elections.
+/// </param>
 /// <param name="LastIndex">The last entry that the member has received.</param>
 /// <param name="FlushedIndex">The last of those entries that is durable.</param>
 /// <param name="CommitIndex">The last entry that is known to be committed.</param>

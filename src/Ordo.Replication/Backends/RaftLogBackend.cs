@@ -8,14 +8,15 @@ namespace Ordo.Replication;
 /// <summary>The log backend in which the members replicate the log themselves with Raft.</summary>
 /// <remarks>
 /// Any member accepts commands. A follower forwards them to the leader, and forwards them again after a leader change.
-/// On the leader, <see cref="GroupCommitPolicy"/> decides when to propose, and
-/// <see cref="ForwardedCommandDeduplicator"/> appends each command only once and in the order of its origin.
+/// On the leader, <see cref="GroupCommitPolicy"/> decides when to propose. <see cref="ForwardedCommandDeduplicator"/>
+/// appends each command only once, in the order in which the submitting member numbered its commands.
 /// </remarks>
 internal sealed class RaftLogBackend : ILogBackend
 {
     /// <summary>
-    /// The limit for buffered <see cref="ForwardedCommands"/> messages. A leader that is not ready drops further
-    /// messages. A ready leader stops waiting for a larger batch.
+    /// The maximum number of buffered <see cref="ForwardedCommands"/> messages. At this limit, a leader proposes the
+    /// buffered commands without waiting for a larger batch. A new leader that cannot propose yet drops further
+    /// messages instead.
     /// </summary>
     private const int MaxBufferedForwardMessages = 128;
 
@@ -80,7 +81,8 @@ internal sealed class RaftLogBackend : ILogBackend
                 return new LogBackendHealth(outage, CommandRejection: Member.DiskFullMessage);
             }
 
-            // When a flush takes this long, another member leads by now, and clients are better off there.
+            // If a flush has been running for this long, another member has probably become the leader. Reject
+            // requests, so that clients switch to a member whose disk responds.
             var isDiskStalled = !IsOnlyVoter && Now - _flushStartedAt >= _diskStallTimeout;
             return isDiskStalled
                 ? new LogBackendHealth(outage, DiskStalledMessage, DiskStalledMessage, IsStalled: true)
@@ -329,7 +331,10 @@ internal sealed class RaftLogBackend : ILogBackend
         Raft.OnFreeSpaceChanged(hasFreeSpace, Now);
     }
 
-    /// <summary>A leader determines the cluster time once its state covers the entries of earlier leaders.</summary>
+    /// <summary>
+    /// On the leader, updates the cluster time, which is the shared clock for expiring keys and sessions. The leader
+    /// must first have applied all entries of earlier terms, because they contain the latest time in use.
+    /// </summary>
     private void UpdateClusterTime(OrdoState state)
     {
         if (!IsLeader || !_commandAdmission.IsAdmittingInTerm(Raft.Term))
@@ -340,11 +345,15 @@ internal sealed class RaftLogBackend : ILogBackend
         var wasKnown = _clusterClock.QuorumTimeMs > 0;
         _clusterClock.UpdateQuorumTime(state.ClusterTimeMs, Raft.Voters, _stepTime);
 
-        // The followers adopt the cluster time at once, whatever their clocks showed when they started.
+        // Send the status as soon as the cluster time is known. The followers then replace their own estimates, which
+        // may come from a wrong wall clock.
         ShouldPublishStatus |= !wasKnown && _clusterClock.QuorumTimeMs > 0;
     }
 
-    /// <summary>A dropped message is harmless, because its sender forwards again whatever makes no progress.</summary>
+    /// <summary>
+    /// Buffers the commands that a follower has forwarded, or drops them if this member cannot accept them. Dropping is
+    /// safe, because the follower resends commands that are not applied in time.
+    /// </summary>
     private void BufferForwardedCommands(MemberId from, ForwardedCommands forwarded)
     {
         if (
@@ -374,7 +383,8 @@ internal sealed class RaftLogBackend : ILogBackend
 
         if (!CanAcceptCommands || _bufferedForwardedCommands.Count >= MaxBufferedForwardMessages)
         {
-            // The commands will be rejected, or too many are waiting. Hold nothing, and count the callers afresh.
+            // Waiting for a larger batch is pointless if the commands will be rejected or the buffer is full. Reset the
+            // batching policy, so that it estimates the number of concurrent callers again.
             _groupCommitPolicy = new GroupCommitPolicy(Now);
         }
         else

@@ -26,7 +26,8 @@ public sealed record LifecycleOptions
     public bool SupportsPeerTls { get; init; }
 
     /// <summary>
-    /// Whether a first admin is configured. The member is then not ready before it has applied a user.
+    /// Whether the settings define the cluster's first admin user. If so, the member does not report itself as ready
+    /// until its state contains a user.
     /// </summary>
     public bool HasFirstAdmin { get; init; }
 
@@ -36,7 +37,9 @@ public sealed record LifecycleOptions
     /// <summary>The name of the data directory in messages.</summary>
     public string DataDirectory { get; init; } = "data";
 
-    /// <summary>What precedes the name of a setting in messages.</summary>
+    /// <summary>
+    /// The prefix that messages put before the name of a setting, such as <c>--</c> on the command line.
+    /// </summary>
     public string SettingPrefix { get; init; } = "--";
 }
 
@@ -55,10 +58,13 @@ public enum MemberPhase
     /// <summary>The host reads the snapshot and the log.</summary>
     Recovering,
 
-    /// <summary>The disk is too full to record the new incarnation.</summary>
+    /// <summary>The disk is too full to record this process start, so the member waits and retries the write.</summary>
     WaitingForDiskSpace,
 
-    /// <summary>The peers get a moment to report that this data directory was rolled back.</summary>
+    /// <summary>
+    /// The member briefly waits for the handshakes of its peers, which can reveal that this data directory is an
+    /// outdated copy.
+    /// </summary>
     WaitingForPeers,
 
     /// <summary>The host creates the member and the driver of its log backend.</summary>
@@ -84,7 +90,7 @@ public enum MemberPhase
     Stopped,
 }
 
-/// <summary>What a member has completed of the work that a graceful shutdown asked for.</summary>
+/// <summary>The stage that a member has reached in a graceful shutdown.</summary>
 public enum ShutdownProgress
 {
     None,

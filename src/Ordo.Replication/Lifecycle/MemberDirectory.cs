@@ -39,7 +39,9 @@ public sealed class MemberDirectory : IDisposable
     /// <param name="path">Its name, for messages.</param>
     /// <param name="member">The member that the directory must belong to.</param>
     /// <param name="environment">The source of IDs, random numbers and the time.</param>
-    /// <param name="settingPrefix">What precedes the name of a setting in messages.</param>
+    /// <param name="settingPrefix">
+    /// The prefix that messages put before the name of a setting, such as <c>--</c>.
+    /// </param>
     /// <exception cref="MemberInvariantException">The directory is incomplete or belongs to another member.</exception>
     /// <exception cref="StorageException">Another process uses the directory.</exception>
     public static MemberDirectory Open(
@@ -98,7 +100,8 @@ public sealed class MemberDirectory : IDisposable
 
         if (!Identity.HasEverStarted && WriteAheadLog.Exists(Disk))
         {
-            // The log belongs to an earlier identity, whose quarantine was interrupted.
+            // The log is left over from an interrupted reset of this directory. Move the old files into a quarantine
+            // folder, so that the member starts with an empty log.
             QuarantineFiles(Disk, NewQuarantineFolderName(_environment));
         }
 
@@ -122,7 +125,8 @@ public sealed class MemberDirectory : IDisposable
         Disk.CreateFile(ResetMarkerFileName).Dispose();
         Disk.FlushDirectory();
 
-        // The identity goes first. Otherwise a crash could leave it with part of its log, which might look complete.
+        // Move the identity file first. Otherwise a crash could leave the identity file with only part of the log, and
+        // the next start might treat that log as complete.
         Disk.QuarantineFile(IdentityFileName, folder);
         Disk.FlushDirectory();
         QuarantineFiles(Disk, folder);

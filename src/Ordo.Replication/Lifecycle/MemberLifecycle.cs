@@ -89,7 +89,9 @@ public sealed class MemberLifecycle
 
     public LifecycleStatus Status => _status;
 
-    /// <summary>What the member has reached. The host updates it in every step.</summary>
+    /// <summary>
+    /// The progress of the running member, such as its last flushed log record. The host updates it in every step.
+    /// </summary>
     public MemberProgress Progress { get; } = new();
 
     /// <summary>What the host must do, in this order.</summary>
@@ -222,7 +224,8 @@ public sealed class MemberLifecycle
     /// <summary>Reports <see cref="MemberEffects.NewConfiguration"/>.</summary>
     public void OnConfigurationApplied(ClusterConfiguration configuration, Instant now)
     {
-        // The report may be late, so that the directory has been quarantined in the meantime.
+        // The directory may have been reset since the configuration was applied. The directory then belongs to no
+        // cluster, and the late report is ignored.
         if (_bootstrap.Identity.Configuration is not null)
         {
             UpdateBootstrap(now, () => _bootstrap.ApplyNewerConfiguration(configuration));
@@ -345,8 +348,9 @@ public sealed class MemberLifecycle
         }
         catch (DiskFullException) when (WasAdmitted(previousState) && !HasVerdictToSave())
         {
-            // Only the configuration is newer. The next change saves it, and the log or a peer repeats it after a
-            // restart.
+            // The member can continue without this write, because only the cluster configuration has changed. The next
+            // update tries to save it again. After a restart, the member learns the configuration from its log or a
+            // peer.
         }
         catch (IOException failure)
         {
@@ -354,7 +358,8 @@ public sealed class MemberLifecycle
             return;
         }
 
-        // A directory that was never admitted has already been reported at the start, unless it wanted to bootstrap.
+        // Log the new state. If bootstrapping is off, the state NotBootstrapped was already logged at startup, so it is
+        // not logged again.
         if (hasStateChanged && (_bootstrap.State != BootstrapState.NotBootstrapped || Options.AllowsBootstrap))
         {
             NotifyOfBootstrapState();
@@ -367,7 +372,8 @@ public sealed class MemberLifecycle
 
         if (hasStateChanged && _bootstrap.State == BootstrapState.DuplicateCluster)
         {
-            // The new handshakes stop the other members of the duplicate.
+            // Reconnect, so that new handshakes notify the other members that this cluster is a duplicate and must
+            // stop.
             Effects.Enqueue(new LifecycleEffect.ReconnectToPeers(ClosesInboundConnections: true));
         }
 
@@ -382,10 +388,15 @@ public sealed class MemberLifecycle
                 or BootstrapState.Replaced
                 or BootstrapState.Removed;
 
-    /// <summary>Whether the member has learned something that it could not learn again after a restart.</summary>
+    /// <summary>
+    /// Returns whether the member has found that its directory is an outdated copy or that its cluster is a duplicate.
+    /// These findings must be saved, because a restarted member might not detect them again.
+    /// </summary>
     private bool HasVerdictToSave() => _bootstrap.State is BootstrapState.RolledBack or BootstrapState.DuplicateCluster;
 
-    /// <summary>Runs the member exactly while its directory belongs to the cluster.</summary>
+    /// <summary>
+    /// Starts the member when its directory belongs to the cluster, and stops the member when that is no longer true.
+    /// </summary>
     private void FollowBootstrapState(Instant now)
     {
         var belongsToCluster = _bootstrap.State == BootstrapState.Bootstrapped;
@@ -411,7 +422,8 @@ public sealed class MemberLifecycle
 
     private void OpenStorage()
     {
-        // With an external log, a new directory says nothing about whether the cluster is new.
+        // Report a new or joined cluster only if the log is stored locally. With an external log such as etcd, a new
+        // directory does not imply a new cluster.
         if (_isNewDirectory && Options.LogBackend.StoresLogLocally)
         {
             Effects.Enqueue(_messages.DescribeAdmission(_bootstrap.Identity.Configuration!));
@@ -423,7 +435,8 @@ public sealed class MemberLifecycle
     }
 
     /// <summary>
-    /// Records this start in the identity. Only then can the member check what its peers remember of it.
+    /// Records this process start in the directory's identity file. Only afterward can the member compare its history
+    /// with the starts that its peers remember, which detects an outdated directory.
     /// </summary>
     private void SaveIncarnation(Instant now)
     {
@@ -477,7 +490,8 @@ public sealed class MemberLifecycle
     }
 
     /// <summary>
-    /// The cluster no longer counts on this directory, so the member waits to be admitted with an empty one.
+    /// Moves the directory's files into a quarantine folder, because the cluster no longer relies on them. The member
+    /// then waits to be admitted with the empty directory.
     /// </summary>
     private void QuarantineDirectory(Instant now)
     {
@@ -502,7 +516,8 @@ public sealed class MemberLifecycle
         _corruption = null;
         Progress.OnDirectoryReset();
 
-        // The open connections belong to the previous generation, in both directions.
+        // The open connections were established with the identity of the old directory, so close both the inbound and
+        // the outbound connections.
         Effects.Enqueue(new LifecycleEffect.ReconnectToPeers(ClosesInboundConnections: true));
     }
 

@@ -3,7 +3,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Replication;
 
-/// <summary>What a running member has reached, for code that runs outside its event loop.</summary>
+/// <summary>Exposes the progress and health of a running member to code outside its event loop.</summary>
 /// <remarks>
 /// The event loop is the only writer while the member runs. It takes no lock here, because handshakes write to the disk
 /// while they hold the life cycle's lock. Each value can be read from any thread.
@@ -28,7 +28,9 @@ public sealed class MemberProgress
 
     public int ClusterFeatureLevel => _clusterFeatureLevel;
 
-    /// <summary>The users as far as they are applied. The list is empty if the cluster has none.</summary>
+    /// <summary>
+    /// The users in the state that this member has applied so far. The list is empty if the cluster has no users.
+    /// </summary>
     public IReadOnlyList<AccessUser> Users => _users;
 
     /// <summary>Whether <see cref="Users"/> has ever contained a user in this process.</summary>
@@ -44,14 +46,16 @@ public sealed class MemberProgress
     public bool IsLogEmpty => _isLogEmpty;
 
     /// <summary>
-    /// The backend's health after the last step. Outside the event loop, its fields may be of two steps.
+    /// The backend's health after the last step. The struct is not written atomically, so another thread may see a mix
+    /// of fields from two steps.
     /// </summary>
     public LogBackendHealth BackendHealth { get; private set; }
 
     /// <summary>Records the state after <see cref="Member.Step"/>.</summary>
     /// <remarks>
-    /// Call it before the step's messages are sent. A message can reveal a flushed record. If the peer then mentioned
-    /// that record in a handshake before it is recorded here, the directory would appear to be rolled back.
+    /// Call this method before the step's messages are sent. A message can report a newly flushed log record, and the
+    /// peer may repeat that record number in a handshake. If the number were not stored here yet, this member would
+    /// wrongly conclude that its directory has lost the record.
     /// </remarks>
     public void OnStepBegun(Member member)
     {
@@ -73,7 +77,8 @@ public sealed class MemberProgress
         _users = member.State.AccessControl.Users;
         _hasAppliedUser |= _users.Count > 0;
 
-        // The log can have become shorter, if a leader has replaced the entry.
+        // Do not wait for an index beyond the end of the log. A new leader may have truncated the entry that contained
+        // the last user change.
         _hasRecoveredUsers |= member.AppliedIndex >= LogIndex.Min(_lastUserChangeIndex, lastIndex);
     }
 

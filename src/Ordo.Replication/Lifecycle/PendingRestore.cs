@@ -52,9 +52,13 @@ public sealed class PendingRestore : IDisposable
     }
 
     /// <summary>Writes the member's files. Those of an interrupted restore are quarantined first.</summary>
-    /// <param name="firstMember">The first member. The others join it as replaced members do.</param>
+    /// <param name="firstMember">
+    /// The member that starts with the restored data. The other members join later with empty directories.
+    /// </param>
     /// <param name="configuration">The result of <see cref="ClusterRestore.ResetStateAndCreateConfiguration"/>.</param>
-    /// <param name="state">The state that was passed to it.</param>
+    /// <param name="state">
+    /// The state that was passed to <see cref="ClusterRestore.ResetStateAndCreateConfiguration"/>.
+    /// </param>
     /// <param name="predecessor">The ID of the cluster that the state comes from, or an empty ID.</param>
     /// <param name="walOptions">The options of the log, or null for the defaults.</param>
     public void WriteMemberFiles(

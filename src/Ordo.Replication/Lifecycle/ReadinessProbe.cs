@@ -45,7 +45,7 @@ public sealed class ReadinessProbe(
             return;
         }
 
-        // A backend that rejects commands knows why, which says more than the timeout.
+        // Prefer the backend's reason for rejecting commands, because it is more specific than the timeout message.
         var reason = lifecycle.Progress.BackendHealth.CommandRejection
             ?? lifecycle.Options.LogBackend.DescribeBarrierTimeout(timeout);
         onCompleted(new Readiness(reason, HasTimedOut: true));

@@ -21,7 +21,9 @@ public static class PeerFrameCodec
 {
     public const int HeaderBytes = 8; // Length and checksum.
 
-    /// <summary>Large enough for a 512 KiB batch plus a final 1 MiB command and all headers.</summary>
+    /// <summary>
+    /// The maximum payload size of a frame. It allows for a 512 KiB batch, a final 1 MiB command and all headers.
+    /// </summary>
     public const int MaxPayloadBytes = (2 * 1024 * 1024) + (64 * 1024);
 
     public static void Write(ByteWriter writer, PeerMessage message)

@@ -24,7 +24,8 @@ internal sealed class AdmissionRequirement(Permission permission, Func<HttpConte
         var name = resource.Request.RouteValues["name"] as string ?? "";
         if (await resource.GetCaller().AdmitAsync(permission, name, isLocalRead(resource)) is { } denial)
         {
-            // The framework drops the reasons of a failure if the user is not authenticated, so a feature carries it.
+            // ASP.NET Core drops the failure reasons if the user is not authenticated. The denial is therefore stored
+            // in the request's features, where DenialResultHandler reads it.
             resource.Features.Set(denial);
             return;
         }

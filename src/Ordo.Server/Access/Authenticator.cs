@@ -26,8 +26,9 @@ internal sealed class Authenticator(
 
     /// <summary>The users that this member has applied. Empty means that every client may do everything.</summary>
     /// <remarks>
-    /// Until the first admin is created, the configured token is accepted, so that an operator can see the status
-    /// of a cluster that has no quorum yet. It has no valid principal and cannot send commands.
+    /// Until the first admin is created, the list holds a placeholder user with the configured admin token. This lets
+    /// an operator see the status of a cluster that has no quorum yet. The placeholder does not exist in the replicated
+    /// state, so it cannot send commands.
     /// </remarks>
     public IReadOnlyList<AccessUser> Users =>
         host.Users is { Count: > 0 } users ? users : _usersBeforeFirstAdminCreated;
@@ -58,7 +59,9 @@ internal sealed class Authenticator(
     public Task TryCatchUpAsync() => CatchUpAsync(host.ElectionTimeoutMax);
 
     /// <summary>Waits until a member that has just started knows the users. Returns the error if it cannot.</summary>
-    /// <param name="isLocalRead">Whether the request reads only this member's own view, which needs no quorum.</param>
+    /// <param name="isLocalRead">
+    /// Whether this member can answer the request from its local state, without a quorum.
+    /// </param>
     public async ValueTask<OperationError?> WaitUntilUsersAreKnownAsync(bool isLocalRead)
     {
         if (!await CompletesBeforeDeadlineAsync(host.UsersRecoveredTask))

@@ -15,7 +15,10 @@ internal static class BrowserPolicyMiddleware
 {
     public static void AddServices(IServiceCollection services) => services.AddCors();
 
-    /// <summary>Must come after routing, and before authentication, because a preflight request has no token.</summary>
+    /// <summary>
+    /// Adds the middleware. Call this method after adding routing. Call it before adding authentication, because a CORS
+    /// preflight request carries no token and would be denied.
+    /// </summary>
     public static void Use(IApplicationBuilder app, OrdoMemberOptions options)
     {
         var policy = new BrowserPolicy(
@@ -47,7 +50,8 @@ internal static class BrowserPolicyMiddleware
             return unknownHost;
         }
 
-        // The files of the pages contain no data, and other sites may link to them.
+        // The static files of the web pages are exempt from the origin check. They contain no cluster data, and other
+        // sites may link to them.
         return
             policy.CheckOrigin(context.Request, ChangesConsumerOffset) is { } crossOrigin
             && !StatusPage.IsStaticAssetRequest(context)
@@ -59,7 +63,10 @@ internal static class BrowserPolicyMiddleware
     private static bool ChangesConsumerOffset(HttpRequest request) =>
         request.Query.ContainsKey(MessageEndpoints.ConsumerParameter);
 
-    /// <summary>With TLS, DNS rebinding fails because the browser checks the name against the certificate.</summary>
+    /// <summary>
+    /// Returns the names that a request may use in its Host header. The list protects against DNS rebinding. With TLS,
+    /// all names are allowed, because the browser already checks the name against the certificate.
+    /// </summary>
     private static IEnumerable<string> GetAllowedHosts(OrdoMemberOptions options)
     {
         if (options.Certificate is not null)

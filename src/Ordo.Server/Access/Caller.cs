@@ -27,7 +27,9 @@ internal sealed class Caller
     private AccessUser? _cachedUser;
 
     /// <summary>
-    /// Whether the request has already waited for the users as a local read, or as any other request.
+    /// Whether this request has already waited for the member to load its user list, so that the wait is not repeated.
+    /// This field records the wait of a local read. The next field records the stricter wait of other requests, which
+    /// can need a quorum.
     /// </summary>
     private bool _hasWaitedForLocalUsers;
     private bool _hasWaitedForCurrentUsers;
@@ -81,7 +83,8 @@ internal sealed class Caller
         {
             0 => "all names",
             <= ResourceNameRules.MaxLength => $"'{name}'",
-            _ => ClientInputText.QuoteAndTruncate(name), // Authorization precedes validation.
+            // The name is truncated, because authorization runs before its length is validated.
+            _ => ClientInputText.QuoteAndTruncate(name),
         };
         return new OperationError(
             OrdoErrorCode.Forbidden,
@@ -94,7 +97,9 @@ internal sealed class Caller
     /// The first check of a request. It waits until the member knows its users, throttles repeated authentication
     /// failures, and checks the permission. Calling it again for the same request does not repeat the wait.
     /// </summary>
-    /// <param name="isLocalRead">Whether the request reads only this member's own view, which needs no quorum.</param>
+    /// <param name="isLocalRead">
+    /// Whether this member can answer the request from its local state, without a quorum.
+    /// </param>
     /// <returns>Null if the request may proceed.</returns>
     public async ValueTask<OperationError?> AdmitAsync(Permission permission, string name, bool isLocalRead)
     {

@@ -32,7 +32,8 @@ internal static class EndpointAuthorization
         services.AddAuthorizationBuilder().SetFallbackPolicy(fallback);
         services.AddSingleton<IAuthorizationMiddlewareResultHandler, DenialResultHandler>();
 
-        // By default, the evaluator and the services behind it are created for each request. None of them has state.
+        // By default, ASP.NET Core creates the evaluator and its dependencies for each request. They have no state, so
+        // a singleton is safe and saves those allocations.
         services.AddSingleton<IPolicyEvaluator, PolicyEvaluator>();
     }
 

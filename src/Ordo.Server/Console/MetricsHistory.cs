@@ -84,7 +84,8 @@ internal sealed class MetricsHistory : IDisposable
     {
         lock (_lock)
         {
-            // A member that is not running reports no measurements, so these values remain in that case.
+            // Set defaults that mean "no activity and no leader". The measurements below overwrite them, unless the
+            // member is not running.
             _latestValueByMetricName[IdsMetricName] = _previousCounters.Ids;
             _latestValueByMetricName[MessagesMetricName] = _previousCounters.Messages;
             _latestValueByMetricName[LeaderIdMetricName] = 0;

@@ -62,7 +62,8 @@ internal sealed partial class EmbeddedMember(
         _ = StartupSecurity.ProposeFirstAdminAsync(host, options.FirstAdminToken);
         if (options.Members.Count == 1)
         {
-            // A single member waits only for its discovery period, so it can serve as soon as the host has started.
+            // A single-member cluster bootstraps after a short delay and depends on no other process. Wait for that
+            // here, so that the member can serve requests as soon as the application has started.
             await Task.WhenAny(host.BootstrapDecidedTask, host.StopReasonTask).WaitAsync(cancellationToken);
         }
 

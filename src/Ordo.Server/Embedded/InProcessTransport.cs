@@ -27,7 +27,8 @@ internal sealed class InProcessTransport : IClientTransport
     /// <summary>Returns the settings for a client of this transport.</summary>
     /// <remarks>
     /// The member replies to each attempt within a fifth of the call timeout, and the client starts no retry in the
-    /// last quarter. A call that never found a leader therefore ends as unavailable, and not with an unknown outcome.
+    /// last quarter of that timeout. The last attempt therefore gets its reply before the call times out. As a result,
+    /// a call that never found a leader fails as unavailable, and not with an unknown outcome.
     /// </remarks>
     public static ClientSettings CreateClientSettings(TimeSpan callTimeout) =>
         new(

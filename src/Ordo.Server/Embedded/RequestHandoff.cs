@@ -16,7 +16,10 @@ internal sealed class RequestHandoff<T>
     private T? _unreadRequest;
     private bool _isClosed;
 
-    /// <summary>Waits until the reader has finished with a request. Returns false if it never read it.</summary>
+    /// <summary>
+    /// Passes a request to the reader, and waits until the reader has finished with it. Returns false if the stream was
+    /// closed before the request was read.
+    /// </summary>
     public Task<bool> WriteAsync(T request)
     {
         var writer = new TaskCompletionSource<bool>();
@@ -64,7 +67,10 @@ internal sealed class RequestHandoff<T>
     }
 
     /// <summary>Ends the stream, and discards a request that has not been read.</summary>
-    /// <remarks>A request that has been read stays lent, because the reader may still be using it.</remarks>
+    /// <remarks>
+    /// If the reader has already received a request, the write of that request stays incomplete. The writer must not
+    /// reuse the request while the reader may still be using it.
+    /// </remarks>
     public void Close()
     {
         TaskCompletionSource<T?>? reader;

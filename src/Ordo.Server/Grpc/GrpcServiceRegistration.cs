@@ -42,8 +42,10 @@ internal static class GrpcServiceRegistration
 
     public static void MapEndpoints(IEndpointRouteBuilder routes)
     {
-        // The early check only authenticates, because the name that a permission applies to is in the message.
-        // Messages have their own size limit. Kestrel's limit on bodies would end a long stream without a status.
+        // The endpoint only authenticates the caller. The operation checks the permission later, because the name of
+        // the sequence or topic is in the gRPC message, which has not been read yet.
+        // Kestrel's body size limit is disabled, because it would end a long stream without a gRPC status. Each message
+        // still has a size limit.
         routes
             .MapGrpcService<OperationService>()
             .RequirePermission(Permission.None, MayBeLocalRead)
@@ -53,7 +55,8 @@ internal static class GrpcServiceRegistration
     }
 
     /// <summary>
-    /// The read level is in the message. If it is not local, the operation itself waits for a quorum.
+    /// Returns whether the operation supports reads without a quorum. Whether the client requested such a read is
+    /// unknown until the message is parsed. If the client did not, the operation waits for a quorum later.
     /// </summary>
     private static bool MayBeLocalRead(HttpContext context) =>
         context.GetEndpoint()!.Metadata.GetMetadata<Operation>() is { SupportsLocalReads: true };

@@ -64,7 +64,9 @@ internal sealed class MemoryLimitedBodyReader(HttpContext context, RequestMemory
     {
         if (!consumed.Equals(_bufferStart))
         {
-            Dispose(); // A message is complete. Flow control limits what remains, until the next read counts it.
+            // gRPC has consumed a message, so release its memory reservation. The next read reserves memory for any
+            // remaining bytes. Until then, HTTP/2 flow control limits them.
+            Dispose();
         }
 
         _inner.AdvanceTo(consumed, examined);
@@ -91,7 +93,8 @@ internal sealed class MemoryLimitedBodyReader(HttpContext context, RequestMemory
             return result;
         }
 
-        // Health checks and reflection need no authentication, and never need a large message.
+        // Reject large messages on anonymous endpoints (health checks and reflection). These endpoints never need them,
+        // and unauthenticated clients must not be able to reserve memory.
         Dispose();
         _memoryReservation = context.GetEndpoint()!.Metadata.GetMetadata<IAllowAnonymous>() is not null
             ? null

@@ -12,7 +12,10 @@ using Ordo.Server.Operations;
 
 namespace Ordo.Server.Http;
 
-/// <summary>The routes that take backups, and that lift the fences that a restore leaves.</summary>
+/// <summary>
+/// The routes that take backups and manage fences. After a restore, a fence stops a sequence from issuing IDs until an
+/// operator releases it, because IDs issued after the backup could otherwise repeat.
+/// </summary>
 internal static class BackupEndpoints
 {
     private const string ContentType = "application/octet-stream";
@@ -122,7 +125,10 @@ internal sealed record ReleaseBody(
         return request;
     }
 
-    /// <summary>False is rejected, because it would make the request equal to {}, which releases everything.</summary>
+    /// <summary>
+    /// Returns whether a flag is set, and rejects an explicit false. A body with only a false flag would act like the
+    /// empty body {}, which lets the sequences issue IDs again without any restriction.
+    /// </summary>
     private static bool RequireTrueOrAbsent(string name, bool? flag) =>
         flag == false ? throw BindingException.InvalidValue(name, "false", "true, or omit the field") : flag.HasValue;
 }

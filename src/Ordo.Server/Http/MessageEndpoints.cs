@@ -89,7 +89,8 @@ internal static class MessageEndpoints
     }
 
     /// <summary>
-    /// Stops one line after the limit, because that is enough for the operation to reject the request.
+    /// Splits a body into lines, each of which becomes a message. If there are more lines than one request may publish,
+    /// splitting stops after the first excess line, which is enough for validation to reject the request.
     /// </summary>
     private static List<ReadOnlyMemory<byte>> SplitLines(ReadOnlyMemory<byte> text)
     {
@@ -207,7 +208,10 @@ internal sealed record MessageResponse(
     byte[]? Base64 = null
 )
 {
-    /// <summary>The last type is the default of <c>curl -d</c>.</summary>
+    /// <summary>
+    /// Additional content types whose messages are returned as text instead of Base64. The form type is included
+    /// because <c>curl -d</c> sends it by default.
+    /// </summary>
     private static readonly string[] TextContentTypes =
     [
         "application/json",
@@ -228,7 +232,9 @@ internal sealed record MessageResponse(
         );
     }
 
-    /// <summary>Estimates the size of a message as JSON. A byte that must be escaped can take six.</summary>
+    /// <summary>
+    /// Estimates the size of a message as JSON. An escaped byte can grow to six bytes, as in <c>\u0001</c>.
+    /// </summary>
     public static long EstimateBytes(Message message)
     {
         const int FieldBytes = 120;

@@ -22,10 +22,16 @@ internal sealed class MessageEventStream(
 {
     public const string ContentType = "text/event-stream";
 
-    /// <summary>About the duration of an election.</summary>
+    /// <summary>
+    /// How long a browser should wait before reconnecting after a temporary error. A leader election usually finishes
+    /// within this time.
+    /// </summary>
     private const int ReconnectDelayMs = 1000;
 
-    /// <summary>The standard recommends this interval, so that proxies keep the connection open.</summary>
+    /// <summary>
+    /// The interval at which an idle stream sends a comment, so that proxies keep the connection open. The HTML
+    /// standard recommends this value.
+    /// </summary>
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(15);
 
     /// <summary>Whether a request asks for an event stream, on the route that has one.</summary>
@@ -33,7 +39,10 @@ internal sealed class MessageEventStream(
         RestRoute.Find(context)?.Operations.Contains(MessageOperations.Subscribe) == true
         && context.Request.Headers.Accept.ToString().Contains(ContentType, StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Answers a request for an event stream that failed temporarily with an empty stream.</summary>
+    /// <summary>
+    /// Responds with status 200 and an empty event stream if a request for an event stream has failed with a temporary
+    /// error.
+    /// </summary>
     /// <remarks>
     /// A browser reconnects after a stream ends, but gives up for good after any status other than 200. The stream has
     /// no blank line, because that would end an event, and some clients would then forget their last event ID.
@@ -68,7 +77,7 @@ internal sealed class MessageEventStream(
         }
         catch (OperationCanceledException) when (ending.IsCancellationRequested)
         {
-            // The client has left.
+            // The client has disconnected, which is the normal end of a stream. There is no one to send an error to.
         }
     }
 
@@ -126,7 +135,8 @@ internal sealed class MessageEventStream(
             return false;
         }
 
-        // With this ID, a browser that reconnects before the first message still identifies the topic.
+        // Send an event that has only a cursor as its ID. If the browser reconnects before the first message, it sends
+        // this cursor back, so the server can detect that the topic was recreated in between.
         if (first.Value is { Messages.Count: 0, TopicId: not 0 } frame && start.TopicId == 0)
         {
             Encoding.ASCII.GetBytes($"id: {new Cursor(frame.TopicId, frame.Next)}\n\n", context.Response.BodyWriter);
@@ -154,7 +164,8 @@ internal sealed class MessageEventStream(
                 output.Write(":\n\n"u8);
                 if (!await SlowClientGuard.FlushOrAbortOnTimeoutAsync(context, time))
                 {
-                    // An enumerator cannot be disposed while it is moving, so end that first.
+                    // An enumerator cannot be disposed while MoveNextAsync is pending, so cancel that call and await
+                    // it.
                     await ending.CancelAsync();
                     await next;
                     return;

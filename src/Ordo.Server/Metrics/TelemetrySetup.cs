@@ -32,11 +32,13 @@ internal static class TelemetrySetup
                     .AddMeter(MemberMetrics.MeterName, AspNetCoreMeterName, RuntimeMeterName, ProcessMetrics.MeterName)
                     .AddPrometheusExporter(exporter =>
                     {
-                        // An otel_scope_name label would change the identity of every time series.
+                        // Omit the otel_scope_name label. Prometheus identifies a time series by its labels, so adding
+                        // this label would change every series.
                         exporter.ScopeInfoEnabled = false;
                         exporter.TargetInfoEnabled = false;
 
-                        // Two scrapes in quick succession must show what changed between them.
+                        // Disable the response cache, so that two scrapes in quick succession both return current
+                        // values.
                         exporter.ScrapeResponseCacheDurationMilliseconds = 0;
                     })
             );

@@ -12,7 +12,10 @@ namespace Ordo.Server.Multiplexing;
 /// </remarks>
 internal sealed class ProtocolDetector(ConnectionLimiter limiter, TimeProvider time)
 {
-    /// <summary>Equal to the timeout for request headers. A client that connects earlier must reconnect.</summary>
+    /// <summary>
+    /// How long a new connection may take to send its first bytes. It equals the timeout for request headers. A client
+    /// that connects and then stays silent for longer is disconnected.
+    /// </summary>
     public static readonly TimeSpan DetectionTimeout = TimeSpan.FromSeconds(10);
 
     private long _timedOutCount;
@@ -41,8 +44,8 @@ internal sealed class ProtocolDetector(ConnectionLimiter limiter, TimeProvider t
 
     /// <summary>Returns whether a peer starts with a TLS handshake record (RFC 8446, section 5.1).</summary>
     /// <remarks>
-    /// A cleartext handshake cannot be mistaken for TLS. It starts with its length, and these bytes would encode a
-    /// length above its limit.
+    /// Ordo's cleartext peer handshake cannot be mistaken for TLS. That handshake starts with a length field, and the
+    /// first bytes of a TLS record would decode to a length above the allowed maximum.
     /// </remarks>
     public static async Task<bool> IsTlsAsync(ConnectionContext connection)
     {

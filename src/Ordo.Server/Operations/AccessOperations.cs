@@ -21,7 +21,7 @@ internal static class AccessOperations
 
     public static readonly CommandOperation<GrantRequest, User> Grant = new(AccessControl.Descriptor, nameof(Grant))
     {
-        // A command without rules would remove the user.
+        // Reject a grant without permissions, because the state machine would treat it as removing the user.
         Validate = request =>
             ToRules(request.Grants).Count == 0
                 ? "The request grants no permission. Grant read, write or admin on at least one prefix."

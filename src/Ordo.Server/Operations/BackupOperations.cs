@@ -10,7 +10,10 @@ using static Ordo.Server.Operations.RequestFields;
 
 namespace Ordo.Server.Operations;
 
-/// <summary>Takes backups, and lifts the fences that a restore leaves.</summary>
+/// <summary>
+/// Takes backups and manages fences. After a restore, a fence stops a sequence from issuing IDs until an operator
+/// releases it, because IDs issued after the backup could otherwise repeat.
+/// </summary>
 internal static class BackupOperations
 {
     /// <summary>Backups are limited to 25 MB/s. An unthrottled backup reduces ID throughput by about a third.</summary>
@@ -46,7 +49,8 @@ internal static class BackupOperations
         nameof(ReleaseFence)
     )
     {
-        // To the command, an empty name means everything. A client must not ask for that by omitting the name.
+        // A command with an empty name applies to all sequences. Require a valid name unless the client has set All, so
+        // that a forgotten name cannot unblock every sequence.
         Validate = request => request.All ? null : SequenceRules.ValidateName(request.Name),
         ToCommand = request => new ReleaseFenceCommand(request.Name, request.AboveId, request.Advance)
         {

@@ -12,7 +12,10 @@ namespace Ordo.Server.Operations;
 /// <summary>Reports the status and quotas of the cluster, and changes its leader and members.</summary>
 internal static class ClusterOperations
 {
-    /// <summary>Any user may see the status. It is a local read, because it matters most without a quorum.</summary>
+    /// <summary>
+    /// Returns the cluster status to any user. The member answers from its local state, because operators need the
+    /// status most when there is no quorum.
+    /// </summary>
     public static readonly ActionOperation<DescribeRequest, DescribeReply> Describe = new(
         Cluster.Descriptor,
         nameof(Describe),
@@ -171,9 +174,10 @@ internal static class ClusterOperations
         OperationCall call
     )
     {
-        // Authorize against the current users before this member dials an address. The leader checks the principal
-        // again when it proposes the change. That is enough if this member knows no users, and the client then gets the
-        // precise reason if there is no quorum.
+        // Adding a member makes this member connect to an address that the client chose. Before that, check the
+        // permission against a user list that a quorum has confirmed.
+        // Skip this check if this member knows no users. The leader still authorizes the change when it proposes it,
+        // and without a quorum the client gets a more precise error from the change itself.
         var caller = call.Caller;
         if (
             caller.User is not null

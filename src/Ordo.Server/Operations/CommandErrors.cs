@@ -75,7 +75,8 @@ internal static class CommandErrors
     {
         var message = $"The sequence '{name}' cannot issue {FormatIdCount(count)} without exceeding {long.MaxValue}.";
 
-        // A stored rejection can be replayed after the sequence was recreated, when enough IDs are left again.
+        // Mention the remaining IDs only if there really are too few. A retried request can receive its original
+        // rejection after the sequence was recreated with enough IDs.
         var remaining = ((Int128)long.MaxValue - current?.LastId) / current?.Step;
         return remaining < count ? $"{message} It has {FormatIdCount((long)remaining.Value)} left." : message;
     }
@@ -148,7 +149,7 @@ internal static class CommandErrors
             CommandStatus.SequenceNotFound when command is ReleaseFenceCommand => new(
                 OrdoErrorCode.SequenceNotFound,
                 $"There is no sequence '{name}'. Create it with the settings that it had, and then state its last "
-                    + "number. It stays fenced until then."
+                    + "number. Until then, the sequence cannot issue numbers."
             ),
             CommandStatus.SequenceNotFound => SequenceNotFound(name),
             CommandStatus.SequenceRemoved => SequenceRemoved(name, result.GetPayload<RemovedSequence>().NextId),
@@ -159,8 +160,8 @@ internal static class CommandErrors
             ),
             CommandStatus.LastNumberRequired => new(
                 OrdoErrorCode.FencedAfterRestore,
-                $"'{name}' may have issued numbers that this release does not cover, so it stays fenced. State its "
-                    + $"last number with {FormatRelease(name)}. "
+                $"'{name}' may have issued numbers that this request does not account for, so the sequence stays "
+                    + $"blocked to prevent duplicates. State its last number with {FormatRelease(name)}. "
                     + "For a period that never issued any, state its number with "
                     + $"the ID 0. If the whole sequence never issued any, use --never-used {name}."
             ),
@@ -229,7 +230,8 @@ internal static class CommandErrors
             ),
             CommandStatus.FormatImmutable => new(
                 OrdoErrorCode.FormatImmutable,
-                $"A new format applies from the next period, but the numbers of '{name}' never restart."
+                $"The format of '{name}' cannot be changed. A new format applies from the next period, but the "
+                    + "numbers of this sequence never restart, so it has no next period."
             ),
 
             // Topics.
@@ -259,12 +261,12 @@ internal static class CommandErrors
             ),
             CommandStatus.MessageAlreadyApplied => new(
                 OrdoErrorCode.CheckpointOutdated,
-                "A checkpoint covers this message, so a replica has applied it. Deploy a version that can apply it "
-                    + "to all replicas."
+                "The message cannot be skipped, because a replica has applied it and saved the result in a "
+                    + "checkpoint. Update all replicas to an application version that can apply the message."
             ),
             CommandStatus.CheckpointOutdated => new(
                 OrdoErrorCode.CheckpointOutdated,
-                "There is a newer checkpoint. Load that one."
+                "There is a newer checkpoint. Load the newer checkpoint instead of saving this one."
             ),
             CommandStatus.CheckpointTooLarge => OperationError.Invalid(
                 $"The checkpoint is too large. Save at most {TopicRules.MaxCheckpointBytes} bytes."
@@ -296,7 +298,8 @@ internal static class CommandErrors
 
     private static OperationError Forbidden(Command command)
     {
-        // Declaring what already exists needs only the write permission. Creating or changing it needs admin.
+        // Name the admin permission for commands that create or configure a sequence or topic. Their RequiredPermission
+        // is only write, which suffices if the sequence or topic already exists with the same settings.
         var isDeclaration = command is CreateSequenceCommand or CreateRegisterCommand or SetTopicCommand;
         return Caller.CreateForbiddenError(
             "The user",
@@ -342,7 +345,7 @@ internal static class CommandErrors
         command switch
         {
             NextIdsCommand next => DescribeExhaustion(name, next.Count, current: null),
-            ReleaseFenceCommand => $"A sequence would exceed {long.MaxValue}. Nothing was released.",
+            ReleaseFenceCommand => $"A sequence would exceed {long.MaxValue}. No sequence was unblocked.",
             _ => $"'{name}' cannot issue that many numbers in this period.",
         };
 
@@ -350,7 +353,8 @@ internal static class CommandErrors
     {
         if (command is TopicCommand)
         {
-            return $"The topic '{name}' exists with other limits. Update them, or omit them.";
+            return $"The topic '{name}' exists with other limits. Update the retention limits of the existing topic, "
+                + "or omit the limits from this request.";
         }
 
         if (command is CreateRegisterCommand)

@@ -10,7 +10,10 @@ namespace Ordo.Server.Operations;
 /// <summary>Publishes and reads the messages of topics.</summary>
 internal static class MessageOperations
 {
-    /// <summary>Proxies tend to drop a connection that is silent for longer than this.</summary>
+    /// <summary>
+    /// The longest time that a read may wait for a message. Proxies tend to drop a connection that is silent for
+    /// longer.
+    /// </summary>
     public const int MaxWaitMs = 5 * 60 * 1000;
 
     public static readonly CommandOperation<PublishRequest, PublishReply> Publish = new(
@@ -113,7 +116,7 @@ internal static class MessageOperations
             ? await WaitForMessagesAsync(read, cursor, request.WaitMs, call)
             : ToFrame(page, read.Topic);
 
-        // The wait can outlast the permission that admitted it.
+        // Check the permission again, because it may have been revoked while the read waited for messages.
         if (call.Caller.CheckPermission(Permission.Read, read.Topic) is { } denial)
         {
             return denial;
@@ -177,8 +180,8 @@ internal static class MessageOperations
         }
         else if (page is null && request.Next == 0 && read.Consumer is null)
         {
-            // No offset was requested or announced. Start with whichever message is the oldest once there is one, even
-            // if retention has trimmed others by then.
+            // The client did not request an offset and was not told a starting offset. Offset 0 selects the oldest
+            // message that exists at the next read, so the stream does not fail if messages are trimmed before then.
             cursor = cursor with { NextOffset = 0 };
         }
 

@@ -38,7 +38,8 @@ internal sealed record MessageRead(string Topic, TopicCursor Cursor, string? Con
         var start = await call.ReadAsync(Permission.Read, Topic, Level, FindStart);
         if (Level == ReadLevel.Local && MayBeAheadOfMember(start.Value?.Page))
         {
-            // The cursor may come from a member that is ahead of this one, so only the current state can reject it.
+            // The cursor looks invalid, but it may come from a member that has applied more of the log than this
+            // member. Repeat the read linearizably before rejecting the cursor.
             start = await call.ReadAsync(Permission.Read, Topic, ReadLevel.Linearizable, FindStart);
         }
 
@@ -87,7 +88,9 @@ internal sealed record MessageRead(string Topic, TopicCursor Cursor, string? Con
 
         var page = state.Topics.ReadPage(Topic, cursor, Limit);
 
-        // A plain offset does not identify its topic, but the consumer does, because it is removed with the topic.
+        // An offset without a topic ID could belong to an earlier topic of the same name. Consumers are removed with
+        // their topic, so an unknown consumer suggests that the topic was recreated. Reject the read in that case if it
+        // would skip messages.
         var wouldSkip = isNewConsumer && Cursor.TopicId == 0 && Cursor.NextOffset > topic!.FirstRetainedOffset;
         if (wouldSkip && page is null or { Kind: TopicPageKind.Messages })
         {

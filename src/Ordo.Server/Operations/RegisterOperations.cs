@@ -10,7 +10,10 @@ namespace Ordo.Server.Operations;
 /// <summary>Issues formatted numbers, and reads and maintains the register that records them.</summary>
 internal static class RegisterOperations
 {
-    /// <summary>A page of this size occupies the event loop for a fraction of a millisecond.</summary>
+    /// <summary>
+    /// The number of register lines to read at a time. Reads block the member's event loop, and a page of this size
+    /// takes only a fraction of a millisecond.
+    /// </summary>
     private const int LinesPerPage = 500;
 
     public static readonly CommandOperation<CreateRegisterRequest, Sequence> Create = new(
@@ -134,7 +137,10 @@ internal static class RegisterOperations
         Errors = [SequenceNotFound, NotARegister, PeriodNotFound, RegisterChanged],
     };
 
-    /// <summary>A malformed date becomes the default date, which the command's validation rejects.</summary>
+    /// <summary>
+    /// Creates the command that issues document numbers. A malformed date is replaced by the default
+    /// <see cref="DateOnly"/> value, which the command's validation then rejects.
+    /// </summary>
     public static IssueNumbersCommand ToIssueCommand(string name, Issue? issue, string key) =>
         new(name, ParseDate(issue?.Date) ?? default, ToCount(issue?.Count ?? 0), NullIfEmpty(key));
 

@@ -15,10 +15,15 @@ namespace Ordo.Server.Operations;
 internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> stream, OperationCall call)
 #pragma warning restore CA1001
 {
-    /// <summary>A session cannot have more pending requests than this.</summary>
+    /// <summary>
+    /// The most requests in one frame. It equals the number of requests that a client session may have pending.
+    /// </summary>
     public const int MaxItemsPerRequestFrame = SessionRequestId.RequestWindowSize;
 
-    /// <summary>Enough for the longest message, or for a full frame with the longest names and keys.</summary>
+    /// <summary>
+    /// The size limit of a request frame. It is large enough for the longest topic message, or for a full frame of
+    /// requests with the longest names and idempotency keys.
+    /// </summary>
     public const int MaxRequestFrameBytes = CommandCodec.MaxCommandBytes;
 
     /// <summary>The stream stops reading while this many items are waiting for their reply to be sent.</summary>
@@ -98,7 +103,7 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
                 if (denial is not null && !hasCaughtUp)
                 {
                     denial = await caller.CheckPermissionCatchingUpIfDeniedAsync(permission, name);
-                    hasCaughtUp = true; // Once is enough for all items that were sent together.
+                    hasCaughtUp = true; // Refresh the user list only once for all items of a frame.
                 }
 
                 SubmitItem(frame, item, command, denial ?? Validate(item));
@@ -147,7 +152,8 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
         {
             if (_hasStoppedAcceptingRequests)
             {
-                // An ignored item gets no reply that would free its slot, so the receiver could otherwise wait forever.
+                // The item is ignored, so release its semaphore slot here. A slot is normally released when the reply
+                // is sent, and leaked slots could block the receive loop forever.
                 _outstandingItemSemaphore.Release();
                 return;
             }
@@ -233,7 +239,7 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
                     && _currentReplyFrame.Items.Count == 0;
             }
 
-            // The in-process client owns the frame as soon as it is written.
+            // Count the items before writing. An in-process client receives this same object and may change it.
             var itemCount = frame.Items.Count;
             if (itemCount > 0)
             {

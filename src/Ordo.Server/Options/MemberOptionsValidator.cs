@@ -126,7 +126,8 @@ internal sealed class MemberOptionsValidator(SettingScope scope, SettingErrorFor
         };
 
     /// <summary>
-    /// Without TLS, the password would cross the network in clear text, and certificates would silently be ignored.
+    /// Returns an error if a password or certificate is configured for a remote etcd whose address does not use TLS.
+    /// The password would cross the network in clear text, and certificates would silently be ignored.
     /// </summary>
     private string? CheckEtcdUsesTls(OrdoMemberOptions options)
     {

@@ -61,9 +61,9 @@ public sealed record OrdoMemberOptions : MemberSettings
     /// Whether an empty data directory may bootstrap a new cluster (<c>bootstrap</c>). The default is true.
     /// </summary>
     /// <remarks>
-    /// Set it to false in production after the first start. A member that has lost its data directory does not
-    /// bootstrap while it can find its cluster. If that cluster is unreachable, or was this member alone, the member
-    /// starts a new cluster that issues the same numbers again.
+    /// Set this option to false in production after the first start. While it is true, a member that has lost its data
+    /// directory can start a new cluster, which issues the same numbers again. That can happen if the member cannot
+    /// reach its old cluster, or if it was the only member.
     /// </remarks>
     [Setting("bootstrap")]
     public bool Bootstrap { get; set; } = true;

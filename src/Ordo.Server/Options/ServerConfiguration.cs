@@ -32,7 +32,8 @@ internal sealed class ServerConfiguration
         binder.RejectUnknownKeys(root.AsEnumerable().Select(pair => pair.Key).Where(IsSetInFileOrOnCommandLine));
         _boundOptions = binder.Bind(root);
 
-        // Some commands need only the member list and choose no member, so the other rules wait for ToOptions.
+        // Validate only the member list here, because some CLI commands read the list without selecting a member to
+        // run. ToOptions validates the remaining rules.
         _validator = new MemberOptionsValidator(SettingScope.Standalone, errors);
         if (_validator.CheckMemberList(_boundOptions.Members) is { } error)
         {
@@ -147,7 +148,10 @@ internal sealed class ServerConfiguration
         }
     }
 
-    /// <summary>Unknown environment variables are not errors, because other programs use <c>ORDO_…</c> too.</summary>
+    /// <summary>
+    /// Selects the keys that must be known settings. Keys that come only from environment variables are exempt, because
+    /// other programs also use variables that start with <c>ORDO_</c>.
+    /// </summary>
     private bool IsSetInFileOrOnCommandLine(string key) =>
         _root.Providers.Any(provider =>
             provider is not EnvironmentVariablesConfigurationProvider && provider.TryGet(key, out _)

@@ -58,8 +58,9 @@ internal sealed class EtcdServerListAttribute()
     );
 
 /// <summary>
-/// Rejects a prefix that could lie in a key range that another cluster reads or deletes as a whole. Any other nesting
-/// of prefixes is harmless.
+/// Rejects an etcd prefix that contains a reserved segment such as <c>/log/</c>. For example, a cluster with the prefix
+/// <c>a/</c> would treat all keys of a cluster with the prefix <c>a/log/</c> as its own log. Other nested prefixes are
+/// harmless.
 /// </summary>
 internal sealed class EtcdKeyPrefixAttribute()
     : TextRuleAttribute($"a string that ends with /, without {string.Join(", ", KeyRanges)}", text =>

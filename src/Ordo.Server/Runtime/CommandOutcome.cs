@@ -5,12 +5,15 @@ namespace Ordo.Server.Runtime;
 
 /// <summary>The result of a command, or why it has none.</summary>
 /// <param name="Position">
-/// The position that <see cref="ICommandCallback.OnCompleted"/> reported, or 0 for a failure.
+/// The command's place in the order of all applied commands, as reported to <see cref="ICommandCallback.OnCompleted"/>,
+/// or 0 for a failure.
 /// </param>
 internal readonly record struct CommandOutcome(CommandResult Result, Failure? Failure, ulong Position = 0);
 
 /// <summary>The value of a read, or why it has none.</summary>
-/// <param name="Position">The position of the state that was read, or 0 for a failure.</param>
+/// <param name="Position">
+/// How far the state had advanced in the order of applied commands when it was read, or 0 for a failure.
+/// </param>
 internal readonly record struct ReadOutcome<T>(T? Value, Failure? Failure, ulong Position = 0);
 
 /// <summary>Turns a command's callbacks into a task that an operation can await.</summary>

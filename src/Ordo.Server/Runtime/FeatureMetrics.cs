@@ -3,7 +3,10 @@ using Ordo.StateMachine;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>The sizes of the features' state, and counters that follow their events.</summary>
+/// <summary>
+/// The metrics about sequences, registers, topics and quotas: how much is stored now, and how many IDs and messages
+/// have been added.
+/// </summary>
 /// <remarks>The event loop writes the values, and listeners of the meter read them on any thread.</remarks>
 internal sealed class FeatureMetrics : IStateListener
 {
@@ -29,10 +32,16 @@ internal sealed class FeatureMetrics : IStateListener
     /// <summary>The used percentage of the cluster quota that is closest to its limit.</summary>
     public long HighestQuotaUsedPercent => Volatile.Read(ref _highestQuotaUsedPercent);
 
-    /// <summary>The IDs that the whole cluster has issued, as far as this process has applied the commands.</summary>
+    /// <summary>
+    /// The number of IDs that were issued through any member. It counts only the log entries that this process has
+    /// applied since it started.
+    /// </summary>
     public long IssuedIdCount => Volatile.Read(ref _issuedIdCount);
 
-    /// <summary>The messages of the whole cluster, as far as this process has applied the commands.</summary>
+    /// <summary>
+    /// The number of messages that were published through any member. It counts only the log entries that this process
+    /// has applied since it started.
+    /// </summary>
     public long PublishedMessageCount => Volatile.Read(ref _publishedMessageCount);
 
     public void RecordSizes(IStateView state)

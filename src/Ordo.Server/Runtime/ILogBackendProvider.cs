@@ -26,10 +26,13 @@ internal interface ILogBackendDriver : IAsyncDisposable
     void Execute(MemberEffects effects);
 }
 
-/// <summary>What a driver may use of the member that it serves.</summary>
+/// <summary>The parts of a member that the driver of its log backend may use.</summary>
 /// <param name="Options">The settings of the member.</param>
-/// <param name="LocalHandshake">How the member introduces itself to others.</param>
-/// <param name="RecoveredState">What the member found on its disk. Read its state only while the driver starts.</param>
+/// <param name="LocalHandshake">The handshake message that identifies this member to other members.</param>
+/// <param name="RecoveredState">
+/// The data that the member loaded from disk. Read the state machine in it only while the driver starts, because the
+/// event loop changes that state afterward.
+/// </param>
 /// <param name="StorageThread">Writes the member's write-ahead log.</param>
 /// <param name="PeerLinks">Sends messages to other members.</param>
 /// <param name="ReadSnapshot">Reads the member's newest snapshot.</param>

@@ -54,7 +54,10 @@ internal sealed partial class MemberEventLog(MemberHostOptions options, ILogger 
         return true;
     }
 
-    /// <summary>A member that replays its log does not warn, because the usage that it sees is outdated.</summary>
+    /// <summary>
+    /// Warns about quotas that are almost used up. A member that is still replaying its log does not warn, because the
+    /// usage that it sees is outdated.
+    /// </summary>
     private void LogQuotaWarnings(Member member)
     {
         if (!member.IsCaughtUp)

@@ -5,7 +5,8 @@ using Ordo.Replication;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// The only code that calls a <see cref="Member"/>. It feeds it inputs and time, and starts its effects.
+/// The only code that calls a <see cref="Member"/>. In each step, the loop passes queued inputs and the current time to
+/// the member, and then starts the I/O that the member requests.
 /// </summary>
 internal sealed class MemberEventLoop(
     Member member,
@@ -16,7 +17,10 @@ internal sealed class MemberEventLoop(
     MemberServices services
 )
 {
-    /// <summary>Limits the length of a step, so that a completed flush never waits long.</summary>
+    /// <summary>
+    /// The most inputs that one step handles. Short steps let the member react quickly to new inputs, such as the
+    /// completion of a log flush.
+    /// </summary>
     private const int MaxInputsPerStep = 4096;
 
     private readonly List<MemberInput> _stepInputs = new(MaxInputsPerStep);
@@ -66,7 +70,8 @@ internal sealed class MemberEventLoop(
         member.Stop(midStep: _isInStep).InvokeCallbacks(member.State, _listeners);
         _waitingReads.FailAll(new Failure(FailureKind.Unavailable, Member.StoppingMessage));
 
-        // If a step threw, the member has just answered the inputs that it had processed.
+        // If a step threw, member.Stop above has answered the inputs that the step had already processed. Skip those
+        // inputs, so that no request is answered twice.
         foreach (var input in _stepInputs.Skip(_isInStep ? member.ProcessedInputCount : 0))
         {
             input.Reject(rejection);
@@ -82,11 +87,12 @@ internal sealed class MemberEventLoop(
         _progress.OnStepBegun(member);
         _metrics.RecordEventLoopStep(_stepInputs.Count);
 
-        // The disk and the network work while the member applies the committed entries.
+        // Start the disk writes and network sends first, so that they run while EndStep applies committed entries.
         backendDriver.Execute(effects);
         member.EndStep();
 
-        // Whatever a response shows must already be visible in the users and the metrics.
+        // Update the user list and the metrics before sending responses. A client that has received a response must see
+        // its change in later permission checks and in the metrics.
         _progress.OnStepEnded(member);
         supervisor.Milestones.OnStepEnded(_progress);
         PublishMetrics();
@@ -144,7 +150,11 @@ internal sealed class MemberEventLoop(
         _stepInputs.Add(input);
     }
 
-    /// <summary>A reader that waits at an isolated member would miss changes that other members already have.</summary>
+    /// <summary>
+    /// Fails the reads that wait for new messages if this member has been unable to receive log entries for two
+    /// election timeouts. Their clients would otherwise keep waiting here while other members already have the
+    /// messages.
+    /// </summary>
     private void FailWaitingReadsIfIsolated(Instant now)
     {
         _lastNotIsolatedAt = member.IsCutOffFromUpdates ? Instant.Min(_lastNotIsolatedAt, now) : now;
@@ -175,7 +185,10 @@ internal sealed class MemberEventLoop(
         }
     }
 
-    /// <summary>The timer is only ever moved to an earlier instant, because an extra step is harmless.</summary>
+    /// <summary>
+    /// Makes the timer wake the loop no later than the given time. A timer that is due earlier is left unchanged,
+    /// because an extra step is harmless.
+    /// </summary>
     private void ScheduleWakeUp(Timer timer, Instant dueAt, Instant now)
     {
         if (dueAt < _timerDueAt)

@@ -8,7 +8,10 @@ using Ordo.Storage;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>A member on a real machine, as the front ends see it. All methods can be called from any thread.</summary>
+/// <summary>
+/// Runs a member, and is the entry point for the REST, gRPC and in-process APIs. All methods can be called from any
+/// thread.
+/// </summary>
 /// <remarks>
 /// This class only assembles the runtime and forwards to it. <see cref="MemberLifecycle"/> and <see cref="Member"/>
 /// make the decisions, and <see cref="MemberSupervisor"/> and <see cref="MemberEventLoop"/> drive them.
@@ -246,7 +249,7 @@ internal sealed class MemberHost : IAsyncDisposable
         _gateway.Submit(probe.CreateInput());
         var (reason, hasTimedOut) = await result.Task;
 
-        // A missing quorum is often caused by a rejected peer.
+        // After a timeout, also say why a peer's handshake was rejected. That is often why the quorum is missing.
         return hasTimedOut ? $"{reason} {PeerRejectionReason}".TrimEnd() : reason;
     }
 
@@ -270,7 +273,8 @@ internal sealed class MemberHost : IAsyncDisposable
 
     /// <summary>Hands leadership to a member, or to the best candidate if none is named.</summary>
     /// <returns>
-    /// The leader afterward, which is this member if none took over in time. Null if it did not lead.
+    /// The ID of the leader afterward, which is this member's ID if no other member took over in time. Null if this
+    /// member was not the leader when the method was called.
     /// </returns>
     public Task<int?> TransferLeaderAsync(int? to) => _membershipRequests.TransferLeaderAsync(to);
 
@@ -300,7 +304,8 @@ internal sealed class MemberHost : IAsyncDisposable
     {
         await StopAsync();
 
-        // A hung disk keeps its thread, and with it the lock on the directory, until it answers or the process ends.
+        // Do not wait for the directory to be unlocked if a disk operation hangs. The directory then stays locked until
+        // that operation returns or the process ends.
         var release = ReleaseDirectoryAsync();
         if (!_supervisor.IsDirectoryInUse)
         {

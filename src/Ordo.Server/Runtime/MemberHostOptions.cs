@@ -55,7 +55,8 @@ internal sealed record MemberHostOptions : MemberSettings
 
     public LifecycleOptions CreateLifecycleOptions()
     {
-        // No cluster can list a member that has no peer port, so such a member has nothing to discover.
+        // A new member normally waits to be contacted by an existing cluster before it bootstraps. No cluster can
+        // contact a member without a peer port, so such a member skips that discovery period.
         var hasPeerPort = Members.First(member => member.Id == SelfId).PeerEndPoint.Port != 0;
         return new LifecycleOptions
         {

@@ -4,7 +4,7 @@ using Ordo.Replication;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>The bounded queue through which every thread hands inputs to one run of a member.</summary>
+/// <summary>The bounded queue through which all threads pass inputs to a member's event loop.</summary>
 internal sealed class MemberInbox(int maxPendingRequests)
 {
     /// <summary>
@@ -44,7 +44,8 @@ internal sealed class MemberInbox(int maxPendingRequests)
         _channel.Reader.WaitToReadAsync(cancellationToken);
 
     /// <summary>
-    /// Closes the inbox and rejects what it contains. No input can be queued afterward and stay unanswered.
+    /// Closes the inbox and rejects the queued inputs. Closing comes first, so that no request can be added later and
+    /// then wait forever for a response.
     /// </summary>
     public void Close(in Failure failure)
     {
@@ -63,7 +64,7 @@ internal sealed class MemberInbox(int maxPendingRequests)
         }
         catch (ChannelClosedException)
         {
-            // The member has stopped.
+            // The member has stopped and closed its inbox, so the input is no longer needed and is dropped.
         }
     }
 }

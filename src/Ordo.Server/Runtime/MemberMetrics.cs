@@ -97,8 +97,8 @@ internal sealed class MemberMetrics : IDisposable
     public Meter Meter { get; }
 
     /// <summary>
-    /// When the event loop began to send the responses of its latest step. It is the end time of all those requests, so
-    /// the clock is read only once.
+    /// The time at which the event loop began to send the responses of its latest step. All requests of that step use
+    /// it as their end time, which avoids reading the clock for each request.
     /// </summary>
     internal Instant StepResponsesStartedAt { get; set; }
 
@@ -236,10 +236,16 @@ internal sealed class MemberMetrics : IDisposable
         AddCounter("ordo.leader.changes", "Leader changes that this member has seen since it started.", stats =>
             stats.LeaderChangeCount
         );
-        AddGauge("ordo.last_index", "The last entry of the log.", stats => stats.LastLogIndex);
-        AddGauge("ordo.flushed_index", "The last entry flushed here.", stats => stats.FlushedIndex);
-        AddGauge("ordo.commit_index", "The last entry known to be committed.", stats => stats.CommitIndex);
-        AddGauge("ordo.applied_index", "The last entry applied here.", stats => stats.AppliedIndex);
+        AddGauge("ordo.last_index", "The index of the last entry in this member's log.", stats => stats.LastLogIndex);
+        AddGauge("ordo.flushed_index", "The index of the last log entry that this member has flushed.", stats =>
+            stats.FlushedIndex
+        );
+        AddGauge("ordo.commit_index", "The index of the last log entry known to be committed.", stats =>
+            stats.CommitIndex
+        );
+        AddGauge("ordo.applied_index", "The index of the last log entry that this member has applied.", stats =>
+            stats.AppliedIndex
+        );
         AddLabeledGauge(
             "ordo.lag.entries",
             "Committed entries that a peer has not applied, according to its last status.",
@@ -269,12 +275,14 @@ internal sealed class MemberMetrics : IDisposable
             "The used percentage of the cluster quota that is closest to its limit.",
             _ => Features.HighestQuotaUsedPercent
         );
-        AddCounter("ordo.ids", "IDs issued cluster-wide by the commands that this process has applied.", _ =>
-            Features.IssuedIdCount
+        AddCounter(
+            "ordo.ids",
+            "The number of IDs issued through any member, counted as this member applies the log.",
+            _ => Features.IssuedIdCount
         );
         AddCounter(
             "ordo.messages",
-            "Messages published cluster-wide by the commands that this process has applied.",
+            "The number of messages published through any member, counted as this member applies the log.",
             _ => Features.PublishedMessageCount
         );
         AddGauge("ordo.pending_commands", "Client commands that are pending at this member.", stats =>
@@ -302,7 +310,7 @@ internal sealed class MemberMetrics : IDisposable
             "ordo.flush.max",
             () => Interlocked.Read(ref _flushMaxMicroseconds) / MicrosecondsPerSecond,
             "s",
-            "The longest flush."
+            "The duration of the longest log flush since the member started."
         );
         AddCounter("ordo.event_loop.steps", "Steps of the member's event loop.", () =>
             Interlocked.Read(ref _eventLoopStepCount)

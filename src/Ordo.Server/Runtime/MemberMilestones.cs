@@ -44,7 +44,7 @@ internal sealed class MemberMilestones
             _startupFinished.TrySetResult();
         }
 
-        // A member whose storage is closed recovers nothing more.
+        // In these phases the storage is closed, so no more users will be loaded. Stop requests from waiting for them.
         if (status is { HasFinishedStartup: true, Phase: MemberPhase.WaitingForCluster or MemberPhase.Stopped })
         {
             _usersRecovered.TrySetResult();
@@ -79,7 +79,10 @@ internal sealed class MemberMilestones
 
     private static TaskCompletionSource CreateSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>The message of an expected failure says everything. For any other, the stack trace is needed.</summary>
+    /// <summary>
+    /// Formats a failure for the operator. Expected exception types have a self-contained message. Any other exception
+    /// is shown with its stack trace.
+    /// </summary>
     private static string Describe(Exception failure) =>
         failure switch
         {

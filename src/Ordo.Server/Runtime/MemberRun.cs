@@ -5,7 +5,10 @@ using Ordo.Storage;
 namespace Ordo.Server.Runtime;
 
 /// <summary>Owns the storage, the threads and the inbox of a member, from recovery until it has stopped.</summary>
-/// <remarks>A process has a second run if its data directory is quarantined and the member then joins again.</remarks>
+/// <remarks>
+/// A process creates a second instance if the member's data is quarantined (moved aside as unusable) and the member
+/// then rejoins its cluster.
+/// </remarks>
 internal sealed class MemberRun(MemberSupervisor supervisor, MemberServices services) : IDisposable
 {
     private readonly CancellationTokenSource _stopSource = new();
@@ -15,7 +18,7 @@ internal sealed class MemberRun(MemberSupervisor supervisor, MemberServices serv
 
     public MemberInbox Inbox { get; } = new(services.Options.MaxPendingRequests);
 
-    /// <summary>Why requests fail that the member has not seen.</summary>
+    /// <summary>The failure that is returned for requests that are still queued when the member stops.</summary>
     private Failure Rejection =>
         new(FailureKind.Unavailable, supervisor.Lifecycle.Status.Rejection ?? Member.StoppingMessage);
 
@@ -123,7 +126,7 @@ internal sealed class MemberRun(MemberSupervisor supervisor, MemberServices serv
         }
         catch (OperationCanceledException) when (_stopSource.IsCancellationRequested)
         {
-            // The life cycle has ended this run.
+            // Stop was called, so the cancellation is expected and is not reported as a failure.
         }
 #pragma warning disable CA1031 // Any failure stops the member, and becomes its stop reason.
         catch (Exception failure)

@@ -3,7 +3,9 @@ using Ordo.Replication;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>What the classes of one member's runtime share for as long as its host exists.</summary>
+/// <summary>
+/// The objects that the runtime classes of one member share. They live as long as the <see cref="MemberHost"/>.
+/// </summary>
 internal sealed record MemberServices(
     MemberHostOptions Options,
     MemberDirectory Directory,

@@ -27,8 +27,9 @@ public record MemberSettings
     /// bootstrapping a new one (<c>cluster:discoveryMs</c>).
     /// </summary>
     /// <remarks>
-    /// 0 to 10 minutes. The default is 2 seconds, and a running cluster dials a missing member twice a second. A member
-    /// without a peer port does not wait, because no cluster can reach it.
+    /// 0 to 10 minutes. The default of 2 seconds allows for several connection attempts, because a running cluster
+    /// tries to connect to a missing member twice a second. A member without a peer port does not wait, because no
+    /// cluster can reach it.
     /// </remarks>
     [Setting("cluster:discoveryMs"), Milliseconds(0, 600_000)]
     public TimeSpan DiscoveryPeriod { get; set; } = TimeSpan.FromSeconds(2);
@@ -61,7 +62,10 @@ public record MemberSettings
     /// <summary>The value of <see cref="MemoryBytes"/>, with the default applied.</summary>
     public long EffectiveMemoryBytes => MemoryBytes > 0 ? MemoryBytes : GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 
-    /// <summary>The bytes of requests that may be in progress at once. Each is copied several times.</summary>
+    /// <summary>
+    /// The limit on the total size of requests in progress, in bytes. It is only a small fraction of the member's
+    /// memory, because each request is copied several times while it is processed.
+    /// </summary>
     public long MaxRequestBytes => Math.Max(EffectiveMemoryBytes / 32, 4 * 1024 * 1024);
 
     /// <summary>

@@ -6,7 +6,8 @@ using Ordo.Storage;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// Drives a <see cref="MemberLifecycle"/> in real time. It serializes its events and carries out its effects.
+/// Runs the <see cref="MemberLifecycle"/> state machine, which decides when a member starts and stops. The supervisor
+/// passes events to that state machine one at a time, and carries out the effects that it requests.
 /// </summary>
 /// <remarks>
 /// The life cycle writes to the disk while the lock is held. The event loop therefore takes the lock only when the
@@ -89,8 +90,9 @@ internal sealed class MemberSupervisor : IAsyncDisposable
 
     /// <summary>Stops the member and closes the peer connections. Call it only once.</summary>
     /// <remarks>
-    /// The life cycle cannot enforce its deadlines while one of its own writes hangs. This method then stops the event
-    /// loop and returns. The rest of the shutdown follows if the write ever ends.
+    /// If a disk write of <see cref="MemberLifecycle"/> hangs, it keeps the lock, and the shutdown timeouts cannot
+    /// fire. In that case, this method stops the event loop directly and returns. The remaining shutdown steps run in
+    /// the background if the write ever completes.
     /// </remarks>
     public async Task ShutDownAsync()
     {
@@ -134,7 +136,8 @@ internal sealed class MemberSupervisor : IAsyncDisposable
         Update(now => Lifecycle.OnShutdownProgress(progress, now));
 
     /// <summary>
-    /// Reports a new configuration from another thread, because the life cycle writes it to the disk.
+    /// Reports a new cluster configuration to <see cref="MemberLifecycle"/>, which writes it to disk. This runs on the
+    /// thread pool, so that the write does not block the event loop.
     /// </summary>
     public void OnConfigurationApplied(ClusterConfiguration configuration) =>
         _ = Task.Run(() => UpdateOrFail(now => Lifecycle.OnConfigurationApplied(configuration, now)));
@@ -231,7 +234,8 @@ internal sealed class MemberSupervisor : IAsyncDisposable
         {
             LifecycleEvent.Joined => LogLevel.Information,
 
-            // With --bootstrap, an operator has asked for a new cluster. An embedded member creates one by default.
+            // A standalone member creates a cluster only if an operator passed --bootstrap, so that is not a warning.
+            // An embedded member does so by default, which could hide a lost data directory, so it logs a warning.
             LifecycleEvent.ClusterCreated when !_services.Options.IsEmbedded => LogLevel.Information,
             LifecycleEvent.ClusterCreated
             or LifecycleEvent.NotBootstrapped

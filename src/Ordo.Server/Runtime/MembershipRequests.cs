@@ -14,7 +14,9 @@ internal sealed class MembershipRequests(
     TimeProvider time
 )
 {
-    /// <summary>An election takes a few of these intervals.</summary>
+    /// <summary>
+    /// How often a leadership transfer checks for the new leader. The election usually takes a few of these intervals.
+    /// </summary>
     private static readonly TimeSpan LeaderPollInterval = TimeSpan.FromMilliseconds(10);
 
     /// <inheritdoc cref="MemberHost.TransferLeaderAsync"/>
@@ -25,7 +27,8 @@ internal sealed class MembershipRequests(
             return null;
         }
 
-        // Callers know only a member's number, but Raft identifies a replaced member by its generation too.
+        // Look up the full member ID, because callers pass only the member's number. The full ID also has a generation,
+        // which changes when the member's data directory is replaced.
         var target = to is { } number ? info.Configuration[number]?.Id ?? new MemberId(number) : MemberId.None;
         gateway.Post(new TransferLeadershipInput(target));
         var canChange = to != options.SelfId && peers.Links.Count > 0;

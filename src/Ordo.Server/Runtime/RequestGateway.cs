@@ -14,13 +14,14 @@ internal sealed class RequestGateway(MemberSupervisor supervisor, MemberMetrics 
     {
         if (supervisor.Milestones.Stopped.IsCompleted)
         {
-            return Member.StoppingMessage; // The status is out of date if a hung disk blocks the life cycle.
+            // This is checked first, because a hung disk write can keep the status below from being updated.
+            return Member.StoppingMessage;
         }
 
         var status = _lifecycle.Status;
         if (status is { Phase: < MemberPhase.Draining, BootstrapState: BootstrapState.Bootstrapping })
         {
-            // A bootstrap that does not complete is often caused by a rejected peer.
+            // Also say why a peer's handshake was rejected, because that is often what blocks the bootstrap.
             return $"{status.Rejection} {supervisor.Peers.RejectionReason}".TrimEnd();
         }
 

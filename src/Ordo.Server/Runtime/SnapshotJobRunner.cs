@@ -48,7 +48,8 @@ internal sealed partial class SnapshotJobRunner(
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // Recovery ignores an incomplete snapshot.
+            // The member is stopping. Abandoning the job is safe, because the next start ignores an incomplete
+            // snapshot.
         }
 #pragma warning disable CA1031 // Any failure of a snapshot job stops the member.
         catch (Exception failure)

@@ -13,7 +13,10 @@ internal sealed class MemberTraceTimings
     /// <summary>The source of every member's spans.</summary>
     public static readonly ActivitySource ActivitySource = new(MemberMetrics.MeterName);
 
-    /// <summary>A command usually spans one or two flushes. The trace of a slow command may omit older ones.</summary>
+    /// <summary>
+    /// The number of log flushes that are remembered for traces. A command usually completes within one or two flushes.
+    /// The trace of a very slow command may lack its earliest flushes.
+    /// </summary>
     private const int MaxRecentFlushes = 16;
 
     private readonly Lock _lock = new();

@@ -5,8 +5,8 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// Reads that have found nothing yet. Each runs again after an event with its <see cref="StateEvent.WaitKey"/>. Only
-/// the event loop uses this class.
+/// Holds reads that wait for data, such as a read at the end of a topic. A read runs again when an event occurs whose
+/// <see cref="StateEvent.WaitKey"/> is the name that the read waits for. Only the event loop uses this class.
 /// </summary>
 internal sealed class WaitingReads : IStateListener
 {
@@ -68,7 +68,10 @@ internal sealed class WaitingReads : IStateListener
         _readsByWaitKey.Clear();
     }
 
-    /// <summary>A read may wait for an event that never comes, so its key would never be removed.</summary>
+    /// <summary>
+    /// Removes the keys whose reads have all been canceled or completed. Normally an event removes its key, so a key
+    /// for which no event ever occurs would leak.
+    /// </summary>
     private void RemoveAbandonedReads()
     {
         foreach (var (name, reads) in _readsByWaitKey)

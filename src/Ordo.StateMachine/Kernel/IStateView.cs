@@ -13,12 +13,15 @@ public interface IStateView
     /// </summary>
     ulong Position { get; }
 
-    /// <summary>The highest cluster time that has been applied, in Unix milliseconds.</summary>
+    /// <summary>
+    /// The highest cluster time that has been applied, in Unix milliseconds. Cluster time is the clock that the leader
+    /// writes into commands, so that keys and sessions expire identically on all members.
+    /// </summary>
     long ClusterTimeMs { get; }
 
     StateHash Hash { get; }
 
-    /// <summary>The feature level that the cluster has reached.</summary>
+    /// <summary>The version of the command set that the cluster has enabled. See <see cref="FeatureLevel"/>.</summary>
     int ClusterFeatureLevel { get; }
 
     /// <summary>The number of idempotency keys, including expired ones that have not been removed yet.</summary>
@@ -30,7 +33,7 @@ public interface IStateView
 
     ISessionsView Sessions { get; }
 
-    /// <summary>Returns the view that a module has registered.</summary>
+    /// <summary>Returns the read-only interface that a module has registered for its part of the state.</summary>
     /// <exception cref="System.InvalidOperationException">No module has registered this view.</exception>
     TView GetView<TView>()
         where TView : class;

@@ -16,8 +16,10 @@ namespace Ordo.StateMachine;
 public sealed class OrdoState : IStateView
 {
     /// <summary>
-    /// How far the position of a restored cluster advances for each second since 1970. This is more than a cluster can
-    /// apply. Positions stay below 2⁵³, which JavaScript represents exactly, until about the year 2240.
+    /// The factor that converts the time of a restore, in Unix seconds, into the restored cluster's initial
+    /// <see cref="Position"/> (its command counter). No cluster applies this many commands per second, so the new
+    /// cluster does not reuse a position of the old cluster. Positions stay below 2⁵³, which JavaScript represents
+    /// exactly, until about the year 2240.
     /// </summary>
     private const int RestoredPositionsPerSecond = 1 << 20;
 
@@ -110,7 +112,9 @@ public sealed class OrdoState : IStateView
         return new ApplyResult(ApplyOutcome.Applied, origin, result, Position);
     }
 
-    /// <summary>Applies a change of the cluster configuration. It takes one position, as a command does.</summary>
+    /// <summary>
+    /// Applies a change of the cluster configuration. Like a command, the change increments <see cref="Position"/>.
+    /// </summary>
     public void ApplyClusterConfiguration(ReadOnlySpan<byte> configuration)
     {
         _core.SetClusterConfiguration(configuration);
@@ -123,7 +127,8 @@ public sealed class OrdoState : IStateView
     /// <param name="wallClockMs">The time of the restore, in Unix milliseconds.</param>
     public CommandResult ApplyDuringRestore(Command command, long wallClockMs)
     {
-        // The encoding requires an origin, but it is not recorded.
+        // An encoded command must name the member that submitted it. Use a placeholder, which is not stored in the
+        // state.
         var origin = new Origin(new MemberId(1), Incarnation: 1, CommandNumber: 1);
         var writer = new ByteWriter();
         CommandCodec.Encode(writer, origin, ClusterTimeMs, sessionRequestId: null, command, wallClockMs);
@@ -132,8 +137,9 @@ public sealed class OrdoState : IStateView
 
     /// <summary>Turns the state of a backup into the initial state of a new cluster.</summary>
     /// <remarks>
-    /// The position jumps far ahead of any that the old cluster can have reached since the backup. Each module decides
-    /// in <see cref="StateModule.OnRestore"/> what else must change.
+    /// The command counter <see cref="Position"/> jumps beyond any value that the old cluster can have reached, so IDs
+    /// that are derived from it do not repeat. Each module decides in <see cref="StateModule.OnRestore"/> what else
+    /// must change.
     /// </remarks>
     /// <param name="configuration">The encoded configuration of the new cluster.</param>
     /// <param name="nowMs">
@@ -197,7 +203,10 @@ public sealed class OrdoState : IStateView
         return found.HasValue;
     }
 
-    /// <summary>Returns the incarnation and number of a member's last applied command, or zeros.</summary>
+    /// <summary>
+    /// Returns the process start ID (incarnation) and the number of a member's last applied command. Both are 0 if the
+    /// member has no applied command.
+    /// </summary>
     public (ulong Incarnation, ulong Number) GetLastAppliedCommandId(MemberId member)
     {
         var row = _core.Origins.GetLastApplied(member);
@@ -288,7 +297,10 @@ public sealed class OrdoState : IStateView
         return StoredResponse.ComputeRequestDigest(_scratch.WrittenSpan);
     }
 
-    /// <summary>Takes the next position, and extends the hash chain with the result and the new content.</summary>
+    /// <summary>
+    /// Increments the count of applied commands, and adds the result and the new content hash to the running hash that
+    /// members compare.
+    /// </summary>
     private void AdvancePosition(long clusterTimeMs, in CommandResult result)
     {
         _scratch.Clear();
@@ -299,7 +311,7 @@ public sealed class OrdoState : IStateView
     }
 }
 
-/// <summary>What members compare to check that their states at the same position are equal.</summary>
+/// <summary>The hashes that members compare to check that their states are equal after the same commands.</summary>
 /// <param name="ContentHash">The sum of the hashes of all records.</param>
 /// <param name="ResultChainHash">The hash chain over all results so far.</param>
 public readonly record struct StateHash(ulong ContentHash, ulong ResultChainHash)

@@ -9,10 +9,16 @@ public abstract record StateEvent
 {
     private protected StateEvent() { }
 
-    /// <summary>The position of the command that made the change. One command can yield several events.</summary>
+    /// <summary>
+    /// The sequence number, among all applied commands, of the command that made the change. All events of one command
+    /// have the same number.
+    /// </summary>
     public ulong Position { get; internal set; }
 
-    /// <summary>The name under which reads wait for this change, or null if no read waits for it.</summary>
+    /// <summary>
+    /// The key, such as a topic name, that selects the waiting reads to wake up for this event. Null if reads never
+    /// wait for this kind of event.
+    /// </summary>
     public virtual string? WaitKey => null;
 }
 

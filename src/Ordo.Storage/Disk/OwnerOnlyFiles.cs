@@ -65,7 +65,8 @@ public static class OwnerOnlyFiles
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
             {
-                // Another user owns the file, or the file system has no modes. The member can run in both cases.
+                // Ignore the failure. Either another user owns the file, or the file system does not support
+                // permissions. The member can run in both cases.
             }
         }
     }

@@ -76,7 +76,8 @@ public static class AtomicFile
 }
 
 /// <summary>
-/// The names of files that are still being written. One that is found at start was never finished and is removed.
+/// Creates the temporary names of files that are still being written. A temporary file that is found at startup is left
+/// over from an interrupted write, and is removed.
 /// </summary>
 internal static class TemporaryFileName
 {

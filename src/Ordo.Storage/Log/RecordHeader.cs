@@ -7,8 +7,9 @@ namespace Ordo.Storage;
 /// The header of a log record. It is valid only at the offset and in the segment where it was written.
 /// </summary>
 /// <remarks>
-/// The checksum covers the cluster, member, segment generation and offset. Stale records in a recycled file and payload
-/// bytes therefore cannot be mistaken for a header. A valid header proves that all earlier records were flushed.
+/// The checksum includes the cluster, member, segment number and offset. Neither a stale record in a recycled file nor
+/// the bytes of a payload can therefore be mistaken for a header. A record is written only after the previous record is
+/// flushed, so a valid header proves that all earlier records were flushed.
 /// </remarks>
 /// <param name="RecordNumber">The consecutive record number, starting at 1.</param>
 /// <param name="LastFlushedRecordNumber">The number of the newest record that was flushed before this one was written.</param>

@@ -27,7 +27,10 @@ internal readonly record struct SegmentHeader(
     private const int ChecksumOffset = IdentityOffset + StorageIdentity.Size;
     private const int GenerationOffset = ChecksumOffset + 4;
 
-    /// <summary>The seed for record header checksums, derived from the cluster, member and generation.</summary>
+    /// <summary>
+    /// The seed for record header checksums. It is derived from the cluster, member and segment number, so that old
+    /// records in a recycled file fail their checksum.
+    /// </summary>
     public uint RecordChecksumSeed
     {
         get

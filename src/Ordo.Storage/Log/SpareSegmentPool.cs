@@ -2,8 +2,9 @@ namespace Ordo.Storage;
 
 /// <summary>A pool of preallocated files for future log segments.</summary>
 /// <remarks>
-/// New files are filled with zeros, because flushes are faster in space that was already written. Released segments are
-/// reused without erasing, because their old records fail the checksum in a new generation.
+/// New files are filled with zeros, because flushes are faster in space that was already written. Segments that the log
+/// no longer needs are reused without erasing. Their old records become invalid, because the record checksum includes
+/// the new segment number.
 /// </remarks>
 internal sealed class SpareSegmentPool : IDisposable
 {
@@ -83,8 +84,8 @@ internal sealed class SpareSegmentPool : IDisposable
     }
 
     /// <summary>
-    /// Adds a released segment to the pool, or deletes it if it is unusable or the pool is full. The change is durable
-    /// on return.
+    /// Adds a segment that the log no longer needs to the pool. The segment is deleted instead if it is unusable or the
+    /// pool is full. The change is durable on return.
     /// </summary>
     public void RecycleOrDeleteSegment(string segment, long segmentBytes, bool isIntact)
     {

@@ -16,8 +16,8 @@ public sealed record WalOptions
     public const int MaxSegmentBytes = 1024 * 1024 * 1024;
 
     /// <summary>
-    /// The maximum number of released segments kept for reuse. It covers the log growth between two snapshots when
-    /// topics are large.
+    /// The maximum number of obsolete segment files that are kept for reuse. This many segments hold the log that is
+    /// written between two snapshots, even when topics are large.
     /// </summary>
     /// <remarks>Reuse avoids filling a new file with zeros. The pool grows this large only if the log did.</remarks>
     public const int MaxSpareSegments = 32;

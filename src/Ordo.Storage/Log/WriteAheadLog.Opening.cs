@@ -12,12 +12,12 @@ public sealed partial class WriteAheadLog
     }
 
     /// <summary>
-    /// Opens or creates the log, and calls <paramref name="onRecord"/> with the number, segment generation and payload
-    /// of each nonempty record.
+    /// Opens or creates the log, and calls <paramref name="onRecord"/> with the record number, segment number and
+    /// payload of each nonempty record.
     /// </summary>
     /// <remarks>
     /// A payload is valid only during the callback. All reported records are durable when this method returns. They may
-    /// include records that were released shortly before a crash.
+    /// include old records whose segment was being deleted or recycled at the time of a crash.
     /// </remarks>
     /// <exception cref="CorruptLogException">
     /// A flushed record is missing or damaged. The caller must discard the records that it has received.

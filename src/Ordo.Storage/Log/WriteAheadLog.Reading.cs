@@ -50,7 +50,8 @@ public sealed partial class WriteAheadLog
     private ulong GetFlushedEndRecordNumber(in SegmentHeader segment)
     {
         var flushed = FlushedRecordNumber;
-        // Read the record number before the active generation. A later number could belong to the next segment.
+        // The flushed record number must be read before the number of the active segment. In the opposite order, the
+        // writer could switch segments in between, and the record would belong to the next segment.
         Interlocked.MemoryBarrier();
         return segment.Generation == ActiveSegmentGeneration
             ? flushed + 1

@@ -216,8 +216,8 @@ public sealed partial class WriteAheadLog : IDisposable
     }
 
     /// <summary>
-    /// Releases the segments before a generation, except the one with the last record. A durable snapshot must cover
-    /// their records.
+    /// Recycles or deletes the segments whose number is below <paramref name="generation"/>, except the segment with
+    /// the last record. A durable snapshot must already include the entries in those segments.
     /// </summary>
     /// <remarks>A crash may bring back segments that were freed shortly before.</remarks>
     public void ReleaseSegmentsBefore(ulong generation)
@@ -336,7 +336,9 @@ public sealed partial class WriteAheadLog : IDisposable
     }
 }
 
-/// <summary>The number of a written record and the generation of the segment that contains it.</summary>
+/// <summary>
+/// The number of a written record, and the number (generation) of the segment file that contains the record.
+/// </summary>
 public readonly record struct WalPosition(ulong RecordNumber, ulong SegmentGeneration);
 
 /// <summary>A write or flush of the log failed. The content on disk is unknown, so the member must stop.</summary>

@@ -112,7 +112,8 @@ public sealed class SnapshotWriter : IDisposable
         }
         catch (IOException)
         {
-            // The caller reports the original failure, and the next startup deletes the file.
+            // Ignore the failed cleanup, so that it does not hide the failure that the caller is reporting. The next
+            // startup deletes the temporary file.
         }
     }
 

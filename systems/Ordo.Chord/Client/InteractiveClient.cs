@@ -5,7 +5,10 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.Client;
 
-/// <summary>An interactive client for any registry or node that uses the classic protocol.</summary>
+/// <summary>
+/// An interactive client for any registry or node that uses the classic protocol (the gRPC API of non-Ordo Chord
+/// nodes).
+/// </summary>
 /// <remarks>
 /// Invalid commands, unreachable addresses and malformed responses do not end the session. Chord's docs/PROTOCOL.md
 /// lists the commands and their output.
@@ -16,7 +19,8 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(6);
 
     /// <summary>
-    /// Allows for the five seconds that a node spends on an operation, plus delays on a busy machine.
+    /// How long the client waits for a response. The timeout allows for the five seconds that a node may spend on an
+    /// operation, plus delays on a busy machine.
     /// </summary>
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(15);
 
@@ -61,7 +65,7 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
         output.Write(Prompt);
         output.Flush();
 
-        // The console reader does not support cancellation.
+        // The console reader does not support cancellation, so read on another thread and cancel only the wait.
         return await Task.Run(input.ReadLine, CancellationToken.None).WaitAsync(stop);
     }
 

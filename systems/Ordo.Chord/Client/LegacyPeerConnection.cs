@@ -15,7 +15,7 @@ internal sealed class LegacyPeerConnection : IDisposable
 
     public HostAndPort Address => Client.Address;
 
-    /// <summary>Whether it is a registry; otherwise it is a node.</summary>
+    /// <summary>True if the peer is a registry, or false if the peer is a node.</summary>
     public bool IsRegistry { get; }
 
     /// <summary>The node's ID, or null if the peer did not report one.</summary>
@@ -85,7 +85,8 @@ internal sealed class LegacyPeerConnection : IDisposable
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            // The node has not joined a ring yet.
+            // The call timed out, which happens while the node is still joining a ring. The connection is usable
+            // without the node's ID.
             return null;
         }
     }

@@ -281,8 +281,8 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
         }
         catch (RpcException)
         {
-            // The key was just removed, or its owner is a classic node, which cannot return values. The lookup path is
-            // still useful.
+            // The key was just removed, or its owner is a non-Ordo node, whose protocol cannot return values. Omit the
+            // preview instead of failing, because the lookup path is still useful.
             return null;
         }
     }
@@ -342,7 +342,8 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
         }
         catch (RpcException failure)
         {
-            // UNIMPLEMENTED comes from a live classic node. Any other status counts as no response.
+            // UNIMPLEMENTED means that the node is alive but is not an Ordo node, so it counts as a response. Any other
+            // status counts as no response.
             return new NodeProbeResult(node, failure.StatusCode == StatusCode.Unimplemented, Description: null);
         }
     }
@@ -381,7 +382,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
     }
 
     /// <summary>The result of querying one node.</summary>
-    /// <param name="HasResponded">Whether the expected node, or a classic node at its address, responded.</param>
-    /// <param name="Description">The node's state, or null for an unresponsive or classic node.</param>
+    /// <param name="HasResponded">Whether the expected node, or a non-Ordo node at its address, responded.</param>
+    /// <param name="Description">The node's state, or null for an unresponsive or non-Ordo node.</param>
     private sealed record NodeProbeResult(NodeRef Node, bool HasResponded, NodeDescription? Description);
 }

@@ -15,7 +15,10 @@ internal static class NodeAddressOption
     private const string EnvironmentVariableName = "ORDO_CHORD_NODE";
     private const string DefaultAddress = "127.0.0.1:7510";
 
-    /// <summary>A node tries a lookup for five seconds. The rest is for start-up on a busy machine.</summary>
+    /// <summary>
+    /// How long a command waits for the node's response. A node may spend five seconds on a lookup, and the remaining
+    /// time allows for a slow process start on a busy machine.
+    /// </summary>
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(15);
 
     public static Option<HostAndPort?> Create() =>

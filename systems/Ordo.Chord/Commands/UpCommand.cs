@@ -146,7 +146,10 @@ internal static class UpCommand
         }
     }
 
-    /// <summary>Makes the registry's slow first call here, because the nodes use shorter timeouts.</summary>
+    /// <summary>
+    /// Calls the registry once before any node starts. A new registry process is slow to answer its first call, and
+    /// this method waits longer for that answer than a node would.
+    /// </summary>
     private static async Task WarmUpRegistryAsync(string registry, CancellationToken stop)
     {
         _ = HostAndPort.TryParse(registry, out var address);

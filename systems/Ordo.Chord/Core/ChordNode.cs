@@ -107,10 +107,12 @@ internal sealed class ChordNode
     /// <summary>Why the last attempt to join failed, or null if none has.</summary>
     public string? JoinError { get; private set; }
 
-    /// <summary>Why this node left without handing its keys over, or null if it did not.</summary>
+    /// <summary>
+    /// The reason why this node left without handing its keys over, or null if no handover has failed.
+    /// </summary>
     public string? LeaveError => _leaveProtocol.HandoverError;
 
-    /// <summary>When <see cref="Tick"/> must be called next.</summary>
+    /// <summary>The time at which the host must next call <see cref="Tick"/>.</summary>
     public Instant NextTickAt
     {
         get
@@ -131,7 +133,10 @@ internal sealed class ChordNode
         EndStep();
     }
 
-    /// <summary>Takes a position in a precomputed ring. Experiments use this to avoid thousands of joins.</summary>
+    /// <summary>
+    /// Makes this node a member of a ring whose routing tables the caller has computed in advance. Experiments use this
+    /// method to avoid simulating thousands of joins.
+    /// </summary>
     /// <param name="predecessor">The predecessor, or null if this node is alone.</param>
     public void StartInPrecomputedRing(
         Instant now,
@@ -158,7 +163,9 @@ internal sealed class ChordNode
     /// <summary>Applies the registry's table. The first call makes this node a member of the ring.</summary>
     /// <param name="predecessor">The predecessor, or null if this node is alone.</param>
     /// <param name="others">All other nodes, in any order.</param>
-    /// <param name="legacyAddresses">The addresses that speak only the classic protocol.</param>
+    /// <param name="legacyAddresses">
+    /// The addresses that speak only the classic protocol (the gRPC API of non-Ordo Chord nodes).
+    /// </param>
     /// <param name="unreachable">Further registered nodes that have never responded.</param>
     public void ApplyRegistryTable(
         Instant now,
@@ -174,7 +181,8 @@ internal sealed class ChordNode
         var isFirst = _membership.State == NodeState.NotJoined;
         if (isFirst)
         {
-            // Counting this as a message keeps the node from taking over the ring before the others can respond.
+            // A node that has received no message for a while may conclude that it is alone and take over the whole
+            // ring. Count the first table as a received message, so that the other nodes have time to respond.
             _membership.State = NodeState.Member;
             _membership.OnMessageReceived();
             StartTimers();
@@ -190,7 +198,7 @@ internal sealed class ChordNode
         EndStep();
     }
 
-    /// <summary>Stores entries that a classic node handed over.</summary>
+    /// <summary>Stores entries that a non-Ordo node handed over.</summary>
     public void ImportLegacyEntries(Instant now, IReadOnlyList<StoreEntry> entries)
     {
         _context.Now = now;
@@ -202,7 +210,7 @@ internal sealed class ChordNode
         EndStep();
     }
 
-    /// <summary>Deletes an entry that was handed over to a classic node.</summary>
+    /// <summary>Deletes an entry that was handed over to a non-Ordo node.</summary>
     public void DeleteEntry(StoreEntry entry) => _store.Delete(entry);
 
     /// <summary>Starts a client's operation.</summary>
@@ -324,8 +332,9 @@ internal sealed class ChordNode
     }
 
     /// <summary>
-    /// Advances the time. After a pause, the node briefly ignores forwarded operations. They may have been queued
-    /// for so long that their origin has retried and completed them elsewhere.
+    /// Advances the node's time and detects whether the process was paused. After a pause, the node briefly ignores
+    /// operations that other nodes forward. Such an operation may have been queued for so long that the node that
+    /// started it has already retried and completed it elsewhere.
     /// </summary>
     private void AdvanceTimeAndHandleLongPause(Instant now)
     {
@@ -372,7 +381,8 @@ internal sealed class ChordNode
                 _replicator.HandleFetchRequest(from, fetch);
                 break;
             case FetchRangeRequest when _membership.IsHandingOver:
-                // The joining node tries again at the node that takes over this range.
+                // This node is handing its range to its successor, so it rejects the request. The joining node then
+                // repeats its join at the node that takes over the range.
                 _context.Send(from, new NotOnRingResponse(request.RequestId));
                 break;
             case FetchRangeRequest fetch:
@@ -432,8 +442,9 @@ internal sealed class ChordNode
     }
 
     /// <summary>
-    /// Clears the store after a very long time without a lease. The other nodes may have removed keys and discarded
-    /// the tombstones since then, so these entries could bring removed keys back.
+    /// Clears the store if this node's successor has not renewed its lease (the permission to serve its keys) for a
+    /// very long time. Meanwhile, the other nodes may have removed keys and discarded the tombstones. This node's old
+    /// entries could then bring the removed keys back.
     /// </summary>
     private void ClearStoreIfStale()
     {

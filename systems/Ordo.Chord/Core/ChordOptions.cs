@@ -14,7 +14,10 @@ internal sealed record ChordOptions(IdSpace IdSpace)
     /// <summary>The longest key, in bytes of UTF-8.</summary>
     public const int MaxKeyBytes = 64 * 1024;
 
-    /// <summary>How many concurrent joins a node tracks. A host has at most this many virtual nodes.</summary>
+    /// <summary>
+    /// The maximum number of joining nodes that a node tracks at once. The value equals the maximum number of virtual
+    /// nodes in one process, which all join at the same time.
+    /// </summary>
     public const int MaxConcurrentJoins = 256;
 
     public static bool IsKeyOrTextTooLong(string key, string? text) =>
@@ -36,7 +39,7 @@ internal sealed record ChordOptions(IdSpace IdSpace)
 
     public TimeSpan FixFingersInterval { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>How often an owner compares its keys with the copies that others hold.</summary>
+    /// <summary>How often a node compares the keys that it owns with the copies on its replicas.</summary>
     public TimeSpan ReplicaSyncInterval { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>

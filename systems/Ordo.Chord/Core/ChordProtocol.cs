@@ -34,10 +34,16 @@ internal sealed class ChordProtocol(
     KeyStore store
 )
 {
-    /// <summary>How many next hops a lookup step returns. The alternatives bypass failed nodes.</summary>
+    /// <summary>
+    /// The maximum number of next hops that a lookup step returns. If the best hop has failed, the lookup continues
+    /// with another hop from the list.
+    /// </summary>
     private const int MaxNextHops = 4;
 
-    /// <summary>How many lost addresses one call of <see cref="MergeRings"/> tries. Many of them are dead.</summary>
+    /// <summary>
+    /// How many addresses of previously unreachable nodes one call of <see cref="MergeRings"/> tries. Each call tries
+    /// several, because many of those nodes have stopped for good.
+    /// </summary>
     private const int AddressesProbedPerRingMerge = 4;
 
     private int _nextFingerIndex;
@@ -290,14 +296,16 @@ internal sealed class ChordProtocol(
     /// <summary>Proposes this node as its successor's predecessor. Acceptance grants or renews the lease.</summary>
     public void Notify()
     {
-        // A node that has offered its range to its successor must not claim it again.
+        // Do not notify while this node is leaving and has offered its key range to its successor. A notification would
+        // claim that range again.
         var successor = table.Successor;
         if (successor == Self || membership.IsHandingOver)
         {
             return;
         }
 
-        // The lease starts when the request is sent, so it ends here before it ends at the successor.
+        // This node measures the lease from the time it sends the request, and the successor from the time it receives
+        // the request. This node therefore stops serving before the successor considers the lease expired.
         var sentAt = context.Now;
         if (membership.IsLegacyNode(successor))
         {
@@ -318,7 +326,8 @@ internal sealed class ChordProtocol(
                     && membership.IsOnRing
                 )
                 {
-                    // The successor's range has changed since this node copied its keys.
+                    // The successor rejected the claim because its range has changed since this node copied its keys.
+                    // If this node still lies in that range, claim again with the new start of the range.
                     if (neighbors.RangeStart != range.Start && Self.Id.IsInRange(neighbors.RangeStart, successor.Id))
                     {
                         EnterRingAndNotifyNeighbors(successor, neighbors);
@@ -349,7 +358,8 @@ internal sealed class ChordProtocol(
     {
         if (other.Id.IsStrictlyBetween(Self.Id, successor.Id))
         {
-            // The other node is the real successor. Recheck only once per round, because it may have failed.
+            // The other node lies between this node and its successor, so stabilize again to adopt it. Do so only once
+            // per round. If the other node has failed, repeating would otherwise cause a busy loop.
             if (_successorRecheckedThisRound != successor)
             {
                 _successorRecheckedThisRound = successor;
@@ -368,7 +378,8 @@ internal sealed class ChordProtocol(
     /// <remarks>This is Zave's rectify. Stoica et al. call the receiving side notify as well.</remarks>
     public void Rectify(NodeRef candidate, NotifyRequest request)
     {
-        // Even a request that is rejected shows that the predecessor is alive, so it postpones a takeover.
+        // Any request from the predecessor shows that it is alive, even if the request is rejected below. Renew its
+        // lease first, so that this node does not take over its keys.
         if (table.Predecessor == candidate)
         {
             membership.RenewPredecessorLease();
@@ -380,15 +391,17 @@ internal sealed class ChordProtocol(
             return;
         }
 
-        // A joining node must claim exactly what this node gives up. With a larger claim, some keys would have two
-        // owners. With a smaller one, some would have none, and their next owner would not know that they are here.
+        // A joining node must claim exactly the key range that this node gives up. With a larger claim, some keys would
+        // have two owners. With a smaller claim, some keys would have no owner, and their next owner would not know
+        // that this node stores them. The response reports the correct range.
         if (request.IsJoining && range.Owns(candidate.Id) && request.ClaimedRangeStart != range.Start)
         {
             context.Send(candidate, membership.CreateNeighborsResponse(request.RequestId));
             return;
         }
 
-        // A predecessor inside the claimed range keeps its part. The candidate learns about it from the response and
+        // If the current predecessor lies inside the range that the candidate claims, do not adopt the candidate,
+        // because the predecessor owns some of those keys. The response names the predecessor, and the candidate then
         // tries again with a smaller range.
         var current = table.Predecessor;
         var claimOverlapsPredecessor =
@@ -461,7 +474,10 @@ internal sealed class ChordProtocol(
         });
     }
 
-    /// <summary>Points consecutive fingers at a node until one starts after it, and returns that one's index.</summary>
+    /// <summary>
+    /// Points consecutive fingers at the target node, beginning at the given index. Stops at the first finger whose
+    /// start lies after the target, and returns the index of that finger.
+    /// </summary>
     private int PointConsecutiveFingersAtNode(NodeRef target, int index)
     {
         while (index < table.Fingers.Count && GetFingerStart(index).IsInRange(Self.Id, target.Id))
@@ -510,7 +526,8 @@ internal sealed class ChordProtocol(
     private void LookUpAndAdoptSuccessorViaAddress(string address) =>
         new IterativeLookup(context, requests, GetFingerStart(0), result =>
         {
-            // A response alone is not enough to forget the address. It may lead to a ring that is still separate.
+            // Stop probing the address only if a lookup through it finds this node's own successor. Any other result
+            // may come from a ring that is still separate from this node's ring.
             if (result.Owner == table.Successor)
             {
                 membership.ReconnectAddresses.Remove(address);

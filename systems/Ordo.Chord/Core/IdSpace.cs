@@ -19,12 +19,15 @@ internal enum KeyHashAlgorithm
 /// <summary>The set of IDs in a ring. It maps keys and addresses to IDs and formats IDs for display.</summary>
 /// <param name="Bits">
 /// The ID length m, from 1 to 160. The maximum is 31 with <see cref="KeyHashAlgorithm.Adler32"/>, because the classic
-/// protocol sends IDs as signed 32-bit integers.
+/// protocol (the gRPC API of non-Ordo Chord nodes) sends IDs as signed 32-bit integers.
 /// </param>
 /// <param name="HashAlgorithm">The function that maps a key to an ID.</param>
 internal sealed record IdSpace(int Bits, KeyHashAlgorithm HashAlgorithm)
 {
-    /// <summary>The longest ID that fits into the signed 32-bit integers of the classic protocol.</summary>
+    /// <summary>
+    /// The longest ID that fits into the signed 32-bit integers of the classic protocol (the gRPC API of non-Ordo Chord
+    /// nodes).
+    /// </summary>
     public const int MaxLegacyBits = 31;
 
     /// <summary>IDs with more bits than this are displayed as a hexadecimal prefix.</summary>
@@ -62,7 +65,8 @@ internal sealed record IdSpace(int Bits, KeyHashAlgorithm HashAlgorithm)
         Bits <= MaxDecimalFormatBits ? IdToNumber(id).ToString(CultureInfo.InvariantCulture) : id.ToString()[..8];
 
     /// <summary>
-    /// Converts an ID for the classic protocol. A long ID is truncated to its top 31 bits, which preserves the order.
+    /// Converts an ID for the classic protocol (the gRPC API of non-Ordo Chord nodes). A long ID is truncated to its
+    /// top 31 bits, which preserves the order.
     /// </summary>
     public int ToLegacyId(RingId id) =>
         Bits <= MaxLegacyBits ? (int)IdToNumber(id) : (int)(id.HighBits >> (128 - MaxLegacyBits));

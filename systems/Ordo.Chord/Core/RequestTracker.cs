@@ -11,7 +11,8 @@ internal sealed class RequestTracker(NodeContext context)
     private readonly Queue<(Instant Due, ulong RequestId)> _timeoutQueue = new();
     private readonly List<ulong> _failedRequestIds = [];
 
-    // A random start keeps responses addressed to an earlier incarnation from matching new requests.
+    // Request IDs start at a random number. After a restart, a late response for the previous process then does not
+    // match a new request.
     private ulong _lastRequestId = context.Random.NextUInt64() >> 1;
 
     /// <summary>Called with the peer of a failed request, before the request's callback.</summary>

@@ -5,8 +5,8 @@ namespace Ordo.Chord.Core;
 
 /// <summary>A 160-bit ID on the ring. Arithmetic is modulo 2¹⁶⁰.</summary>
 /// <remarks>
-/// A ring of fewer bits uses the topmost ones and leaves the others zero, so that the arithmetic is the same for every
-/// ring (<see cref="IdSpace"/> knows how many there are).
+/// A ring with shorter IDs stores them in the most significant bits and leaves the remaining bits zero, so that the
+/// arithmetic is the same for every ring. <see cref="IdSpace"/> holds the ring's ID length.
 /// </remarks>
 /// <param name="HighBits">The upper 128 bits.</param>
 /// <param name="LowBits">The lower 32 bits.</param>

@@ -4,7 +4,9 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Legacy;
 
-/// <summary>A table entry of the classic protocol, such as <c>(24, 127.0.0.1:5001)</c>.</summary>
+/// <summary>
+/// A table entry of the classic protocol (the gRPC API of non-Ordo Chord nodes), such as <c>(24, 127.0.0.1:5001)</c>.
+/// </summary>
 internal sealed record LegacyNodeEntry(int Id, string Address)
 {
     private const string IdAddressSeparator = ", ";

@@ -4,7 +4,10 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Legacy;
 
-/// <summary>A client for any registry or node that uses the classic protocol (Chord's docs/PROTOCOL.md).</summary>
+/// <summary>
+/// A client for any registry or node that uses the classic protocol (the gRPC API of non-Ordo Chord nodes, described in
+/// Chord's docs/PROTOCOL.md).
+/// </summary>
 /// <remarks>Every call throws <see cref="RpcException"/> if it fails.</remarks>
 internal sealed class LegacyProtocolClient : IDisposable
 {
@@ -60,7 +63,7 @@ internal sealed class LegacyProtocolClient : IDisposable
     public Task<gft_output> GetFingerTableAsync(CancellationToken cancellation = default) =>
         _client.get_finger_tableAsync(new gft_input(), cancellationToken: cancellation).ResponseAsync;
 
-    /// <summary>Asks whether this is the registry or a node.</summary>
+    /// <summary>Asks the peer whether it is a registry or a node.</summary>
     public async Task<string> GetPeerTypeAsync(CancellationToken cancellation = default) =>
         (await _client.connection_typeAsync(new connection_type_input(), cancellationToken: cancellation)).Type;
 

@@ -1,8 +1,8 @@
 namespace Ordo.Chord.Legacy;
 
 /// <summary>
-/// The fixed strings of the classic protocol (Chord's docs/PROTOCOL.md). Existing programs compare and print them, so
-/// even their grammar must not change.
+/// The fixed strings of the classic protocol (the gRPC API of non-Ordo Chord nodes, described in Chord's
+/// docs/PROTOCOL.md). Existing programs compare and print them, so even their grammar must not change.
 /// </summary>
 internal static class LegacyProtocolStrings
 {

@@ -28,7 +28,7 @@ internal sealed record OperationSubmitted(
 /// <summary>An address cannot be reached.</summary>
 internal sealed record ConnectionLost(string Address) : HostEvent;
 
-/// <summary>A response that this host created on behalf of a classic node.</summary>
+/// <summary>A response that this host created on behalf of a non-Ordo node.</summary>
 internal sealed record LegacyReplyPosted(Core.Envelope Envelope) : HostEvent;
 
 /// <summary>An action to run on the event loop.</summary>

@@ -189,7 +189,7 @@ internal sealed class NodeHost : IAsyncDisposable
             cancellation
         );
 
-    /// <summary>Imports a value from a departing classic node, which sends the key's ID in place of the key.</summary>
+    /// <summary>Imports a value from a departing non-Ordo node, which sends the key's ID in place of the key.</summary>
     /// <returns>
     /// True if the value was stored, or false if the ID already has a value. Null if the request is not part of such a
     /// handover and must be handled as an ordinary save.
@@ -463,7 +463,8 @@ internal sealed class NodeHost : IAsyncDisposable
                 SubmitOperation(submitted, now);
                 break;
             case LegacyReplyPosted { Envelope: var envelope }:
-                // A peer accepts only one sender address per stream, so a relayed response must name this node.
+                // This host created the response on behalf of a non-Ordo node. If the response goes to another host,
+                // name this node as its sender, because a peer accepts only one sender address per stream.
                 Send(envelope.To.Address == Address ? envelope : envelope with { From = _nodes[0].Self });
                 break;
             case ConnectionLost lost:
@@ -487,7 +488,8 @@ internal sealed class NodeHost : IAsyncDisposable
     }
 
     /// <summary>
-    /// Prints the line that the classic protocol requires from every node that a save request visits.
+    /// Prints the line that the classic protocol (the gRPC API of non-Ordo Chord nodes) requires from every node that a
+    /// save request visits.
     /// </summary>
     private void PrintIfSaveOperation(OperationKind? kind, string? key)
     {

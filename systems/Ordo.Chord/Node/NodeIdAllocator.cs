@@ -9,7 +9,10 @@ namespace Ordo.Chord.Node;
 /// <remarks>The IDs are hashes of the address. In a small ID space, IDs that other nodes use are skipped.</remarks>
 internal static class NodeIdAllocator
 {
-    /// <summary>Larger ID spaces are not checked in advance, because collisions are unlikely there.</summary>
+    /// <summary>
+    /// The largest ID length for which a node checks which IDs are in use before it joins. With longer IDs, a collision
+    /// is unlikely.
+    /// </summary>
     private const int MaxBitsForCollisionCheck = 16;
 
     /// <summary>Returns one ID for each virtual node.</summary>

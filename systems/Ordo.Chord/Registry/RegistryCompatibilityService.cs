@@ -5,7 +5,8 @@ using Ordo.Chord.Legacy;
 namespace Ordo.Chord.Registry;
 
 /// <summary>
-/// <c>RegistryClientService</c>: the registry for clients of another implementation.
+/// Implements <c>RegistryClientService</c> from facade.proto, so that clients written for another Chord implementation
+/// can query this registry.
 /// </summary>
 internal sealed class RegistryCompatibilityService(RegistryTableManager tableManager)
     : RegistryClientService.RegistryClientServiceBase

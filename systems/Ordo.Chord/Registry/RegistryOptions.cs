@@ -9,8 +9,8 @@ internal sealed record RegistryOptions(HostAndPort Address, int IdBits, string D
 {
     /// <summary>Whether to discard the stored table at startup if none of its nodes responds.</summary>
     /// <remarks>
-    /// A reset restarts the ID sequence, as the lab's registry does at every start. Without it, the failure detector
-    /// removes the dead nodes individually.
+    /// After a reset, the registry assigns node IDs from the beginning of its fixed ID sequence again. Without a reset,
+    /// the registry keeps the table, and the failure detector removes the dead nodes one by one.
     /// </remarks>
     public bool ResetIfAllNodesDead { get; init; }
 

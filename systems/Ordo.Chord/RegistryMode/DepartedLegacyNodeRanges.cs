@@ -3,21 +3,24 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.RegistryMode;
 
-/// <summary>Tracks the ranges of classic nodes that have recently left.</summary>
+/// <summary>Tracks the ranges of non-Ordo nodes that have recently left.</summary>
 /// <remarks>
-/// A classic node deregisters, waits 1.5 seconds, and then saves its values on its successor with their IDs as the
+/// A non-Ordo node deregisters, waits 1.5 seconds, and then saves its values on its successor with their IDs as the
 /// keys. A numeric key in one of these ranges is therefore treated as an ID.
 /// </remarks>
 internal sealed class DepartedLegacyNodeRanges
 {
-    /// <summary>Covers the departing node's wait of 1.5 seconds and the time to save its values.</summary>
+    /// <summary>
+    /// How long the range of a departed node is remembered. The time allows for the 1.5 seconds that the node waits
+    /// after deregistering, plus the time that it needs to save its values.
+    /// </summary>
     private static readonly TimeSpan Retention = TimeSpan.FromSeconds(10);
 
     private readonly List<(RingId From, RingId To, Instant ExpiresAt)> _ranges = [];
 
-    /// <summary>Records the ranges of the classic nodes that are missing from a new table.</summary>
+    /// <summary>Records the ranges of the non-Ordo nodes that are missing from a new table.</summary>
     /// <param name="before">The previous table, or null if this is the first one.</param>
-    /// <param name="legacyAddresses">The addresses of the classic nodes in the previous table.</param>
+    /// <param name="legacyAddresses">The addresses of the non-Ordo nodes in the previous table.</param>
     public void OnRegistryTableChanged(
         Instant now,
         RegistryView? before,
@@ -41,7 +44,7 @@ internal sealed class DepartedLegacyNodeRanges
         }
     }
 
-    /// <summary>Returns whether an ID belonged to a classic node that recently left.</summary>
+    /// <summary>Returns whether an ID belonged to a non-Ordo node that recently left.</summary>
     public bool CoversKeyId(Instant now, RingId id) =>
         _ranges.Exists(range => now <= range.ExpiresAt && id.IsInRange(range.From, range.To));
 }

@@ -7,8 +7,11 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.RegistryMode;
 
-/// <summary>Transfers keys from and to a successor that supports only the classic protocol.</summary>
-/// <param name="peerDetector">Identifies the classic nodes.</param>
+/// <summary>
+/// Transfers keys from and to a successor that supports only the classic protocol (the gRPC API of non-Ordo Chord
+/// nodes).
+/// </summary>
+/// <param name="peerDetector">Identifies the non-Ordo nodes.</param>
 /// <param name="warn">Receives a warning if keys could not be fetched from the successor.</param>
 internal sealed class LegacyKeyHandover(NodeHost host, PeerProtocolDetector peerDetector, Action<string> warn)
 {

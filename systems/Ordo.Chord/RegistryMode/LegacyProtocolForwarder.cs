@@ -9,19 +9,23 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.RegistryMode;
 
-/// <summary>A local proxy for nodes that support only the classic protocol.</summary>
+/// <summary>
+/// A local proxy for nodes that support only the classic protocol (the gRPC API of non-Ordo Chord nodes).
+/// </summary>
 /// <remarks>
-/// The proxy translates operations to classic calls, and their responses to outcomes. Classic nodes support neither
-/// pings nor lookup steps, so the proxy answers those from the registry's table. Otherwise the classic nodes would be
-/// considered dead.
+/// The proxy translates operations to calls of that protocol, and their responses to outcomes. Non-Ordo nodes support
+/// neither pings nor lookup steps, so the proxy answers those from the registry's table. Otherwise the non-Ordo nodes
+/// would be considered dead.
 /// </remarks>
 /// <param name="post">Delivers a response to the requesting node.</param>
 internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envelope> post) : IDisposable
 {
-    /// <summary>Limits concurrent calls. A classic node handles ten at a time and queues the rest.</summary>
+    /// <summary>Limits concurrent calls. A non-Ordo node handles ten at a time and queues the rest.</summary>
     private const int MaxInFlightCalls = 1024;
 
-    /// <summary>How often a put tries to save its text after it has removed the old one.</summary>
+    /// <summary>
+    /// The maximum number of attempts to save the new value after a put has removed the key's old value.
+    /// </summary>
     private const int MaxSaveAttempts = 4;
 
     private static readonly TimeSpan SaveRetryDelay = TimeSpan.FromMilliseconds(250);
@@ -31,13 +35,13 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
     private readonly Dictionary<ulong, long> _forwardedWriteTimestamps = [];
     private int _inFlightCallCount;
 
-    /// <summary>The registry's table; null until there is one.</summary>
+    /// <summary>This node's copy of the registry's table, or null until the first table has been fetched.</summary>
     public RegistryView? RegistryView { get; private set; }
 
-    /// <summary>The addresses that speak the classic protocol only.</summary>
+    /// <summary>The addresses that speak only the classic protocol (the gRPC API of non-Ordo Chord nodes).</summary>
     public IReadOnlySet<string> LegacyAddresses { get; private set; } = new HashSet<string>();
 
-    /// <summary>Updates the table and the set of classic nodes. Must be called on the event loop.</summary>
+    /// <summary>Updates the table and the set of non-Ordo nodes. Must be called on the event loop.</summary>
     public void UpdateRegistryView(RegistryView table, IReadOnlySet<string> legacyAddresses)
     {
         RegistryView = table;
@@ -59,7 +63,7 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
         }
     }
 
-    /// <summary>Handles a message addressed to a classic node. Must be called on the event loop.</summary>
+    /// <summary>Handles a message addressed to a non-Ordo node. Must be called on the event loop.</summary>
     public void ForwardOrRespond(Envelope envelope)
     {
         var (from, to, message) = envelope;
@@ -102,7 +106,7 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
             && !_forwardedWriteTimestamps.TryAdd(operation.OperationId, Stopwatch.GetTimestamp())
         )
         {
-            // A classic node does not deduplicate writes. Drop the retry, because the first call supplies the outcome.
+            // A non-Ordo node does not deduplicate writes. Drop the retry, because the first call supplies the outcome.
             return;
         }
 
@@ -138,7 +142,7 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
     }
 
     /// <summary>
-    /// Saves entries on the classic node that now owns them, for example after an Ordo node has failed. The classic
+    /// Saves entries on the non-Ordo node that now owns them, for example after an Ordo node has failed. The non-Ordo
     /// node keeps any value that it already has.
     /// </summary>
     private async Task SaveEntriesOnPeerAsync(
@@ -248,9 +252,10 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
 
     /// <summary>Stores a text whether or not the key exists.</summary>
     /// <remarks>
-    /// The legacy protocol can neither overwrite nor read a text. An existing key must therefore be removed and saved
-    /// again, and the old text cannot be restored if the save fails. This method removes a key only after the node has
-    /// reported that it exists. From then on it retries the save, and never reports that the put had no effect.
+    /// The protocol of non-Ordo nodes can neither overwrite nor read a text. An existing key must therefore be removed
+    /// and saved again, and the old text cannot be restored if the save fails. This method removes a key only after the
+    /// node has reported that it exists. From then on it retries the save, and never reports that the put had no
+    /// effect.
     /// </remarks>
     /// <exception cref="RpcException">A call failed, and no remove can have reached the node.</exception>
     private async Task<OperationOutcome> PutAsync(
@@ -291,7 +296,8 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
             }
         }
 
-        // If the key exists now, it holds the old text, ours from a save whose response was lost, or another writer's.
+        // If the save did not succeed, the outcome is unknown even when the node reported that the key exists. The key
+        // may hold the old text, the new text from a save whose response was lost, or another client's text.
         var error =
             $"the old text may have been removed from {FormatNode(node)}, "
             + $"and saving the new one was not confirmed: {cause}";
@@ -300,7 +306,10 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
             : CreateOutcome(operation, node, OutcomeKind.Unknown, error);
     }
 
-    /// <summary>A retried write cannot be rejected, because another node may have applied an earlier attempt.</summary>
+    /// <summary>
+    /// Returns the outcome of an operation that never reached the peer. The outcome is normally a rejection. For a
+    /// retried write it is unknown, because another node may have applied an earlier attempt.
+    /// </summary>
     private static OutcomeKind GetOutcomeOfUnsentOperation(Operation operation) =>
         operation.Kind.IsWrite() && operation.IsRetry ? OutcomeKind.Unknown : OutcomeKind.Rejected;
 

@@ -11,7 +11,8 @@ internal static class LegacyRangeCodec
     private const int IdsPerCall = 64 * 1024;
 
     /// <summary>
-    /// Limits the IDs requested in one handover. Classic rings are small, and listing a large range would take hours.
+    /// Limits the IDs requested in one handover. Rings with non-Ordo nodes are small, and listing a large range would
+    /// take hours.
     /// </summary>
     private const int MaxIdsPerHandover = 1024 * 1024;
 
@@ -29,7 +30,7 @@ internal static class LegacyRangeCodec
     }
 
     /// <summary>
-    /// Returns the key to send to a classic node. An entry without a key uses its ID, because those nodes treat a
+    /// Returns the key to send to a non-Ordo node. An entry without a key uses its ID, because those nodes treat a
     /// numeric key as an ID.
     /// </summary>
     public static string GetLegacyKey(IdSpace space, StoreEntry entry) =>

@@ -6,9 +6,12 @@ using NodeRef = Ordo.Chord.Core.NodeRef;
 
 namespace Ordo.Chord.RegistryMode;
 
-/// <summary>Detects which registered nodes support Ordo's protocol and which support only the classic one.</summary>
+/// <summary>
+/// Detects which registered nodes support Ordo's protocol and which support only the classic protocol (the gRPC API of
+/// non-Ordo Chord nodes).
+/// </summary>
 /// <remarks>
-/// A node is excluded from routing until its protocol is known. Classic nodes register before they listen, and some
+/// A node is excluded from routing until its protocol is known. Non-Ordo nodes register before they listen, and some
 /// never start listening. A node that restarts with a new ID is probed again.
 /// </remarks>
 internal sealed class PeerProtocolDetector(TimeProvider clock)
@@ -27,7 +30,7 @@ internal sealed class PeerProtocolDetector(TimeProvider clock)
     private readonly HashSet<NodeRef> _legacyNodes = [];
     private readonly Dictionary<NodeRef, long> _lastProbeTimeoutTimestamps = [];
 
-    /// <summary>The addresses of classic nodes. Each detection replaces the set instead of modifying it.</summary>
+    /// <summary>The addresses of non-Ordo nodes. Each detection replaces the set instead of modifying it.</summary>
     public IReadOnlySet<string> LegacyAddresses { get; private set; } = new HashSet<string>();
 
     /// <summary>The nodes whose probes timed out. They may be alive, because this node may be the slow one.</summary>
@@ -51,7 +54,10 @@ internal sealed class PeerProtocolDetector(TimeProvider clock)
 
     public bool IsProtocolKnown(NodeRef node) => _ordoProtocolNodes.Contains(node) || _legacyNodes.Contains(node);
 
-    /// <summary>Marks a node as classic because it has requested its keys. Such a node is about to listen.</summary>
+    /// <summary>
+    /// Records that a node is not an Ordo node, because it has requested its keys with <c>deligate_ids</c>. A probe
+    /// could not detect this yet, because such a node opens its port only after that request.
+    /// </summary>
     public void MarkAsLegacy(NodeRef node)
     {
         if (!IsProtocolKnown(node))

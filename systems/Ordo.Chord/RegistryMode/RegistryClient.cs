@@ -21,7 +21,8 @@ internal sealed class RegistryClient(
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// Registration is the first call of a new process, so it includes start-up work, and the node exits if it fails.
+    /// The timeout for registering this node. It is longer than the timeout of other calls, because the first call of a
+    /// new process is slow and a failed registration makes the node exit.
     /// </summary>
     private static readonly TimeSpan RegistrationTimeout = TimeSpan.FromSeconds(15);
 
@@ -83,13 +84,13 @@ internal sealed class RegistryClient(
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // The node is leaving.
+            // Polling was canceled because the node is leaving or stopping, which is not an error.
         }
     }
 
     /// <summary>Fetches the table and applies it. Registers this node again if it is no longer listed.</summary>
     /// <param name="requestedId">
-    /// An ID from a <c>deligate_ids</c> request, or null. Its owner is marked as a classic node.
+    /// An ID from a <c>deligate_ids</c> request, or null. Its owner is marked as a non-Ordo node.
     /// </param>
     public async Task RefreshTableAsync(NodeHost host, int? requestedId, CancellationToken cancellation)
     {
@@ -157,7 +158,8 @@ internal sealed class RegistryClient(
         }
         catch (RpcException failure) when (failure.StatusCode is StatusCode.Unknown or StatusCode.Internal)
         {
-            // Other registry implementations fail with a generic error for an unknown ID.
+            // Other registry implementations return a generic error for an unknown node ID. Check the node list to find
+            // out whether this node was removed or the call really failed.
             var chordInfo = await _protocolClient.GetRegisteredNodesAsync(cancellation);
             if (IsRegisteredAsSelf(chordInfo.Info) == true)
             {

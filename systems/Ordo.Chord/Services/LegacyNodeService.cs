@@ -90,7 +90,7 @@ internal sealed class LegacyNodeService(Task<NodeHost> hostReady, Func<int, Canc
     }
 
     /// <summary>
-    /// Hands entries over to a classic node. An entry is deleted here only if this node no longer owns it.
+    /// Hands entries over to a non-Ordo node. An entry is deleted here only if this node no longer owns it.
     /// </summary>
     public override async Task<deligate_output> deligate_ids(deligate_input request, ServerCallContext context)
     {

@@ -6,7 +6,10 @@ using Ordo.Chord.Node;
 
 namespace Ordo.Chord.Services;
 
-/// <summary><c>NodeService</c>: a node for clients of another implementation.</summary>
+/// <summary>
+/// Implements <c>NodeService</c> from facade.proto, so that clients written for another Chord implementation can use
+/// this node.
+/// </summary>
 /// <remarks>
 /// Those clients read the node ID from the response message. It must be the second word for <c>save</c>, and the whole
 /// message for <c>find</c> and <c>remove</c>.

@@ -75,7 +75,8 @@ internal sealed class RingPeerService(Task<NodeHost> hostReady, CancellationToke
         }
         catch (IOException)
         {
-            // The peer has disconnected.
+            // The peer has disconnected. No recovery is needed here, because the peer opens a new stream for its next
+            // message.
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {

@@ -10,7 +10,8 @@ namespace Ordo.Chord.Transport;
 internal sealed class PeerChannel : IDisposable
 {
     /// <summary>
-    /// The response size limit. A classic node hands over a range in one message, so rejecting it would lose the keys.
+    /// The maximum size of a response. The limit is high because a non-Ordo node hands over all keys of a range in one
+    /// response, and rejecting that response would lose the keys.
     /// </summary>
     private const int MaxReceiveBytes = 64 * 1024 * 1024;
 

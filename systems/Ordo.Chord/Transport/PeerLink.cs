@@ -21,7 +21,8 @@ internal sealed class PeerLink : IAsyncDisposable
     private const long MaxQueuedBytes = 32 * 1024 * 1024;
 
     /// <summary>
-    /// A batch is closed at this size. It stays within the peer's limit even if its last message has the maximum size.
+    /// The size at which no more messages are added to a batch. The threshold is low enough that a batch stays within
+    /// the peer's size limit even if its last message has the maximum size.
     /// </summary>
     private const int BatchThresholdBytes = 64 * 1024;
 
@@ -104,7 +105,8 @@ internal sealed class PeerLink : IAsyncDisposable
             _onConnectionLost(this, call.GetStatus());
         }
 
-        // Writes fail after the call has ended, which was already reported above.
+        // Pending writes fail once the call has ended. Ignore their exceptions, because a lost connection was already
+        // reported above.
         await writeTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 

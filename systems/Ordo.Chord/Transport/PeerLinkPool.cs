@@ -10,7 +10,8 @@ internal sealed class PeerLinkPool(string ringSettings, Action<string> onConnect
     : IAsyncDisposable
 {
     /// <summary>
-    /// The pool's capacity, which covers neighbors and fingers. The least recently used link is evicted.
+    /// The maximum number of open links, which is enough for a node's neighbors and finger table. When the pool is
+    /// full, the least recently used link is closed.
     /// </summary>
     private const int MaxLinks = 512;
 
@@ -105,7 +106,7 @@ internal sealed class PeerLinkPool(string ringSettings, Action<string> onConnect
             _links.Remove(link.PeerAddress);
             BeginCloseLocked(() => link.DisposeAsync().AsTask());
 
-            // UNIMPLEMENTED needs no warning. It comes from a classic node, which the next table refresh detects.
+            // UNIMPLEMENTED needs no warning. It comes from a non-Ordo node, which the next table refresh detects.
             var isRejection = reason.StatusCode is StatusCode.FailedPrecondition or StatusCode.InvalidArgument;
             if (isRejection && _warnedAddresses.Count < MaxWarnedAddresses && _warnedAddresses.Add(link.PeerAddress))
             {
@@ -117,7 +118,8 @@ internal sealed class PeerLinkPool(string ringSettings, Action<string> onConnect
     }
 
     /// <summary>
-    /// Closes a link in the background. Waiting could deadlock, because the link's own task calls this.
+    /// Closes a link in the background. Closing waits for the link's send task, and that task may be the caller of this
+    /// method, so waiting here could deadlock.
     /// </summary>
     private void BeginCloseLocked(Func<Task> close)
     {

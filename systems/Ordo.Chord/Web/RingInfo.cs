@@ -69,7 +69,9 @@ internal sealed record NodeDetails(
     /// <summary>The <see cref="Kind"/> of an Ordo node.</summary>
     public const string OrdoKind = "ordo";
 
-    /// <summary>The <see cref="Kind"/> of a node that supports only the classic protocol.</summary>
+    /// <summary>
+    /// The <see cref="Kind"/> of a node that supports only the classic protocol (the gRPC API of non-Ordo Chord nodes).
+    /// </summary>
     public const string LegacyKind = "classic";
 }
 
@@ -81,7 +83,7 @@ internal sealed record FingerGroupInfo(int FirstIndex, int LastIndex, double Sta
 
 /// <summary>The path and result of a lookup.</summary>
 /// <param name="RingFraction">The key's position on the ring, from 0 to 1.</param>
-/// <param name="Path">The IDs of the visited nodes, from the origin to the owner.</param>
+/// <param name="Path">The IDs of the visited nodes, from the node that started the lookup to the key's owner.</param>
 /// <param name="Owner">The owner's ID, or an empty string if the lookup failed.</param>
 /// <param name="Found">Whether the key exists.</param>
 /// <param name="Text">The value, truncated if it is long, or null if it is not available.</param>

@@ -16,7 +16,10 @@ internal static class WebEndpoints
     /// <summary>The maximum size of a key in a lookup request, in UTF-8 bytes.</summary>
     public const int MaxKeyBytes = 64 * 1024;
 
-    /// <summary>Allows for the path and a key of <see cref="MaxKeyBytes"/> with every byte percent-encoded.</summary>
+    /// <summary>
+    /// The maximum length of an HTTP request line. It allows for the path and a key of <see cref="MaxKeyBytes"/> with
+    /// every byte percent-encoded.
+    /// </summary>
     private const int MaxRequestLineBytes = (3 * MaxKeyBytes) + 256;
 
     private const int NodeIdHexDigits = 40;
@@ -111,7 +114,8 @@ internal static class WebEndpoints
 
     private static Task WriteJsonAsync<T>(HttpContext context, T value)
     {
-        context.Response.Headers.CacheControl = "no-store"; // The next answer may differ.
+        // The ring can change at any time, so browsers must not cache the response.
+        context.Response.Headers.CacheControl = "no-store";
         context.Response.Headers.XContentTypeOptions = "nosniff";
         return Results.Text(JsonText.Serialize(value), "application/json").ExecuteAsync(context);
     }

@@ -86,7 +86,10 @@ internal sealed class ClientConnectionHandler(NodeEventLoop<Message> loop, Actio
         }
     }
 
-    /// <summary>A short response takes one write, because the original client receives only once.</summary>
+    /// <summary>
+    /// Sends a response in base64. A short response is sent in a single write, because the original project's client
+    /// reads from its socket only once.
+    /// </summary>
     private async Task WriteResponseAsync(PipeWriter output, string response)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
@@ -135,7 +138,8 @@ internal sealed class ClientConnectionHandler(NodeEventLoop<Message> loop, Actio
         }
         catch (Exception error) when (error is OperationCanceledException or IOException)
         {
-            // The response has been sent.
+            // The client did not close in time, or the connection broke. Neither needs handling, because the response
+            // has already been sent and the connection is about to be closed.
         }
     }
 }

@@ -56,7 +56,8 @@ internal sealed class ElectionTransport(
         }
         catch (Exception error) when (PeerStream.IsConnectionError(error))
         {
-            // A peer opens a new connection when it has something to send.
+            // The broken connection needs no recovery here, because the peer opens a new connection for its next
+            // message.
         }
     }
 
@@ -73,7 +74,7 @@ internal sealed class ElectionTransport(
             {
                 while (queue.TryRead(out _))
                 {
-                    // These messages would be out of date when the peer returns.
+                    // Discard the queued messages, because they would be out of date when the peer is reachable again.
                 }
 
                 await loop.PostDisconnectAsync(Address.ForNode(peer.Number), stop);

@@ -8,7 +8,10 @@ namespace Ordo.Classics.Files;
 /// <summary>Translates the messages between servers to and from lines of <see cref="Base64StringListCodec"/>.</summary>
 internal static class FilesPeerMessageCodec
 {
-    /// <summary>This fits the longest command in base64, even if every character takes three bytes.</summary>
+    /// <summary>
+    /// The maximum size of an encoded message. The longest command fits in base64, even if each of its characters takes
+    /// three bytes in UTF-8.
+    /// </summary>
     public const int MaxLineBytes = 256 * 1024;
 
     /// <summary>Epochs and counters stay far enough below the limit of their type that they cannot overflow.</summary>
@@ -164,7 +167,7 @@ internal static class FilesPeerMessageCodec
     private static FileCommand ParseWriteCommand(string text) =>
         FileCommand.TryParse(text, out var command) && command.IsWrite
             ? command
-            : throw new FormatException("The command is not a change.");
+            : throw new FormatException("A transaction must contain a valid create, delete or append command.");
 
     private static long ParseEpochOrCounter(string text) =>
         Parse<long>(text) is <= MaxEpochOrCounter and var number

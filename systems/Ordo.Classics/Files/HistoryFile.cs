@@ -13,7 +13,10 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
 {
     private const int MaxLineLengthInError = 100;
 
-    /// <summary>Empty servers accept such an epoch at once. See <see cref="FilesNodeContext.EpochJumpLimiter"/>.</summary>
+    /// <summary>
+    /// The highest epoch or counter allowed in a history file. The limit is low enough that a server without data does
+    /// not reject an imported epoch as too far ahead. See <see cref="FilesNodeContext.EpochJumpLimiter"/>.
+    /// </summary>
     private const long MaxEpochOrCounter = int.MaxValue;
 
     private StreamWriter? _writer;

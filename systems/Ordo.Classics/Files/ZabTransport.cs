@@ -71,7 +71,7 @@ internal sealed class ZabTransport(
         }
         catch (Exception error) when (PeerStream.IsConnectionError(error))
         {
-            // The connection never belonged to a session.
+            // The connection failed before the peer identified itself, so there is no disconnect to report to the node.
         }
 
         incoming.Abort(); // A graceful close would wait for a peer that may never read.
@@ -92,7 +92,8 @@ internal sealed class ZabTransport(
         {
             if (_connections.Remove(peer, out var previous))
             {
-                // If this server has started a new session, it must not mistake the end of the old one for its failure.
+                // Report the end of the old connection only if the peer opened the new one. If this server opened the
+                // new connection, its node would take the report to mean that the new session had failed.
                 previous.ShouldReportDisconnect = isIncoming;
                 previous.Close();
             }
@@ -117,7 +118,7 @@ internal sealed class ZabTransport(
         }
         catch (Exception error) when (PeerStream.IsConnectionError(error))
         {
-            // The node treats every end of a connection alike.
+            // The cause of the error is not needed, because the node handles all disconnects in the same way.
         }
         finally
         {
@@ -177,7 +178,10 @@ internal sealed class ZabTransport(
 
         public bool ShouldReportDisconnect { get; set; } = true;
 
-        /// <summary>The queue accepts nothing afterward, so no message can follow one that was dropped.</summary>
+        /// <summary>
+        /// Requests that the connection be closed. The send queue rejects all later messages, so the peer never
+        /// receives a message that follows a dropped one.
+        /// </summary>
         public void Close()
         {
             SendQueue.Writer.TryComplete();

@@ -124,7 +124,9 @@ internal sealed class Journal : IDisposable
 
         if (batch is null)
         {
-            return; // The start of this batch was in a released segment, so a later batch replaces it.
+            // Skip the chunk, because its batch began in a log segment that has been discarded. Segments are discarded
+            // only after a later batch has replaced all earlier records.
+            return;
         }
 
         batch.WriteBytes(chunk[1..]);

@@ -6,7 +6,10 @@ namespace Ordo.Classics.Hosting;
 /// <remarks>A node that mistook such a directory for an empty one would silently start again from nothing.</remarks>
 internal static class NodeDirectory
 {
-    /// <summary>Every Ordo member has this file. Each server of the earlier version ran a member.</summary>
+    /// <summary>
+    /// The name of a file that marks the data directory of an Ordo member. An earlier version of these servers embedded
+    /// a member, so the file also identifies directories of that version.
+    /// </summary>
     private const string OrdoMemberFileName = "member";
 
     /// <summary>Opens the journal and restores a state from it. If that fails, the journal is closed again.</summary>

@@ -34,7 +34,10 @@ internal sealed class NodeEventLoop<TMessage>(
     private readonly Effects<TMessage> _effects = new();
     private readonly long _startTimestamp = Stopwatch.GetTimestamp();
 
-    /// <summary>There is at most one entry per connection, and the listeners limit the connections.</summary>
+    /// <summary>
+    /// The client requests that await a response. The dictionary needs no limit of its own, because each connection has
+    /// at most one entry and the listeners limit the number of connections.
+    /// </summary>
     private readonly ConcurrentDictionary<Address, TaskCompletionSource<TMessage>> _responseWaitersByClient = new();
     private long _lastClientRequestNumber;
     private Instant _timerDueAt = Instant.DistantFuture;

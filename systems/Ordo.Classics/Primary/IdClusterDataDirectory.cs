@@ -33,7 +33,10 @@ internal sealed class IdClusterDataDirectory(string path)
         return journal;
     }
 
-    /// <summary>Moves all servers above the highest value and view that any of them has stored.</summary>
+    /// <summary>
+    /// Writes the highest ID that any server has stored, and a new view number (like a Raft term), to the journals of
+    /// all servers.
+    /// </summary>
     /// <remarks>
     /// A quorum of five servers need not overlap with a quorum of three, and the two protocols keep an ID on
     /// different servers. The controller therefore does this before every run. It includes the servers that are no
@@ -65,7 +68,8 @@ internal sealed class IdClusterDataDirectory(string path)
                 copyCount: states.Keys.Count(number => number <= latest.ServerCount)
             );
 
-            // Every server has the value before any server has the new configuration, so a crash in between is safe.
+            // Write the last ID to all journals first, and the new configuration second. After a crash in between, a
+            // quorum of either configuration then still knows the last ID.
             var lastId = states.Values.Max(state => state.LastIssuedId);
             WriteStateToAllJournals(journals.Values, latest with { View = latest.View + 1, LastIssuedId = lastId });
             WriteStateToAllJournals(

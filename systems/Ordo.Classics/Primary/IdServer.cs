@@ -19,7 +19,10 @@ internal sealed class IdServer
 {
     public const string GetIdMethodName = "get_id";
 
-    /// <summary>Request IDs count up from the incarnation, and must stay below the limit of the protocol.</summary>
+    /// <summary>
+    /// The upper bound of the random number that identifies one start of the server. Request IDs count up from that
+    /// number, so the bound leaves them half of the range that messages allow.
+    /// </summary>
     private const long MaxIncarnation = CounterJumpFilter.MaxCounterValue / 2;
 
     private readonly IdServerNodeSettings _settings;

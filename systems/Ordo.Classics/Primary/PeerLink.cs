@@ -7,8 +7,9 @@ namespace Ordo.Classics.Primary;
 
 /// <summary>Sends one server's messages to another server, in order and with one call at a time.</summary>
 /// <remarks>
-/// The link repeats nothing. It reports a failed call to the node, whose protocol recovers from lost messages. For a
-/// legacy server, it translates updates to the published <c>update_id</c>.
+/// The link never retries. It reports a failed call to the node, whose protocol recovers from lost messages. If the
+/// peer is a legacy server, which runs the original course project's code, the link translates updates to that
+/// project's <c>update_id</c> call.
 /// </remarks>
 internal sealed class PeerLink(
     int peer,
@@ -21,7 +22,10 @@ internal sealed class PeerLink(
     private const int MaxQueuedMessages = 16_384;
     private const int MaxMessagesPerCall = 64;
 
-    /// <summary>A legacy primary may serve one call at a time, and the original one takes a second for each.</summary>
+    /// <summary>
+    /// The timeout of a call to a primary that runs the original project's code. The timeout is long, because such a
+    /// primary may serve one call at a time and take a second for each.
+    /// </summary>
     private static readonly TimeSpan LegacyPrimaryCallTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Channel<Message> _sendQueue = Channel.CreateBounded<Message>(MaxQueuedMessages);
@@ -63,7 +67,8 @@ internal sealed class PeerLink(
                     log.Error($"Server {peer} rejected a call of server {settings.ServerNumber}: {error.Message}");
                 }
 
-                // Another kind of server may come back on that port, but a legacy primary is not probed again.
+                // The peer may restart as a different implementation, so its kind is detected again. A server of the
+                // original project keeps its kind, because its backups send it no calls that would detect it again.
                 _peerKind = _peerKind == PeerKind.Legacy ? PeerKind.Legacy : PeerKind.Unknown;
                 _lastIdSentToLegacyPeer = 0;
                 DequeueBatch(MaxQueuedMessages);
@@ -96,7 +101,8 @@ internal sealed class PeerLink(
             return;
         }
 
-        // Heartbeats are also sent to a legacy server. Its faults show that it is still a running legacy server.
+        // A server of the original project is also sent Ordo's heartbeats. It answers them with an XML-RPC fault, which
+        // shows that the server is running and has not been replaced by an Ordo server.
         if (!IsLegacyPeer || batch is not [UpdateIdMessage { RequestIds.Count: > 0 }])
         {
             _peerKind = await SendAndDetectPeerKindAsync(client, batch, stop);
@@ -135,7 +141,10 @@ internal sealed class PeerLink(
         }
     }
 
-    /// <summary>Calls <c>update_id</c> once for each new ID. A heartbeat needs it only after missed updates.</summary>
+    /// <summary>
+    /// Calls <c>update_id</c> on a server of the original project, once for each new ID. A heartbeat causes a call only
+    /// if the server may have missed the latest ID.
+    /// </summary>
     private async Task UpdateLegacyServerAsync(XmlRpcClient client, UpdateIdMessage update, CancellationToken stop)
     {
         for (

@@ -14,7 +14,10 @@ internal static class PrimaryBackupCliCommand
     private const string LogFileName = "log.txt";
     private const string GetServerDetailsMethodName = "get_all_server_details";
 
-    /// <summary>This is longer than a server lets a request wait, so that the server's explanation arrives.</summary>
+    /// <summary>
+    /// How long the client waits for a response. This exceeds the server's own request timeout, so that the user sees
+    /// the server's error message instead of a client timeout.
+    /// </summary>
     private static readonly TimeSpan ClientTimeout = TimeSpan.FromMinutes(3);
 
     public static CliCommand Create()

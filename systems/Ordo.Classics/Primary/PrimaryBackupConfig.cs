@@ -16,7 +16,10 @@ internal sealed record PrimaryBackupConfig
     private const string ExampleJson =
         """{"MASTER_ADDRESS": "127.0.0.1", "MASTER_PORT": 3896, "NO_OF_SERVERS": 3, "PORT_START_RANGE": 5485}""";
 
-    /// <summary>The original's default is 0.0.0.0. The ports have no authentication, so ours is loopback.</summary>
+    /// <summary>
+    /// The address on which the controller and the servers listen. The original project defaults to 0.0.0.0. Ordo
+    /// defaults to loopback, because the ports have no authentication.
+    /// </summary>
     public string Host { get; init; } = "127.0.0.1";
 
     public int ControllerPort { get; init; } = 3896;

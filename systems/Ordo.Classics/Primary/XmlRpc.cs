@@ -74,7 +74,8 @@ internal static class XmlRpc
 
     private static byte[] SerializeDocument(XElement root)
     {
-        // .NET writes a space in an empty element, and the published protocol has none. Text cannot contain '<'.
+        // .NET writes "<nil />", but the original Python servers write "<nil/>". The replacement cannot alter a string
+        // value, because '<' is escaped in XML text.
         var text = root.ToString(SaveOptions.DisableFormatting).Replace("<nil />", "<nil/>", StringComparison.Ordinal);
         return Encoding.UTF8.GetBytes($"<?xml version='1.0'?>{text}");
     }

@@ -10,7 +10,10 @@ namespace Ordo.Classics.Primary;
 /// </remarks>
 internal sealed class XmlRpcPeerMessageCodec(OrderingProtocol protocol, IdServerNodeSettings settings)
 {
-    /// <summary>An Ordo server rejects a call with this fault code. Any other code reveals a legacy server.</summary>
+    /// <summary>
+    /// The fault code with which an Ordo server rejects a peer's call. Any other code shows that the responding server
+    /// runs the original course project's code.
+    /// </summary>
     public const int RejectedFaultCode = 409;
 
     private const string UpdateIdMethodName = "update_id";
@@ -122,7 +125,9 @@ internal sealed class XmlRpcPeerMessageCodec(OrderingProtocol protocol, IdServer
     {
         if (ParseParameters(call) is not [var sender, var serverCount, .. var fields])
         {
-            throw CreateRejection($"{call.Method} starts with the sender and the number of servers.");
+            throw CreateRejection(
+                $"The first two parameters of {call.Method} must be the sender and the number of servers."
+            );
         }
 
         if (serverCount != settings.ServerCount)
@@ -193,13 +198,16 @@ internal sealed class XmlRpcPeerMessageCodec(OrderingProtocol protocol, IdServer
     private int ToValidPeerNumber(long number) =>
         number != settings.ServerNumber
             ? ToValidServerNumber(number)
-            : throw CreateRejection($"This is server {number}. Name another server.");
+            : throw CreateRejection($"The call names server {number} as its sender, but that is the receiving server.");
 
     private static long EncodeBool(bool value) => value ? 1 : 0;
 
     private static long[] ParseParameters(XmlRpcCall call) => [.. call.Parameters.Select(ParseParameter)];
 
-    /// <summary>The published methods pass some numbers as strings.</summary>
+    /// <summary>
+    /// Parses an integer parameter. Strings of digits are accepted too, because the original project's servers send
+    /// some numbers as strings.
+    /// </summary>
     private static long ParseParameter(object? parameter) =>
         long.TryParse($"{parameter}", NumberStyles.None, CultureInfo.InvariantCulture, out var number)
         && number <= CounterJumpFilter.MaxCounterValue

@@ -44,8 +44,8 @@ internal sealed record OutgoingPeerCall(MemberId To, RaftMessage RaftMessage, IM
                 default,
                 default
             ),
-            // Raft does not allow this rejection. Return a message without effect, as an immediate retry would fail
-            // too.
+            // The follower rejected a request whose previous log index is 0, which a correct follower never does in the
+            // same term. Return a message that the leader ignores, because an immediate retry would fail too.
             _ => new VoteReply(RaftMessage.Term, Granted: false),
         };
 }

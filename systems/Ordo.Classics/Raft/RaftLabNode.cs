@@ -214,8 +214,9 @@ internal sealed class RaftLabNode
     }
 
     /// <summary>
-    /// The lab has no pre-vote and no conflict hints, and its leader keeps its role without a quorum. It has no no-op
-    /// entries either, and its vote rule rejects some logs that Raft accepts, so a no-op is appended only when needed.
+    /// Configures Raft to match the course lab, which has no pre-vote, no conflict hints and no check that the leader
+    /// still has a quorum. A new leader appends a no-op entry only if it has uncommitted entries. The lab's original
+    /// servers use no such entries, and refuse to vote for some logs that Raft accepts.
     /// </summary>
     private static RaftOptions CreateRaftOptions(RaftClusterConfig config, MemberId self) =>
         new()

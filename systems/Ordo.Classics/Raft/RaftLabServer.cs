@@ -232,7 +232,10 @@ internal sealed class RaftLabServer : IAsyncDisposable
 
     private RaftService.RaftServiceClient CreatePeerClient(MemberId server) => new(_peerChannels[server.Value - 1]);
 
-    /// <summary>Forwards a write on <c>ClientService</c>, because a legacy leader accepts it only there.</summary>
+    /// <summary>
+    /// Forwards a write to the leader. The call uses <c>ClientService</c>, because a leader that runs the original
+    /// course project's code accepts writes only on that service.
+    /// </summary>
     private async Task<SetValResponse> ForwardToLeaderAsync(MemberId leader, SetValRequest request)
     {
         var client = new ClientService.ClientServiceClient(_peerChannels[leader.Value - 1]);
@@ -266,7 +269,8 @@ internal sealed class RaftLabServer : IAsyncDisposable
         }
         catch (RpcException)
         {
-            // The server is suspended or stopping.
+            // RunStep throws while the server is suspended or stopping. The node must not run then, so the tick is
+            // skipped.
         }
     }
 

@@ -154,6 +154,9 @@ internal static class RaftMessageMapper
         return request;
     }
 
-    /// <summary>Legacy servers send -1 for "no entry", where the paper has 0.</summary>
+    /// <summary>
+    /// Converts a negative index or term to 0. The original course project's servers send -1 for "no entry", whereas
+    /// the Raft paper and Ordo use 0.
+    /// </summary>
     private static int ClampToZero(int value) => Math.Max(value, 0);
 }

@@ -10,7 +10,10 @@ namespace Ordo.Classics.Sequencer;
 /// <summary>Connects a <see cref="DeliveryServerNode"/> to its port. Each connection carries one ID.</summary>
 internal sealed class DeliveryServerHost
 {
-    /// <summary>Enough for a full hold-back queue and as many connections that have not sent an ID yet.</summary>
+    /// <summary>
+    /// The maximum number of open connections. Every ID that waits in the hold-back queue keeps its connection open.
+    /// The limit allows a full queue, plus the same number of connections that have not sent an ID yet.
+    /// </summary>
     public const int MaxConnections = 2 * DeliveryServerNode.MaxHoldBackQueueLength;
 
     private readonly NodeEventLoop<SequencerMessage> _loop;

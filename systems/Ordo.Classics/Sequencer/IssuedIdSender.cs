@@ -18,8 +18,9 @@ internal sealed class IssuedIdSender(IPEndPoint server, NodeEventLoop<SequencerM
     private const int MaxQueuedIds = 4 * ServerDeliveryProgress.MaxInFlightIds;
 
     /// <summary>
-    /// How long a connection stays open. It outlasts the interval between two probes, so a server that wakes up from a
-    /// long pause finds a probe that it can still acknowledge.
+    /// The longest time that a connection waits for an acknowledgment. This exceeds the interval at which the sequencer
+    /// retries a silent server. A server that resumes after a long pause therefore finds an open connection on which it
+    /// can still respond.
     /// </summary>
     private static readonly TimeSpan MaxConnectionLifetime =
         ServerDeliveryProgress.ResendTimeout + (5 * ServerDeliveryProgress.ProbeTimeout);
@@ -44,7 +45,8 @@ internal sealed class IssuedIdSender(IPEndPoint server, NodeEventLoop<SequencerM
             {
                 while (_queuedIds.Reader.TryRead(out _))
                 {
-                    // The queued IDs would overtake the one that failed.
+                    // Discard the queued IDs, because they would otherwise arrive before the ID that could not be sent.
+                    // The sequencer resends them later.
                 }
 
                 await loop.PostDisconnectAsync(_serverAddress, stop);
@@ -99,7 +101,8 @@ internal sealed class IssuedIdSender(IPEndPoint server, NodeEventLoop<SequencerM
             connection = new Socket(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
             await connection.ConnectAsync(server, timeout.Token);
 
-            // This is not canceled, because an original server crashes on a connection that carries no ID.
+            // The send cannot be canceled, because a server of the original course project crashes if a connection
+            // closes without carrying an ID.
             await connection.SendAsync(SequencerWireFormat.EncodeId(id), CancellationToken.None);
             return connection;
         }
@@ -140,7 +143,8 @@ internal sealed class IssuedIdSender(IPEndPoint server, NodeEventLoop<SequencerM
         }
         catch (OperationCanceledException)
         {
-            // Silence needs no report, because the sequencer has its own timeouts.
+            // The server did not respond in time, or the process is stopping. Nothing is reported, because the
+            // sequencer detects a missing acknowledgment with its own timeout.
         }
         finally
         {
@@ -150,7 +154,8 @@ internal sealed class IssuedIdSender(IPEndPoint server, NodeEventLoop<SequencerM
 
     private void PrintInvalidResponse(ReadOnlySpan<byte> response, long id)
     {
-        // An empty response is normal, because an original server closes the connection of an early ID.
+        // An empty response is not printed as an error. The original project's servers close the connection without
+        // responding when an ID arrives out of order.
         if (!response.IsEmpty && !Interlocked.Exchange(ref _hasPrintedInvalidResponse, true))
         {
             print(

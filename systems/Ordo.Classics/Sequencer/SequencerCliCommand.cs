@@ -12,7 +12,10 @@ internal static class SequencerCliCommand
     /// <summary>The most threads that are reserved for servers that wait for the disk.</summary>
     private const int MaxDiskFlushThreads = 64;
 
-    /// <summary>Each ID produces three lines per server, so the console can fall far behind.</summary>
+    /// <summary>
+    /// The maximum number of lines that may wait to be printed. The limit is high, because each ID produces three lines
+    /// per server and the console can fall far behind.
+    /// </summary>
     private const int MaxQueuedConsoleLines = 100_000;
 
     /// <summary>The highest value of <c>--continue-after</c>. It leaves more IDs than can ever be issued.</summary>

@@ -108,7 +108,8 @@ internal sealed class SequencerDataDirectory
         IEnumerable<int> ports
     )
     {
-        // An option that stayed in a start script would hide the next loss of the counter.
+        // Reject an outdated --continue-after instead of ignoring it. If the option stayed in a start script and the
+        // counter were lost again, the sequencer would silently repeat IDs.
         if (lastId < saved.LastIssuedId)
         {
             throw new CommandException(
@@ -121,7 +122,8 @@ internal sealed class SequencerDataDirectory
             return saved;
         }
 
-        // The servers are assumed to have this ID, which spares them duplicates. One that lacks it gets all IDs again.
+        // Assume that every server has delivered lastId, so that no server is sent duplicates. If a server turns out to
+        // lack that ID, the sequencer resends all IDs to that server.
         var acknowledged = saved.AcknowledgedIdByPort.ToDictionary();
         foreach (var port in ports)
         {

@@ -12,7 +12,10 @@ namespace Ordo.Classics.Sequencer;
 internal sealed class SequencerHost
 {
     /// <summary>How many clients are served at once. Further ones wait in the listen backlog.</summary>
-    /// <remarks>With at most half of the table, clients are not evicted by a flood on one other port.</remarks>
+    /// <remarks>
+    /// Clients use at most half of the process's limit of incoming connections. A flood of connections on one other
+    /// port therefore cannot cause client connections to be closed.
+    /// </remarks>
     private static readonly int MaxClients = Math.Min(4096, InboundConnectionLimiter.Shared.Capacity / 2);
 
     /// <summary>How long a client may keep its connection after the response.</summary>
@@ -32,12 +35,16 @@ internal sealed class SequencerHost
         _print = print;
     }
 
-    /// <summary>Returns the largest window whose connections fit into half of the connection table.</summary>
+    /// <summary>
+    /// Returns how many unacknowledged IDs each server may have. Every such ID holds a connection open, and together
+    /// they may use at most half of the process's connection limit.
+    /// </summary>
     /// <exception cref="CommandException">The process may not open enough files.</exception>
     public static int ComputeSendWindowSize(int serverCount)
     {
-        // A server in this process needs three descriptors for its port and its journal. They come from the half
-        // of the outgoing budget that the windows leave.
+        // A server in this process needs three file descriptors for its port and its journal. Sending IDs may use half
+        // of the descriptors for outgoing connections, so these three must fit in the other half. That requires a limit
+        // of six per server.
         FileDescriptorLimit.EnsureSufficient(connectionCount: 6 * serverCount, serverCount);
         return Math.Min(
             ServerDeliveryProgress.MaxInFlightIds,
@@ -86,7 +93,8 @@ internal sealed class SequencerHost
         await client.SendAsync(SequencerWireFormat.EncodeId(response.Id), cancellation);
         _print("And back to client");
 
-        // The side that closes first enters TIME_WAIT. Here that does not use up the client's ephemeral ports.
+        // The sequencer closes first, because the side that closes first enters TIME_WAIT. On the client's side, that
+        // state would use up ephemeral ports.
         client.Shutdown(SocketShutdown.Send);
         await DiscardClientInputAsync(client);
     }

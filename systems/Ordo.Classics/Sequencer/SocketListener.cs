@@ -89,12 +89,15 @@ internal sealed class SocketListener : IDisposable
             catch (Exception error)
                 when (error is SocketException or ObjectDisposedException or OperationCanceledException)
             {
-                // The peer has left or is too slow, the connection was evicted, or the server is stopping.
+                // The peer has left or is too slow, the connection was closed to admit another, or the server is
+                // stopping. In each case, only the cleanup below is needed.
             }
             finally
             {
                 connection.Dispose();
-                entry.Dispose(); // Otherwise the next connection could find the table full, and evict another.
+                // Stop counting this connection before accepting the next. Otherwise the limit could still appear to be
+                // reached, and another connection would be closed needlessly.
+                entry.Dispose();
                 _handlerSlots.Release();
             }
         }

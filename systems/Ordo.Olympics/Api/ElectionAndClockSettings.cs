@@ -14,7 +14,10 @@ internal sealed record ElectionAndClockSettings
     /// <summary>The assumed maximum drift rate of a clock, in seconds per second.</summary>
     public double MaxDriftRate { get; init; } = 5;
 
-    /// <summary>Two clocks that drift in opposite directions are <see cref="MaxClockSkew"/> apart after this time.</summary>
+    /// <summary>
+    /// The interval between clock synchronizations. It is the time that two clocks need to drift
+    /// <see cref="MaxClockSkew"/> apart when they drift in opposite directions.
+    /// </summary>
     public TimeSpan ClockSyncPeriod => MaxClockSkew / (2 * MaxDriftRate);
 
     /// <summary>The clock of the database starts up to this many seconds ahead of the system clock.</summary>

@@ -30,7 +30,10 @@ internal sealed class ElectionAndClockSyncHost(
     /// <summary>The leader that the last coordinator message to this process named.</summary>
     private string? _announcedLeaderAddress;
 
-    /// <summary>Whether a caller of <c>newElection</c> awaits a result. Periodic elections print none.</summary>
+    /// <summary>
+    /// Whether the result of the next election should be printed, because someone called <c>newElection</c>. The
+    /// results of periodic elections are not printed.
+    /// </summary>
     private bool _isElectionResultRequested;
 
     /// <summary>
@@ -46,7 +49,8 @@ internal sealed class ElectionAndClockSyncHost(
     {
         methods[("newElection", 0)] = async _ =>
         {
-            // If the lock is taken, the caller may be its holder: the original servers take it before they call this.
+            // Start the election even if the election lock is already held. The caller may be the holder, because the
+            // original project's servers acquire the lock before they call newElection.
             await registry.SubmitChangeAsync(new RegistryChange.AcquireElectionLock());
             print($"Election requested at {registry.SelfAddress}");
             Volatile.Write(ref _isElectionResultRequested, true);

@@ -24,7 +24,10 @@ internal sealed class ForeignMemberMulticastEndpoints(
 
     private readonly Lock _lock = new();
 
-    /// <summary>The latest time in a call that was accepted. Times never repeat across views.</summary>
+    /// <summary>
+    /// The highest Lamport time of any accepted call. The value needs no reset when a front end joins, because every
+    /// join moves the group to a higher range of Lamport times.
+    /// </summary>
     private long _latestAcceptedLogicalTime;
 
     /// <summary>How long a foreign front end may hold up the multicast before it is removed from the group.</summary>
@@ -55,7 +58,10 @@ internal sealed class ForeignMemberMulticastEndpoints(
 
     private static long ParseLogicalTime(string text) => UrlPathArguments.ParseInteger(text, long.MaxValue);
 
-    /// <summary>Half of a view's times are accepted, so that no call can push the clocks into the next view.</summary>
+    /// <summary>
+    /// Rejects a Lamport time outside the lower half of the range reserved for the member's view (the period between
+    /// two joins). The unused upper half keeps a caller from pushing the clocks into the next view's range.
+    /// </summary>
     private static void EnsureLogicalTimeInRange(ForeignMember member, long time)
     {
         var start = GroupMulticast.GetViewStartLogicalTime(member.View);
@@ -86,7 +92,8 @@ internal sealed class ForeignMemberMulticastEndpoints(
         EnsureLogicalTimeInRange(member, message.Time);
         lock (_lock)
         {
-            // Later requests may already have been delivered on the strength of this member's earlier calls.
+            // Reject a timestamp that does not increase. The front ends assume that a member sends nothing older than
+            // its previous call, so they may already have delivered requests with later timestamps.
             if (message.Time <= _latestAcceptedLogicalTime)
             {
                 throw new RequestFailedException(
@@ -132,7 +139,9 @@ internal sealed class ForeignMemberMulticastEndpoints(
     {
         if (Find() is null)
         {
-            await group.SyncAsync(); // It may just have joined through another front end.
+            // The caller may just have joined through another front end, so update the local replica before rejecting
+            // the call.
+            await group.SyncAsync();
         }
 
         return Find()

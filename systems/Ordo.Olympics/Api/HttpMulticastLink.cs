@@ -17,7 +17,9 @@ internal sealed class HttpMulticastLink : IMulticastLink
     private volatile bool _isBroken;
 
     /// <param name="address">The address of the foreign front end.</param>
-    /// <param name="view">The one view of which it is a member.</param>
+    /// <param name="view">
+    /// The number of the view (the period between two joins) that the foreign front end belongs to.
+    /// </param>
     /// <param name="self">The address of this front end.</param>
     public HttpMulticastLink(string address, long view, string self, CancellationToken stop)
     {
@@ -50,7 +52,10 @@ internal sealed class HttpMulticastLink : IMulticastLink
         _stopTokenSource.Dispose();
     }
 
-    /// <summary>The HTTP protocol has no batches, and a sender acknowledges its own messages.</summary>
+    /// <summary>
+    /// Converts a message to HTTP calls. The HTTP protocol has no batches, so each request needs its own call. The
+    /// protocol also expects the sender to acknowledge its own requests.
+    /// </summary>
     private IEnumerable<string> ToRequestPaths(GroupMessage message)
     {
         if (message is GroupMessage.ClientRequestBatch request)
@@ -88,7 +93,7 @@ internal sealed class HttpMulticastLink : IMulticastLink
         }
         catch (OperationCanceledException)
         {
-            // The link was disposed.
+            // Cancellation is the normal way to end this loop when the link is disposed or the server stops.
         }
         finally
         {

@@ -2,7 +2,9 @@ using Ordo.Olympics.Core;
 
 namespace Ordo.Olympics.Api;
 
-/// <summary>A message of the multicast, and the view that it belongs to.</summary>
+/// <summary>
+/// A multicast message with the number of its view. A new view starts whenever a front end joins the group.
+/// </summary>
 internal sealed record MulticastFrame(long View, GroupMessage Message);
 
 /// <summary>A FIFO channel to another front end.</summary>

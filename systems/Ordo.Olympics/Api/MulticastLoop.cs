@@ -21,13 +21,19 @@ internal sealed class MulticastLoop(
     private const int MaxInboxBatches = 100_000;
     private const int MaxRequestsPerStep = 10_000;
 
-    /// <summary>While this many requests are held back, new ones are only counted. They are multicast later.</summary>
+    /// <summary>
+    /// The limit on requests that await delivery. At the limit, new client requests are only counted, and they are
+    /// multicast once the queue has shrunk.
+    /// </summary>
     private const int MaxHeldBackRequests = 1_000_000;
 
     /// <summary>Clients do not wait for the multicast, so requests can be batched for this interval.</summary>
     private static readonly TimeSpan StepInterval = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Each report to the cluster's log costs a disk write on every member.</summary>
+    /// <summary>
+    /// How often the number of new requests is written to the cluster's log. Requests are batched, because each report
+    /// costs a disk write on every member.
+    /// </summary>
     private static readonly TimeSpan RequestCountReportInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly Channel<(long From, List<MulticastFrame> Frames)> _inbox = Channel.CreateBounded<(
@@ -98,7 +104,10 @@ internal sealed class MulticastLoop(
         }
     }
 
-    /// <summary>Receives the messages of another front end. The path ends with the sender's incarnation.</summary>
+    /// <summary>
+    /// Receives the messages of another front end. The URL path ends with the sender's incarnation, which is the random
+    /// number that the sender chose when it joined the group.
+    /// </summary>
     public async Task AcceptAndReadWebSocketAsync(HttpContext context)
     {
         var incarnationText = context.Request.Path.Value!.Split('/')[^1];
@@ -120,7 +129,10 @@ internal sealed class MulticastLoop(
         }
     }
 
-    /// <summary>Reports the number of new requests to the cluster's log, which gives them a second order.</summary>
+    /// <summary>
+    /// Periodically writes the number of new requests to the cluster's log. The log orders the requests independently
+    /// of the multicast, and the raffle can use either order.
+    /// </summary>
     /// <exception cref="OrdoException">The cluster is unavailable.</exception>
     public async Task ReportRequestCountsToClusterAsync(CancellationToken stop)
     {
@@ -232,8 +244,9 @@ internal sealed class MulticastLoop(
 
     /// <summary>Returns the front ends whose links are broken, and the foreign one if delivery has stalled.</summary>
     /// <remarks>
-    /// A foreign front end can stall delivery while its link works: it may never acknowledge, or it may send a message
-    /// to only some members. Removing it repairs both cases, because the flush relays its messages.
+    /// A foreign front end (another implementation) can stall delivery even though its link works. It may never
+    /// acknowledge, or it may send a message to only some members. Removing that front end fixes both cases, because
+    /// the remaining members stop waiting for it and relay its undelivered messages to each other.
     /// </remarks>
     private List<long> FindFailedIncarnations(GroupMulticast multicast, ForeignMember? foreign)
     {
@@ -284,7 +297,9 @@ internal sealed class MulticastLoop(
         {
             if (!IsKnown())
             {
-                await group.SyncAsync(stop); // Its join may not have been applied here yet.
+                // The sender may have joined so recently that the local replica does not list it yet, so catch up and
+                // check again.
+                await group.SyncAsync(stop);
             }
 
             return IsKnown();

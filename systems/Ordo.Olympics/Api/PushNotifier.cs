@@ -4,7 +4,8 @@ using Ordo.Olympics.Scores;
 namespace Ordo.Olympics.Api;
 
 /// <summary>
-/// Sends each new score to the push clients of its event. The first live front end takes over from a failed one.
+/// Sends each new score to the clients that subscribed to its sport event. If a front end fails, the first live front
+/// end takes over its subscribers.
 /// </summary>
 /// <param name="frontEnds">Returns the addresses of the live front ends.</param>
 internal sealed class PushNotifier(
@@ -52,7 +53,8 @@ internal sealed class PushNotifier(
             }
             catch (RequestFailedException)
             {
-                await Task.Delay(RetryDelay, stop); // The database is unavailable.
+                // The database is unavailable, so wait before polling it again.
+                await Task.Delay(RetryDelay, stop);
             }
         }
     }

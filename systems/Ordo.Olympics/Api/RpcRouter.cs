@@ -36,7 +36,8 @@ internal sealed class RpcRouter(IReadOnlyDictionary<(string Name, int ArgumentCo
     public async Task HandleAsync(HttpContext context)
     {
         context.Response.Headers.XContentTypeOptions = "nosniff";
-        // A web page switches to this server if the front end that served the page fails.
+        // Allow cross-origin reads, because a page that another front end served calls this server if that front end
+        // fails.
         context.Response.Headers.AccessControlAllowOrigin = "*";
         context.Response.ContentType = "application/json; charset=utf-8";
         var response = JsonSerializer.SerializeToUtf8Bytes(

@@ -139,7 +139,8 @@ internal static class TierEndpoints
         var unreachable = new List<string>();
         while (true)
         {
-            // Without a quorum, client counts cannot change. Front ends can still serve reads, so return one anyway.
+            // Recording the assignment of a client needs a quorum. Without a quorum, front ends can still serve reads,
+            // so return a front end without recording the assignment.
             var isCurrent = registry.IsCurrent;
             var server = isCurrent
                 ? await registry.SubmitChangeAsync(new RegistryChange.AssignClientToFrontEnd(unreachable))

@@ -9,7 +9,10 @@ namespace Ordo.Olympics.Api;
 internal sealed class WebSocketMulticastLink : IMulticastLink
 {
     private const int MaxQueuedBatches = 10_000;
-    private const int MaxMessageBytes = 16 << 20; // Far more than accumulates before a silent front end is evicted.
+
+    // The size limit of one WebSocket message. It is far above the backlog that can build up before an unresponsive
+    // front end is removed from the group.
+    private const int MaxMessageBytes = 16 << 20;
     private static readonly TimeSpan PingInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>How long a front end may take to accept the connection or to answer a ping.</summary>
@@ -92,7 +95,7 @@ internal sealed class WebSocketMulticastLink : IMulticastLink
         }
         catch (Exception failure) when (failure is WebSocketException or OperationCanceledException or TimeoutException)
         {
-            // IsBroken reports the failure.
+            // The exception is not rethrown. The finally block sets IsBroken, which the multicast loop checks.
         }
         finally
         {

@@ -263,7 +263,7 @@ internal static class ClientCliCommands
         }
         catch (EndOfStreamException)
         {
-            // Standard input has ended.
+            // The end of standard input is the normal way to leave the menu, so it is not an error.
         }
     }
 

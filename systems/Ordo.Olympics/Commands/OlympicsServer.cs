@@ -180,7 +180,10 @@ internal sealed class OlympicsServer : IAsyncDisposable
         }
     }
 
-    /// <summary>The protocol uses GET for every call, including those that change scores.</summary>
+    /// <summary>
+    /// Returns whether a request may change state. The path decides, because the protocol uses GET for every call,
+    /// including calls that change scores.
+    /// </summary>
     private static bool IsStateChangingRequest(HttpRequest request)
     {
         var isQuery = ReadOnlyRequestPaths.Any(query =>
@@ -189,7 +192,10 @@ internal sealed class OlympicsServer : IAsyncDisposable
         return !isQuery && !ScoreboardEndpoints.IsStaticFileRequest(request);
     }
 
-    /// <summary>A page switches to another front end when its own stops, so it makes cross-origin requests.</summary>
+    /// <summary>
+    /// Returns whether the HTTP origin of a request is one of the registered servers. Such cross-origin requests are
+    /// allowed, because a web page switches to another front end when the front end that served it stops.
+    /// </summary>
     private bool IsKnownServerOrigin(Uri origin)
     {
         var address = origin.Host == "localhost" ? $"{IPAddress.Loopback}:{origin.Port}" : origin.Authority;
@@ -210,7 +216,9 @@ internal sealed class OlympicsServer : IAsyncDisposable
         };
         host.ListenHttp(address);
         host.MapRoutes(app => app.UseWebSockets().Run(handlers.HandleRequest));
-        var initialOffset = Clock.OffsetSeconds; // The leader can set the clock as soon as the port is open.
+        // Read the initial offset before opening the port, because the leader can adjust the clock as soon as the port
+        // is open.
+        var initialOffset = Clock.OffsetSeconds;
         await host.StartAsync(stop);
         PrintLine($"{startupMessage} {address.Address} {address.Port}");
         PrintLine(

@@ -63,7 +63,9 @@ internal sealed class ScoreStoreSelectionGuard(ServerRegistry registry, string s
             throw new CommandException($"{mismatch} Use --store {current}. To switch and keep the scores, {steps}.");
         }
 
-        // A server that responds may have just made the same switch. The cluster's response shows whether it has.
+        // The store must not be switched while another server uses the old store. However, a running server may already
+        // have switched to the new store. If a server is running, Expected is therefore null, so the command changes
+        // nothing and only returns the current store.
         var running = await FindRunningServerAsync(stop);
         var change = new RegistryChange.SetScoreStoreKind(store, Expected: running is null ? current : null);
         if (await SubmitChangeWithRetryAsync(change, stop) != store)
@@ -74,7 +76,10 @@ internal sealed class ScoreStoreSelectionGuard(ServerRegistry registry, string s
         }
     }
 
-    /// <summary>Pings the servers, because the registry still lists those that were stopped together.</summary>
+    /// <summary>
+    /// Returns the address of a running front end or database, or null. Each server is pinged, because the registry
+    /// still lists servers as live if all of them were stopped at once.
+    /// </summary>
     private async Task<string?> FindRunningServerAsync(CancellationToken stop)
     {
         using var peerClient = new HttpRpcClient(ServerPingTimeoutSeconds);
@@ -87,7 +92,10 @@ internal sealed class ScoreStoreSelectionGuard(ServerRegistry registry, string s
         return servers.Where((_, index) => responses[index] is not null).FirstOrDefault()?.Address;
     }
 
-    /// <summary>Retries until a quorum responds. Both changes are idempotent.</summary>
+    /// <summary>
+    /// Submits a registry change, and retries until a quorum responds. Retrying is safe, because setting the store and
+    /// setting the score directory are both idempotent.
+    /// </summary>
     private async Task<string?> SubmitChangeWithRetryAsync(RegistryChange change, CancellationToken stop)
     {
         while (true)

@@ -24,6 +24,9 @@ internal abstract record GroupMessage
     /// <summary>The sender has relayed all undelivered requests that it has from a failed front end.</summary>
     public sealed record FailedMemberFlushed(int FailedMember) : GroupMessage;
 
-    /// <summary>The sender multicasts no more requests in this view.</summary>
+    /// <summary>
+    /// Announces that the sender will multicast no more requests in the current view. A view ends when another front
+    /// end joins the group.
+    /// </summary>
     public sealed record NoMoreRequestsInView : GroupMessage;
 }

@@ -3,7 +3,10 @@ using Ordo.Systems.Core;
 namespace Ordo.Olympics.Core;
 
 /// <summary>One front end's part in the total order of all requests, while front ends join and fail.</summary>
-/// <remarks>Each view of the group has its own <see cref="SingleViewMulticast"/>. Views are delivered in order.</remarks>
+/// <remarks>
+/// A view is the period from one join of a front end until the next join. Each view has its own
+/// <see cref="SingleViewMulticast"/>. All requests of one view are delivered before those of the next view.
+/// </remarks>
 /// <param name="self">The number of this front end.</param>
 /// <param name="incarnation">A number that identifies this front end from its join until its removal.</param>
 internal sealed class GroupMulticast(int self, long incarnation)
@@ -11,7 +14,10 @@ internal sealed class GroupMulticast(int self, long incarnation)
     /// <summary>Each view has its own range of logical times, so that no timestamp is ever repeated.</summary>
     public const long LogicalTimesPerView = 1_000_000_000_000;
 
-    /// <summary>Limits the messages that wait for their view, which usually arrives within milliseconds.</summary>
+    /// <summary>
+    /// The maximum number of buffered messages whose sender has seen a join that this front end has not seen yet. News
+    /// of the join usually arrives within milliseconds.
+    /// </summary>
     private const int MaxFutureViewMessages = 100_000;
 
     private readonly SortedDictionary<long, (GroupView View, SingleViewMulticast Multicast)> _views = [];
@@ -26,7 +32,10 @@ internal sealed class GroupMulticast(int self, long incarnation)
     /// </summary>
     public List<LamportTimestamp> Delivered { get; } = [];
 
-    /// <summary>The raffle, or null until the views before this front end joined are complete.</summary>
+    /// <summary>
+    /// The state of the raffle. It is null until the other front ends have delivered all requests from before this
+    /// front end joined.
+    /// </summary>
     public Raffle? Raffle { get; private set; }
 
     /// <summary>The change to submit to the group, if any. Submitting it more than once is harmless.</summary>
@@ -60,7 +69,9 @@ internal sealed class GroupMulticast(int self, long incarnation)
     }
 
     /// <summary>Handles a message from another front end.</summary>
-    /// <param name="from">The incarnation of the sender.</param>
+    /// <param name="from">
+    /// The sender's incarnation, which is the number that identifies the sender from its join until its removal.
+    /// </param>
     public void Receive(long from, long view, GroupMessage message)
     {
         if (view > _groupMembership.ViewCount && _futureViewMessages.Count < MaxFutureViewMessages)

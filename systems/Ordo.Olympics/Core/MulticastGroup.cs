@@ -4,13 +4,18 @@ using Ordo.Systems.Core;
 namespace Ordo.Olympics.Core;
 
 /// <summary>The front ends that order requests together, from one join until the next.</summary>
-/// <param name="Members">The incarnation of each front end, by front end number.</param>
+/// <param name="Members">
+/// Maps each front end's number to its incarnation, which is a number that is new for every join.
+/// </param>
 internal sealed record GroupView(long Number, IReadOnlyDictionary<int, long> Members);
 
 /// <summary>
 /// A front end of another implementation, which supports only <c>multicastMsg</c> and <c>multicastAck</c>.
 /// </summary>
-/// <remarks>It cannot flush or close a view, so it is removed as soon as any other member joins or fails.</remarks>
+/// <remarks>
+/// Such a front end does not support the messages that a membership change requires, so it is removed as soon as any
+/// other member joins or fails.
+/// </remarks>
 internal sealed record ForeignMember(int Pid, long Incarnation, string Address, long View);
 
 /// <summary>A command that changes the group.</summary>
@@ -22,16 +27,21 @@ internal sealed record ForeignMember(int Pid, long Incarnation, string Address, 
 internal abstract record GroupChange
 {
     /// <summary>
-    /// Adds a front end and starts a new view. An earlier incarnation with the same number is removed.
+    /// Adds a front end and starts a new <see cref="GroupView"/>. If the group still lists a front end with the same
+    /// number, for example from before a restart, that entry is removed.
     /// </summary>
     public sealed record Join(int Pid, long Incarnation, string Address, bool IsForeign = false) : GroupChange;
 
     /// <summary>
-    /// Removes a front end that seems to have failed. If it is alive, it rejoins as a new incarnation.
+    /// Removes a front end that seems to have failed. If the front end is in fact alive, it joins again under a new
+    /// identifier (its incarnation).
     /// </summary>
     public sealed record RemoveMember(long Incarnation) : GroupChange;
 
-    /// <summary>All requests of a view are delivered.</summary>
+    /// <summary>
+    /// Records that all requests of a <see cref="GroupView"/> have been delivered, and stores the resulting state of
+    /// the raffle.
+    /// </summary>
     public sealed record CompleteView(long View, Raffle Raffle) : GroupChange;
 
     /// <summary>Records new client requests of a front end. The command's position in the log orders them.</summary>
@@ -56,7 +66,9 @@ internal class MulticastGroup
 {
     private const int MaxRecentWinners = 5;
 
-    /// <summary>The incarnation of each live front end, by front end number.</summary>
+    /// <summary>
+    /// Maps the number of each live front end to its incarnation, which is an identifier that is new for every join.
+    /// </summary>
     public Dictionary<int, long> LiveMembers { get; init; } = [];
 
     /// <summary>The member of <see cref="LiveMembers"/> that is a foreign front end, if there is one.</summary>
@@ -65,7 +77,10 @@ internal class MulticastGroup
     /// <summary>The address of each live front end, by incarnation.</summary>
     public Dictionary<long, string> Addresses { get; init; } = [];
 
-    /// <summary>The views that may still have undelivered requests. The current view is last.</summary>
+    /// <summary>
+    /// The views that may still have undelivered requests, oldest first. A view is the period from one join of a front
+    /// end until the next join.
+    /// </summary>
     public List<GroupView> Views { get; init; } = [];
 
     /// <summary>The number of views that have been started.</summary>

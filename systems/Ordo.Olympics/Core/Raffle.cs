@@ -30,7 +30,10 @@ internal sealed record Raffle(
             }
             : this;
 
-    /// <summary>Returns a raffle with more requests. The callback maps an index among them to a timestamp.</summary>
+    /// <summary>
+    /// Returns the state of the raffle after <paramref name="requests"/> more requests. <paramref name="getTimestamp"/>
+    /// receives the zero-based index of a new request and returns that request's timestamp.
+    /// </summary>
     public Raffle AddRequests(int requests, Func<int, LamportTimestamp> getTimestamp)
     {
         var entries = Entries;

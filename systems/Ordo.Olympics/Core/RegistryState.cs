@@ -68,10 +68,16 @@ internal abstract record RegistryChange
     public sealed record SetPushSubscription(string Client, string Event, PushSubscription? Subscription)
         : RegistryChange;
 
-    /// <summary>Sets the store if it is still the expected one. The result is the store in use afterward.</summary>
+    /// <summary>
+    /// Records which score store the servers use, provided that the recorded store equals <paramref name="Expected"/>.
+    /// The result is the store that is recorded afterward.
+    /// </summary>
     public sealed record SetScoreStoreKind(string Store, string? Expected) : RegistryChange;
 
-    /// <summary>The database starts with score files in this directory, or with none.</summary>
+    /// <summary>
+    /// Records the directory of the score files when the database starts. The path is null if the database uses no
+    /// score files.
+    /// </summary>
     public sealed record SetScoreDirectory(string? Path) : RegistryChange;
 }
 
@@ -82,7 +88,8 @@ internal sealed record PushSubscription(string FrontEnd, long SinceUpdate);
 /// <summary>The registry of all servers. Every server has a replica, so it survives a dispatcher failure.</summary>
 internal class RegistryState
 {
-    private const int MaxSubscribersPerEvent = 1000; // Each costs a request for every change of its event.
+    // Subscribers are limited, because every score change causes one HTTP request per subscriber of that event.
+    private const int MaxSubscribersPerEvent = 1000;
 
     public Dictionary<string, ServerEntry> Servers { get; init; } = [];
 

@@ -97,7 +97,8 @@ internal sealed class SingleViewMulticast(IReadOnlyCollection<int> members, int 
 
         _totalOrderMulticast.RemoveMember(member);
 
-        // This includes members that failed earlier, because this one may have relayed their requests only to us.
+        // Relay the undelivered requests of all failed members, including members that failed earlier. The member that
+        // just failed may have relayed those earlier requests to this front end only.
         var orphans = HeldBack.Where(timestamp => _failedMemberIds.Contains(timestamp.Sender));
         Outbox.AddRange(orphans.Select(timestamp => new GroupMessage.ClientRequestBatch(timestamp)));
         Outbox.Add(new GroupMessage.FailedMemberFlushed(member));
@@ -114,8 +115,14 @@ internal sealed class SingleViewMulticast(IReadOnlyCollection<int> members, int 
         }
     }
 
-    /// <summary>Ends the view after another member has found it complete.</summary>
-    /// <remarks>That member has seen every acknowledgment, so all remaining requests are in the queue here.</remarks>
+    /// <summary>
+    /// Delivers all queued requests. Call it once another member has reported that it delivered every request of this
+    /// view.
+    /// </summary>
+    /// <remarks>
+    /// The reporting member needed this front end's acknowledgment of every request, so no request can be missing from
+    /// the local queue.
+    /// </remarks>
     public void DeliverRemainingRequests() => Delivered.AddRange(HeldBack);
 
     private void DeliverRequests()

@@ -7,7 +7,9 @@ namespace Ordo.Olympics.Scores;
 
 /// <summary>The store of a front end with <c>--store files</c>: every operation is a call to the database.</summary>
 /// <param name="database">The address of the database server.</param>
-/// <param name="secret">The secret of Cacofonix, which the database checks again.</param>
+/// <param name="secret">
+/// The secret that authorizes score updates. It is sent with each write, because the database checks it too.
+/// </param>
 internal sealed class DatabaseClient(string database, string secret) : IScoreStore, IDisposable
 {
     private const double TimeoutSeconds = 10;

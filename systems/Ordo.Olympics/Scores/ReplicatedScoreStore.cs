@@ -29,7 +29,8 @@ internal sealed class ReplicatedScoreStore(IReplica<Scoreboard> board, TimeSpan?
     public async Task WriteAsync(ScoreChange change)
     {
         await board.SubmitAsync(change);
-        _cache = null; // A client sees its own writes at the same front end.
+        // Clear the cache, so that a client that reads from this front end sees its own write.
+        _cache = null;
     }
 
     public ValueTask<Scoreboard> ReadScoreboardAsync() => new(board.Read(state => state.Clone()));

@@ -85,7 +85,8 @@ internal sealed class ScoreFileSynchronizer
                 continue;
             }
 
-            // A crash between these writes leaves either content in the file, and both must count as exported.
+            // After a crash between these writes, the score file may have the old or the new content. The checkpoint
+            // lists both first, so that the next start mistakes neither for a manual edit.
             WriteExportCheckpoint(file, new ExportCheckpoint(previous, PendingContent: content));
             _directory.ReplaceFile(file.FileName, content);
             _fileContentsByRow[file.RowName] = content;
@@ -128,7 +129,10 @@ internal sealed class ScoreFileSynchronizer
     private IReadOnlyDictionary<string, ScoreCell>? ReadReplicatedRow(ScoreFile file) =>
         _scoreboardReplica.Read(state => state.Rows.GetValueOrDefault(file.RowName));
 
-    /// <summary>The record of another cluster is ignored, because this one may never have had those values.</summary>
+    /// <summary>
+    /// Reads the checkpoint of a file's last export, or returns null. A checkpoint that another cluster wrote is
+    /// ignored, because the current cluster may never have held those scores.
+    /// </summary>
     private ExportCheckpoint? ReadExportCheckpoint(ScoreFile file) =>
         _directory.ReadFile(GetCheckpointFileName(file))?.Split('\n') is [var topicId, var content, var pending]
         && topicId == _topicId

@@ -8,7 +8,9 @@ using Ordo.Olympics.Core;
 namespace Ordo.Olympics.Scores;
 
 /// <summary>Validates and authenticates the score and medal requests of a front end or of the database.</summary>
-/// <param name="secret">The secret that Cacofonix sends with every update.</param>
+/// <param name="secret">
+/// The secret that Cacofonix, the client that reports results, must send with every update.
+/// </param>
 internal sealed class ScoreService(IScoreStore store, string secret, TimeProvider time)
 {
     public const long MaxScore = 999_999_999_999;

@@ -48,7 +48,7 @@ internal sealed class Scoreboard : IReplicatedState<ScoreChange, bool>
     /// <summary>The rows, by event or team. A change replaces a row, so readers can safely keep the old one.</summary>
     public Dictionary<string, IReadOnlyDictionary<string, ScoreCell>> Rows { get; init; } = [];
 
-    /// <summary>The last score or medal that Cacofonix sent.</summary>
+    /// <summary>The latest change of a score or medal count from Cacofonix, the client that reports results.</summary>
     public ScoreChange? LastChange { get; set; }
 
     /// <summary>The number of the last update in <see cref="RecentUpdates"/>. Updates are numbered consecutively.</summary>

@@ -22,7 +22,10 @@ internal sealed class ScoreboardEndpoints(
     /// <summary>How long the status is cached. All clients share the cached status.</summary>
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>The longest wait for a change. A page can therefore treat a much longer wait as a failure.</summary>
+    /// <summary>
+    /// The longest time that a poll waits for a status change before the server responds anyway. A web page that gets
+    /// no response for much longer can therefore conclude that the server has failed.
+    /// </summary>
     private static readonly TimeSpan LongPollTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>
@@ -98,7 +101,8 @@ internal sealed class ScoreboardEndpoints(
         {
             if (_statusRefreshedAt == 0 || time.GetElapsedTime(_statusRefreshedAt) >= RefreshInterval)
             {
-                // The page must get its response even while the database hangs, so nothing waits for this.
+                // Refresh the scores in the background without awaiting the result, because the web page must get a
+                // response even while the database hangs.
                 if (_scoreboardRefreshTask.IsCompleted)
                 {
                     _scoreboardRefreshTask = RefreshBoardAsync();

@@ -94,7 +94,9 @@ public sealed class TotallyOrderedMulticast<T>
     }
 
     /// <summary>Records another member's acknowledgment, which may arrive before the message itself.</summary>
-    /// <remarks>The caller checks that it names only members, and that its clock is plausible.</remarks>
+    /// <remarks>
+    /// The caller must check that the acknowledgment names only group members, and that its Lamport clock is plausible.
+    /// </remarks>
     public void ReceiveAck(MulticastAck ack)
     {
         if (ack.Member != _selfId && !HasAcknowledged(ack.Member, ack.MessageTimestamp))

@@ -47,7 +47,9 @@ public static class EmbeddedWebFiles
             headers.CacheControl = "no-cache";
             headers.ContentSecurityPolicy = policy;
             headers.XContentTypeOptions = "nosniff";
-            headers["Referrer-Policy"] = "same-origin"; // Without TLS, only Referer shows that a GET is the page's own.
+            // Let the browser send Referer to this server. Without TLS, that header is the only way to distinguish a
+            // GET request of this page from a request that another site triggered.
+            headers["Referrer-Policy"] = "same-origin";
             return Results.Bytes(bytes, contentType, entityTag: etag).ExecuteAsync(context);
         };
     }

@@ -5,14 +5,15 @@ namespace Ordo.Systems.Hosting;
 /// <summary>Limits the incoming connections of several servers, and closes old ones to admit new ones.</summary>
 /// <remarks>
 /// <para>
-/// If a full table rejected new connections, anyone could lock out clients and peers by opening connections and staying
-/// silent. Instead, each server has two queues. One holds its connections that have not sent a request yet, in order of
-/// arrival. The other holds the rest, in order of their last request.
+/// If new connections were rejected at the limit, anyone could lock out clients and peers by opening connections and
+/// staying silent. Instead, each server has two queues. The first holds connections that have not sent a request yet,
+/// in order of arrival. The second holds all other connections, in order of their last request.
 /// </para>
 /// <para>
-/// A full table closes the first connection of the longest queue. A flood soon makes its own queue the longest, and
-/// then displaces only the connections in that queue. Silent connections thus spare those that are in use, and a flood
-/// on one server spares the others. A flood of requests does displace a long-lived stream on the same server.
+/// At the limit, the first connection of the longest queue is closed. A flood soon makes its own queue the longest, so
+/// only connections in that queue are closed. A flood of silent connections therefore does not affect connections that
+/// are in use, and a flood on one server does not affect other servers. A flood of connections that do send requests
+/// can close a long-lived stream on the same server.
 /// </para>
 /// </remarks>
 /// <param name="capacity">How many connections all servers together may have open.</param>
@@ -25,8 +26,8 @@ public sealed class InboundConnectionLimiter(int capacity)
     private int _connectionCount;
 
     /// <summary>
-    /// The table of this process. It may use half of the free file descriptors, which leaves the other half for
-    /// outgoing connections.
+    /// The limiter that all servers in this process share. Incoming connections may use half of the free file
+    /// descriptors, which leaves the other half for outgoing connections.
     /// </summary>
     public static InboundConnectionLimiter Shared { get; } =
         new(Math.Max(MinCapacity, (FileDescriptorLimit.Read() - FileDescriptorLimit.ReservedDescriptors) / 2));
@@ -63,7 +64,9 @@ public sealed class InboundConnectionLimiter(int capacity)
     }
 
     /// <summary>The connections of one server.</summary>
-    /// <param name="table">The table that this server shares with others.</param>
+    /// <param name="table">
+    /// The limiter that counts the connections of this server together with those of other servers.
+    /// </param>
     /// <param name="maxConnections">How many connections this server may have open.</param>
     public sealed class ServerConnections(InboundConnectionLimiter table, int maxConnections)
     {

@@ -23,7 +23,8 @@ namespace Ordo.Systems.Hosting;
 /// </remarks>
 public sealed class KestrelHost : IAsyncDisposable
 {
-    private const int MaxStreamsPerConnection = 1000; // Clients queue any further calls.
+    // The maximum number of concurrent gRPC calls on one connection. Clients queue any further calls.
+    private const int MaxStreamsPerConnection = 1000;
 
     /// <summary>An idle gRPC connection is pinged after this time, and closed if the peer does not respond.</summary>
     private static readonly TimeSpan KeepAlivePingDelay = TimeSpan.FromSeconds(30);
@@ -77,7 +78,10 @@ public sealed class KestrelHost : IAsyncDisposable
     /// <summary>Reads an environment variable. The default reads those of this process.</summary>
     public Func<string, string?> GetEnvironmentVariable { get; init; } = Environment.GetEnvironmentVariable;
 
-    /// <summary>Returns whether an origin is a server of the same system, whose pages may call this one.</summary>
+    /// <summary>
+    /// Returns whether an HTTP origin belongs to another server of the same system. Web pages from such an origin may
+    /// call this host.
+    /// </summary>
     public Func<Uri, bool> IsPeerOrigin { get; init; } = _ => false;
 
     /// <summary>Returns whether a GET request has a side effect. By default none has.</summary>

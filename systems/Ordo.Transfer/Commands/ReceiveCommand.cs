@@ -18,11 +18,15 @@ internal static class ReceiveCommand
     private const string DefaultHost = "127.0.0.1";
 
     /// <summary>
-    /// Each stop-and-wait session has an open file, and processes are often limited to a few thousand.
+    /// The highest value that <c>--max-sessions</c> accepts. Each stop-and-wait session keeps a file open, and a
+    /// process is often limited to a few thousand open files.
     /// </summary>
     private const int MaxSessionsUpperBound = 4096;
 
-    /// <summary>Programs need every JSON line, so the queue is large and has time to drain during shutdown.</summary>
+    /// <summary>
+    /// The printer settings for <c>--json</c>. A program that reads the output needs every line, so the queue of lines
+    /// is large and is given time to drain during shutdown.
+    /// </summary>
     private static readonly LinePrinterOptions JsonPrinterOptions = new()
     {
         MaxQueuedLines = 65_536,

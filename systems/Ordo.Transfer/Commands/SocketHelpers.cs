@@ -7,7 +7,10 @@ namespace Ordo.Transfer.Commands;
 /// <summary>Resolves and binds addresses, and converts socket errors to command-line errors.</summary>
 internal static class SocketHelpers
 {
-    /// <summary>Resolves a host. IPv4 is preferred because the original lab's server supports only IPv4.</summary>
+    /// <summary>
+    /// Resolves a host name. An IPv4 address is preferred, because non-Ordo stop-and-wait servers may listen only on
+    /// IPv4.
+    /// </summary>
     /// <exception cref="CommandException">The host cannot be resolved.</exception>
     public static IPEndPoint ResolveEndPoint(HostAndPort target)
     {

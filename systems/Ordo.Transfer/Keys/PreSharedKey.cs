@@ -12,10 +12,14 @@ internal sealed class PreSharedKey
 {
     private const int GeneratedKeySize = 32;
 
-    /// <summary>A shorter key could be brute-forced from one recorded datagram.</summary>
+    /// <summary>
+    /// The minimum key length in bytes. A shorter key could be brute-forced from one recorded datagram.
+    /// </summary>
     private const int MinKeyBytes = 16;
 
-    /// <summary>A larger file was probably specified by mistake.</summary>
+    /// <summary>
+    /// The maximum size of a key file. A larger file is rejected, because it was probably specified by mistake.
+    /// </summary>
     private const int MaxKeyFileBytes = 4096;
 
     private readonly byte[] _secret;

@@ -10,7 +10,9 @@ namespace Ordo.Transfer.Receiving;
 /// <summary>The receiver's event loop, which owns the state machines of both protocols on one socket.</summary>
 internal sealed class FileReceiver : IDisposable
 {
-    /// <summary>Cleanup is infrequent because it scans the whole directory.</summary>
+    /// <summary>
+    /// How often stale partial files are deleted. The interval is long, because each cleanup scans the whole directory.
+    /// </summary>
     private static readonly TimeSpan PartialFileCleanupInterval = TimeSpan.FromHours(1);
 
     private readonly UdpSocket _udpSocket;

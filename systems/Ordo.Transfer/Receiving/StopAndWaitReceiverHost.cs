@@ -14,7 +14,10 @@ internal sealed class StopAndWaitReceiverHost : IStopAndWaitReceiverEffects, IDi
     /// <summary>Rate-limits warnings, so that unwanted datagrams cannot flood the output.</summary>
     private static readonly TimeSpan MinWarningInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>Rate-limits empty files, because a single forged datagram can create one.</summary>
+    /// <summary>
+    /// The minimum time between two accepted empty files. An empty file needs only a start message, so forged datagrams
+    /// could otherwise quickly fill the directory with files.
+    /// </summary>
     private static readonly TimeSpan MinEmptyFileInterval = TimeSpan.FromMilliseconds(100);
 
     private const long DiskReservationIncrement = 1 << 20;
@@ -103,7 +106,8 @@ internal sealed class StopAndWaitReceiverHost : IStopAndWaitReceiverEffects, IDi
             return false;
         }
 
-        // The reservation only checked for space. Start messages can be forged, so reserve space as data arrives.
+        // The reservation above served only to check that the file fits, so release it. Space is reserved as data
+        // arrives instead, because forged start messages could otherwise reserve the whole disk.
         _inbox.ReleaseDiskReservation(start.FileSize);
         if (
             (start.FileSize == 0 && MonotonicClock.Now < _nextEmptyFileAllowedAt)

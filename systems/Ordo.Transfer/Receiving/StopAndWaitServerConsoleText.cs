@@ -6,7 +6,8 @@ using Ordo.Transfer.Udp;
 namespace Ordo.Transfer.Receiving;
 
 /// <summary>
-/// The exact output of the original lab's server, including its misspellings. Scripts depend on these lines.
+/// The lines that the receiver prints for stop-and-wait transfers. They match the server of the university lab that
+/// defined the protocol, including its misspellings, because scripts depend on the exact text.
 /// </summary>
 internal static class StopAndWaitServerConsoleText
 {

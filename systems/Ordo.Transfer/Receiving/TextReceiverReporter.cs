@@ -7,7 +7,8 @@ using Ordo.Transfer.Udp;
 namespace Ordo.Transfer.Receiving;
 
 /// <summary>
-/// Prints receiver events as text. Stop-and-wait events use the wording of the original lab's server.
+/// Prints receiver events as text. Stop-and-wait events use the fixed lines in
+/// <see cref="StopAndWaitServerConsoleText"/>.
 /// </summary>
 internal sealed class TextReceiverReporter(Action<string> print, Action<string> warn) : IReceiverReporter
 {

@@ -5,7 +5,10 @@ namespace Ordo.Transfer.Relay;
 /// <summary>Simulates one direction of a relay. The same seed produces the same faults.</summary>
 internal sealed class SimulatedLink(RelayOptions options, SeededRandom random)
 {
-    /// <summary>The Ethernet MTU minus the IPv4 and UDP headers.</summary>
+    /// <summary>
+    /// The size of the largest datagram that the link forwards, which is the Ethernet MTU minus the IPv4 and UDP
+    /// headers.
+    /// </summary>
     private const int MaxDatagramSize = 1_500 - 28;
 
     private static readonly TimeSpan ReorderDelay = TimeSpan.FromMilliseconds(5);

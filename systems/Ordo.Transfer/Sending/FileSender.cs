@@ -21,7 +21,10 @@ internal sealed class FileSender(
 
     /// <summary>Sends the files, and blocks until the transfer ends.</summary>
     /// <param name="isStopAndWait">Whether to use only the stop-and-wait protocol.</param>
-    /// <param name="options">The fast-mode options. With a key, the unencrypted negotiation is skipped.</param>
+    /// <param name="options">
+    /// The fast-mode options. If they contain an encryption key, the sender starts directly in fast mode, because the
+    /// message that negotiates the protocol is not encrypted.
+    /// </param>
     /// <exception cref="CommandException">
     /// A file failed or the transfer was canceled. The other results are printed first.
     /// </exception>

@@ -9,10 +9,13 @@ namespace Ordo.Transfer.Sending;
 /// <param name="IsFromFolder">Whether the file was found by scanning a directory.</param>
 internal sealed record SendItem(string LocalPath, string RemoteName, bool IsFromFolder = false)
 {
-    /// <summary>The space that remains for the name in a start message with the longest numbers.</summary>
+    /// <summary>
+    /// The maximum length of a file name in the stop-and-wait protocol, in bytes. A name of this length fits in a start
+    /// message even with the largest sequence number and file size.
+    /// </summary>
     public const int MaxStopAndWaitNameBytes = StopAndWaitCodec.MaxStartMessageSize - StopAndWaitCodec.MaxAckSize;
 
-    /// <summary>Whether the name the user wrote is too long for the classic protocol.</summary>
+    /// <summary>Whether the name given on the command line is too long for the stop-and-wait protocol.</summary>
     public bool IsTooLongForStopAndWait =>
         !IsFromFolder && Encoding.UTF8.GetByteCount(RemoteName) > MaxStopAndWaitNameBytes;
 

@@ -6,7 +6,7 @@ namespace Ordo.Transfer.Sending;
 /// <summary>
 /// Prints status lines and results to standard output. Shows progress on standard error if it is a terminal.
 /// </summary>
-/// <param name="showStopAndWaitOutput">Whether to print the status lines of the original lab's client.</param>
+/// <param name="showStopAndWaitOutput">Whether to print the status lines of stop-and-wait transfers.</param>
 /// <param name="output">An optional replacement for standard output.</param>
 internal sealed class SenderConsole(bool showStopAndWaitOutput, TextWriter? output = null)
     : ISenderReporter,

@@ -19,11 +19,15 @@ internal sealed class StopAndWaitBatchSender(
 )
 {
     /// <summary>
-    /// A rejected file also causes a timeout, so the server counts as down only after this many in a row.
+    /// How many files in a row must time out before the server is considered down. One timeout is not enough, because a
+    /// server rejects a file by not responding.
     /// </summary>
     private const int MaxConsecutiveFileTimeouts = 3;
 
-    /// <summary>Starts at zero, so a timeout is fatal until the server has accepted one file.</summary>
+    /// <summary>
+    /// How many more files may time out without ending the whole transfer. The count starts at zero, so any timeout
+    /// ends the transfer until the server has stored one file.
+    /// </summary>
     private int _remainingAllowedFileTimeouts;
 
     /// <summary>Checks for name conflicts, which can occur because the protocol has no directories.</summary>

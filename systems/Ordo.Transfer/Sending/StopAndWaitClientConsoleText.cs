@@ -1,7 +1,8 @@
 namespace Ordo.Transfer.Sending;
 
 /// <summary>
-/// The exact output of the original lab's client, including its misspellings. Scripts depend on these lines.
+/// The lines that the sender prints for stop-and-wait transfers. They match the client of the university lab that
+/// defined the protocol, including its misspellings, because scripts depend on the exact text.
 /// </summary>
 internal static class StopAndWaitClientConsoleText
 {

@@ -8,13 +8,13 @@ internal static partial class AtomicRename
     /// <summary>AT_FDCWD, which resolves relative paths against the working directory.</summary>
     private const int AtFdCwd = -100;
 
-    /// <summary>RENAME_NOREPLACE.</summary>
+    /// <summary>RENAME_NOREPLACE, which makes a rename fail if the destination exists.</summary>
     private const uint RenameNoReplaceFlag = 1;
 
-    /// <summary>EEXIST.</summary>
+    /// <summary>EEXIST, the Linux error code for a destination that already exists.</summary>
     private const int FileExistsErrno = 17;
 
-    /// <summary>EXDEV.</summary>
+    /// <summary>EXDEV, the Linux error code for a destination on another file system.</summary>
     private const int CrossDeviceErrno = 18;
 
     /// <summary>Renames a file. Returns false if the destination already exists.</summary>
@@ -40,7 +40,7 @@ internal static partial class AtomicRename
         }
         catch (EntryPointNotFoundException)
         {
-            // renameat2 requires glibc 2.28 or later.
+            // The C library has no renameat2, which requires glibc 2.28 or later. Use the fallback below.
         }
 
         // Without RENAME_NOREPLACE, use a hard link, which also fails atomically if the destination exists. The last

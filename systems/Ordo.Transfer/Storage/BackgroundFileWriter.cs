@@ -82,7 +82,10 @@ internal sealed class BackgroundFileWriter : IDisposable
     public void FinishFile(long sessionId, string name) =>
         Enqueue(new WriteRequest(RequestKind.FinishFile, sessionId, name, null, 0));
 
-    /// <summary>Queues the deletion of a file. This produces no result, but an earlier request still may.</summary>
+    /// <summary>
+    /// Queues the deletion of a file. The deletion produces no <see cref="FileWriteResult"/>, but a request that was
+    /// queued earlier for the same file may still produce a result.
+    /// </summary>
     public void DiscardFile(long sessionId) =>
         Enqueue(new WriteRequest(RequestKind.DiscardFile, sessionId, null, null, 0));
 
@@ -142,7 +145,8 @@ internal sealed class BackgroundFileWriter : IDisposable
         }
         else if (_pendingFilesBySessionId.TryGetValue(request.SessionId, out var file))
         {
-            // A file without an entry has already failed, and that failure was reported.
+            // Requests for a file that is not in the dictionary are skipped. Writing that file has already failed, and
+            // the failure was reported.
             ExecuteRequest(request, file);
         }
     }
@@ -241,7 +245,8 @@ internal sealed class BackgroundFileWriter : IDisposable
             }
             catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
             {
-                // The cleanup of stale partial files tries again later.
+                // The file could not be deleted. Ignore the error, because the periodic cleanup of stale partial files
+                // tries again later.
             }
         }
     }

@@ -12,7 +12,7 @@ internal readonly partial record struct FileStatus(bool IsRegularFile, ulong Dev
     /// <summary>AT_EMPTY_PATH, which queries the file descriptor itself.</summary>
     private const int AtEmptyPath = 0x1000;
 
-    /// <summary>STATX_TYPE and STATX_INO.</summary>
+    /// <summary>STATX_TYPE and STATX_INO, which ask statx for the file's type and inode number.</summary>
     private const uint StatxTypeAndInodeMask = 0x101;
 
     /// <summary>The size of struct statx, which is the same on every architecture. See statx(2).</summary>
@@ -30,7 +30,7 @@ internal readonly partial record struct FileStatus(bool IsRegularFile, ulong Dev
     /// <summary>S_IFMT: the bits of the mode that are the type.</summary>
     private const int FileTypeMask = 0xF000;
 
-    /// <summary>S_IFREG.</summary>
+    /// <summary>S_IFREG, the file type of a regular file.</summary>
     private const int RegularFileType = 0x8000;
 
     /// <summary>

@@ -208,7 +208,7 @@ internal sealed class Inbox
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            // The file is in use or belongs to another user.
+            // The file is in use or belongs to another user, so the cleanup leaves it in place.
         }
     }
 

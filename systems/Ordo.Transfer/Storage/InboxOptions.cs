@@ -6,7 +6,10 @@ namespace Ordo.Transfer.Storage;
 /// <param name="Directory">The target directory, which is created if necessary.</param>
 internal sealed record InboxOptions(string Directory)
 {
-    /// <summary>Keeps uploads from filling the disk, which would affect other programs.</summary>
+    /// <summary>
+    /// The number of bytes that stay free on the disk by default, so that uploads cannot fill the disk and affect other
+    /// programs.
+    /// </summary>
     public const long DefaultMinFreeSpace = 64L << 20;
 
     /// <summary>A partial file is deleted after this long without a write.</summary>

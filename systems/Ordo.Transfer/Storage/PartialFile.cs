@@ -36,7 +36,8 @@ internal sealed class PartialFile : IDisposable
             return new PartialFile(path, handle);
         }
 
-        // The previous owner renamed or deleted the file between our open and lock calls. It must not be modified.
+        // File.OpenHandle first opens the file and then locks it. Another receiver renamed or deleted the file between
+        // those steps. The handle may now refer to a completed file, which must not be modified.
         handle.Dispose();
         throw new IOException($"Another receiver completed or deleted '{path}'.");
     }

@@ -16,7 +16,10 @@ internal sealed unsafe class LinuxBatchingUdpSocket : UdpSocket
 {
     private const int MaxMessagesPerBatch = 16;
 
-    /// <summary>The limit that all kernels with segmentation offload support (UDP_MAX_SEGMENTS).</summary>
+    /// <summary>
+    /// The maximum number of datagrams that are combined into one message for the kernel to split (segmentation
+    /// offload). Every kernel with that feature supports this many (UDP_MAX_SEGMENTS).
+    /// </summary>
     private const int MaxSegmentsPerMessage = 64;
 
     private const int MaxDatagramsPerBatch = MaxMessagesPerBatch * MaxSegmentsPerMessage;
@@ -339,7 +342,9 @@ internal sealed unsafe class LinuxBatchingUdpSocket : UdpSocket
 
         public byte* GetAddress(int index) => _addresses + (index * AddressBufferSize);
 
-        /// <summary>Points a header to its bytes.</summary>
+        /// <summary>
+        /// Initializes the header of one message, so that it points to the message's data, address and control buffers.
+        /// </summary>
         public MessageHeader* PrepareHeader(int index, int start, int size)
         {
             _ioVectors[index] = new IoVector { Base = DataBuffer + start, Size = (nuint)size };

@@ -6,13 +6,13 @@ namespace Ordo.Transfer.Udp;
 /// <summary>Bindings for batched UDP I/O on 64-bit Linux. See sendmmsg(2), recvmmsg(2) and udp(7).</summary>
 internal static unsafe partial class LinuxSockets
 {
-    /// <summary>AF_INET.</summary>
+    /// <summary>AF_INET, the address family of IPv4.</summary>
     public const ushort AfInet = 2;
 
-    /// <summary>AF_INET6.</summary>
+    /// <summary>AF_INET6, the address family of IPv6.</summary>
     public const ushort AfInet6 = 10;
 
-    /// <summary>SOL_UDP.</summary>
+    /// <summary>SOL_UDP, the level of UDP socket options.</summary>
     public const int SolUdp = 17;
 
     /// <summary>UDP_SEGMENT, which makes the kernel or network card split a message into datagrams.</summary>
@@ -21,37 +21,37 @@ internal static unsafe partial class LinuxSockets
     /// <summary>UDP_GRO, which combines received datagrams of the same size and sender into one message.</summary>
     public const int UdpGroOption = 104;
 
-    /// <summary>IPPROTO_IPV6.</summary>
+    /// <summary>IPPROTO_IPV6, the level of IPv6 socket options.</summary>
     public const int IpProtoIpv6 = 41;
 
-    /// <summary>IPV6_MTU_DISCOVER.</summary>
+    /// <summary>IPV6_MTU_DISCOVER, the socket option that controls path MTU discovery.</summary>
     public const int Ipv6MtuDiscover = 23;
 
     /// <summary>IPV6_PMTUDISC_DO, which rejects oversized datagrams instead of fragmenting them.</summary>
     public const int Ipv6PmtuDiscDo = 2;
 
-    /// <summary>POLLIN.</summary>
+    /// <summary>POLLIN, the poll event for a descriptor that has data to read.</summary>
     public const short PollIn = 1;
 
-    /// <summary>POLLOUT.</summary>
+    /// <summary>POLLOUT, the poll event for a descriptor that can be written without blocking.</summary>
     public const short PollOut = 4;
 
-    /// <summary>EINTR.</summary>
+    /// <summary>EINTR, returned if a signal interrupted the system call.</summary>
     public const int InterruptedErrno = 4;
 
     /// <summary>EIO, returned if the network card does not support segmentation offload.</summary>
     public const int IoErrno = 5;
 
-    /// <summary>EAGAIN.</summary>
+    /// <summary>EAGAIN, returned if a nonblocking call would have to wait.</summary>
     public const int WouldBlockErrno = 11;
 
     /// <summary>EINVAL, returned if the kernel rejects segmentation offload.</summary>
     public const int InvalidArgumentErrno = 22;
 
-    /// <summary>MSG_DONTWAIT.</summary>
+    /// <summary>MSG_DONTWAIT, which makes a send or receive call nonblocking.</summary>
     public const int MsgDontWait = 0x40;
 
-    /// <summary>EFD_CLOEXEC and EFD_NONBLOCK.</summary>
+    /// <summary>EFD_CLOEXEC and EFD_NONBLOCK, which create a nonblocking eventfd that is closed on exec.</summary>
     public const int EventFdFlags = 0x80000 | 0x800;
 
     /// <summary>Sends messages.</summary>
@@ -87,7 +87,7 @@ internal static unsafe partial class LinuxSockets
     [LibraryImport("libc", EntryPoint = "read", SetLastError = true)]
     public static partial nint ReadEventFd(SafeFileHandle descriptor, ulong* value, nuint size);
 
-    /// <summary>struct pollfd.</summary>
+    /// <summary>The C type struct pollfd, which names a descriptor and the events to wait for.</summary>
     [StructLayout(LayoutKind.Sequential)]
     public struct PollFd
     {
@@ -96,7 +96,7 @@ internal static unsafe partial class LinuxSockets
         public short ReturnedEvents;
     }
 
-    /// <summary>struct timespec.</summary>
+    /// <summary>The C type struct timespec, which holds a timeout.</summary>
     [StructLayout(LayoutKind.Sequential)]
     public struct TimeSpec
     {
@@ -104,7 +104,7 @@ internal static unsafe partial class LinuxSockets
         public long Nanoseconds;
     }
 
-    /// <summary>struct iovec.</summary>
+    /// <summary>The C type struct iovec, which holds the address and size of a buffer.</summary>
     [StructLayout(LayoutKind.Sequential)]
     public struct IoVector
     {
@@ -112,7 +112,10 @@ internal static unsafe partial class LinuxSockets
         public nuint Size;
     }
 
-    /// <summary>struct mmsghdr, with the struct msghdr in it.</summary>
+    /// <summary>
+    /// The C type struct mmsghdr, which describes one message of a batch. The fields of its nested struct msghdr are
+    /// declared inline.
+    /// </summary>
     [StructLayout(LayoutKind.Sequential)]
     public struct MessageHeader
     {

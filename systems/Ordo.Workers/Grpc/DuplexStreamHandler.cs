@@ -5,7 +5,10 @@ namespace Ordo.Workers.Grpc;
 /// <summary>Serves a bidirectional stream that has one response for each request, in order.</summary>
 internal static class DuplexStreamHandler
 {
-    /// <summary>Limits buffering. The flush applies backpressure to a client that does not read.</summary>
+    /// <summary>
+    /// The maximum number of responses to buffer before flushing. A flush waits if the client does not read, which
+    /// keeps the server's memory use bounded.
+    /// </summary>
     private const int MaxResponsesPerFlush = 1024;
 
     private static readonly WriteOptions BufferedWriteOptions = new(WriteFlags.BufferHint);
@@ -13,7 +16,9 @@ internal static class DuplexStreamHandler
     /// <summary>Responds until the request stream ends. Responses are batched while more requests are ready.</summary>
     /// <param name="createResponse">Creates a response. It may reuse the same object.</param>
     /// <param name="clientDisconnected">Canceled when the client disconnects.</param>
-    /// <param name="stopping">Ends the stream as UNAVAILABLE although the client may send more.</param>
+    /// <param name="stopping">
+    /// Canceled when the server shuts down. The stream then ends with the status UNAVAILABLE.
+    /// </param>
     public static async Task RunAsync<TRequest, TResponse>(
         IAsyncStreamReader<TRequest> requests,
         IServerStreamWriter<TResponse> responses,

@@ -3,8 +3,8 @@ namespace Ordo.Workers.Grpc;
 internal static class GrpcServiceLimits
 {
     /// <summary>
-    /// The maximum number of parts. Each part adds at least two bytes to the response, so this many use about half of
-    /// the default message size limit.
+    /// The maximum number of parts into which a text may be split. Each part adds at least two bytes of overhead to the
+    /// response, so a million parts already use about half of gRPC's default message size limit.
     /// </summary>
     public const int MaxSplitParts = 1_000_000;
 

@@ -8,7 +8,10 @@ namespace Ordo.Workers.Tcp;
 /// <summary>Sends numbers to a prime server one at a time over one connection, and prints the responses.</summary>
 internal static class PrimeClient
 {
-    /// <summary>The numbers that the original client sends.</summary>
+    /// <summary>
+    /// The numbers to test if the user specifies none. They match those in the client of the course project that this
+    /// system reimplements.
+    /// </summary>
     public static IReadOnlyList<long> DefaultNumbers { get; } =
     [
         15492781,
@@ -26,7 +29,8 @@ internal static class PrimeClient
     ];
 
     /// <summary>
-    /// The idle time before TCP keep-alive probes start. They distinguish a dead server from a long wait in its queue.
+    /// The idle time before TCP keep-alive probes start. A client may wait long for a free server thread, so it uses
+    /// these probes instead of a response timeout to detect a dead server.
     /// </summary>
     private const int KeepAliveIdleSeconds = 5;
 
@@ -38,7 +42,9 @@ internal static class PrimeClient
     /// <summary>An unrecognized response is complete when no data has arrived for this time.</summary>
     private static readonly TimeSpan ResponseIdleTimeout = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>How long to wait for the rest after a prefix of a known response has arrived.</summary>
+    /// <summary>
+    /// How long to wait for more bytes after receiving the start of a known response, such as "is not".
+    /// </summary>
     private static readonly TimeSpan PartialResponseTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Tests all numbers and prints the results.</summary>

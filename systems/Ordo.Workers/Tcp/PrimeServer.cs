@@ -8,9 +8,9 @@ namespace Ordo.Workers.Tcp;
 
 /// <summary>A TCP server that tests numbers for primality.</summary>
 /// <remarks>
-/// One thread accepts connections and queues them. Each worker thread serves one connection at a time. This threading
-/// model is the subject of the assignment (see this project's docs/PRIMES.md), so the server uses blocking sockets
-/// instead of Kestrel.
+/// One thread accepts connections and queues them. Each worker thread serves one connection at a time. The server
+/// reimplements a course assignment about this threading model (see this project's docs/PRIMES.md), so it uses blocking
+/// sockets instead of Kestrel.
 /// </remarks>
 internal sealed class PrimeServer : IDisposable
 {
@@ -29,7 +29,10 @@ internal sealed class PrimeServer : IDisposable
     /// </summary>
     private const int SendTimeoutMs = 30_000;
 
-    /// <summary>The idle time before TCP keep-alive probes start. They free the worker of a dead client.</summary>
+    /// <summary>
+    /// The idle time before TCP keep-alive probes start. Without the probes, a client that vanished would occupy its
+    /// worker thread forever.
+    /// </summary>
     private const int KeepAliveIdleSeconds = 60;
 
     private readonly PrimeServerOptions _options;
@@ -101,7 +104,8 @@ internal sealed class PrimeServer : IDisposable
     public void Dispose() => _listener.Dispose();
 
     /// <summary>
-    /// Handles dummy requests, so that the runtime loads its assemblies before clients can use up the file descriptors.
+    /// Handles dummy requests at startup, so that the runtime loads the required assemblies now. Loading one later
+    /// would fail if client connections have used up all file descriptors.
     /// </summary>
     private void WarmUp()
     {
@@ -149,12 +153,12 @@ internal sealed class PrimeServer : IDisposable
         catch (Exception failure)
             when (stop.IsCancellationRequested && failure is SocketException or ObjectDisposedException)
         {
-            // Shutdown has closed the listener.
+            // Shutdown closes the listener to interrupt Accept, so this exception is expected.
         }
         catch (SocketException failure)
             when (failure.SocketErrorCode is SocketError.ConnectionAborted or SocketError.ConnectionReset)
         {
-            // The client was gone before it was accepted.
+            // The client disconnected before it was accepted. The caller continues with the next client.
         }
         catch (SocketException)
         {
@@ -193,7 +197,7 @@ internal sealed class PrimeServer : IDisposable
         }
         catch (OperationCanceledException)
         {
-            // The server stops.
+            // The server is shutting down, so let this worker thread exit.
         }
     }
 
@@ -215,7 +219,8 @@ internal sealed class PrimeServer : IDisposable
             }
             catch (SocketException)
             {
-                // The client reset the connection, a send timed out, or the server is stopping.
+                // The client reset the connection, a send timed out, or the server is stopping. Treat each case as a
+                // normal disconnect, so that the worker thread does not crash.
             }
         }
 
@@ -251,7 +256,7 @@ internal sealed class PrimeServer : IDisposable
         }
         catch (SocketException)
         {
-            // The client hung up first.
+            // The client has already disconnected, which also wakes the worker, so the error can be ignored.
         }
     }
 }

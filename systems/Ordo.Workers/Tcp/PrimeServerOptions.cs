@@ -7,13 +7,18 @@ namespace Ordo.Workers.Tcp;
 /// <param name="ListenEndPoint">The address to listen on. Port 0 selects a free port.</param>
 internal sealed record PrimeServerOptions(IPEndPoint ListenEndPoint)
 {
-    /// <summary>The number of workers in the original server.</summary>
+    /// <summary>The default number of worker threads, as in the course project that this server reimplements.</summary>
     public const int DefaultWorkerCount = 3;
 
-    /// <summary>The assignment requires serving at least two clients concurrently.</summary>
+    /// <summary>
+    /// The minimum number of worker threads. The course assignment that this server implements requires serving at
+    /// least two clients concurrently.
+    /// </summary>
     public const int MinWorkers = 2;
 
-    /// <summary>Limits memory use, because each thread needs a few hundred KB.</summary>
+    /// <summary>
+    /// The maximum number of worker threads. It bounds memory use, because each thread needs a few hundred KB.
+    /// </summary>
     public const int MaxWorkers = 1024;
 
     /// <summary>The number of worker threads. Each serves one connection at a time.</summary>

@@ -2,7 +2,10 @@ using System.Net;
 
 namespace Ordo.Workers.Tcp;
 
-/// <summary>Formats an address as a Python tuple, to match the output of the original programs.</summary>
+/// <summary>
+/// Formats an address as a Python tuple, to match the output of the Python course project that this system
+/// reimplements.
+/// </summary>
 internal static class PythonAddressFormatter
 {
     /// <summary>For example <c>('127.0.0.1', 7700)</c>.</summary>

@@ -8,7 +8,7 @@ internal sealed class BackgroundLineReader
     /// <summary>Reading pauses while this many lines are queued.</summary>
     private const int MaxQueuedLines = 10_000;
 
-    private readonly object _lock = new(); // A Lock cannot be waited on.
+    private readonly object _lock = new(); // Monitor.Wait does not work with System.Threading.Lock.
     private readonly Queue<string> _queuedLines = new();
     private bool _hasInputEnded;
     private long _totalLinesRead;

@@ -12,7 +12,10 @@ namespace Ordo.Workers.ZeroMq;
 /// </remarks>
 internal sealed class BrokerClient : IDisposable
 {
-    /// <summary>How long a subscription may take to arrive. ZeroMQ does not confirm it.</summary>
+    /// <summary>
+    /// How long to wait after connecting before sending a line, so that the client's subscription reaches the broker
+    /// and the result is not missed. A fixed delay is needed, because ZeroMQ does not confirm subscriptions.
+    /// </summary>
     private static readonly TimeSpan SubscriptionPropagationDelay = TimeSpan.FromMilliseconds(300);
 
     /// <summary>How long to wait for results after the input has ended and all lines are acknowledged.</summary>

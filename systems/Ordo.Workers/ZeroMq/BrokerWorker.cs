@@ -69,7 +69,8 @@ internal sealed class BrokerWorker : IDisposable
     private ZmqSocket CreateResponseSocket()
     {
         var socket = new ZmqSocket(_loop.Context, ZmqSocketType.XPublisher);
-        // Drop the broker's subscription when the connection breaks. The broker subscribes again on the next one.
+        // With this option, the socket reports an unsubscribe when the connection breaks, so the worker holds its
+        // response until the broker has reconnected and subscribed again.
         socket.SetOption(ZmqSocketOption.Immediate, 1);
         socket.SetOption(ZmqSocketOption.Linger, ZmqLimits.LingerMs);
         _isBrokerSubscribed = false;
@@ -99,7 +100,8 @@ internal sealed class BrokerWorker : IDisposable
             _pendingResponse = MessageText.Encode(response);
             while (_responseConnection.PollSource.Socket.TryReceive() is { } subscription)
             {
-                // The broker may have disconnected during the calculation.
+                // Process subscription changes before publishing. If the broker disconnected during the calculation, a
+                // response that is published now would be lost.
                 HandleBrokerSubscriptionChange(subscription);
             }
 

@@ -55,7 +55,7 @@ internal sealed class ZmqConnection : IDisposable
     /// </summary>
     public Instant? ConnectedSince { get; private set; }
 
-    /// <summary>When <see cref="Tick"/> is due.</summary>
+    /// <summary>The time at which the event loop must next call <see cref="Tick"/>.</summary>
     public Instant NextDeadline =>
         PollSource.IsReceivePaused ? _disconnectWarningAt : Instant.Min(_recreateSocketAt, _disconnectWarningAt);
 

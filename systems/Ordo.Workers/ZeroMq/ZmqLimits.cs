@@ -3,10 +3,15 @@ namespace Ordo.Workers.ZeroMq;
 /// <summary>The limits and timeouts of all ZeroMQ sockets.</summary>
 internal static class ZmqLimits
 {
-    /// <summary>With this frame size, a full queue for one slow subscriber needs about 64 MB.</summary>
+    /// <summary>
+    /// The maximum size of one frame of a message. It limits a full queue for one slow subscriber to about 64 MB.
+    /// </summary>
     public const int MaxFrameBytes = 64 * 1024;
 
-    /// <summary>Further frames of a message are discarded. Valid messages have far fewer.</summary>
+    /// <summary>
+    /// The maximum number of frames that are kept of a received message. Further frames are discarded. Valid messages
+    /// have far fewer frames.
+    /// </summary>
     public const int MaxFramesPerMessage = 32;
 
     /// <summary>The queue capacity per peer and direction, in messages. A publisher drops messages beyond it.</summary>

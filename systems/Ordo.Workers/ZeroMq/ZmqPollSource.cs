@@ -1,9 +1,9 @@
 namespace Ordo.Workers.ZeroMq;
 
-/// <summary>A socket that a loop waits for.</summary>
+/// <summary>A socket that a <see cref="ZmqEventLoop"/> polls, with the handler for its messages.</summary>
 internal sealed class ZmqPollSource(ZmqSocket socket, Action<byte[][]> onMessage)
 {
-    /// <summary>The socket; may be replaced between two messages.</summary>
+    /// <summary>The socket to poll. <see cref="ZmqConnection"/> replaces it if it stays disconnected.</summary>
     public ZmqSocket Socket { get; set; } = socket;
 
     public Action<byte[][]> OnMessage { get; } = onMessage;

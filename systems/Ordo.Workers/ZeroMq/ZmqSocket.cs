@@ -79,7 +79,7 @@ internal sealed class ZmqSocket : SafeHandle
     {
         for (var index = 0; index < frames.Count; index++)
         {
-            // If libzmq accepts the first frame, it also accepts the rest.
+            // Only the first frame can be refused, so returning early never leaves a partly sent message.
             if (!TrySendFrame(frames[index], DontWaitFlag | (index < frames.Count - 1 ? SendMoreFlag : 0)))
             {
                 return false;

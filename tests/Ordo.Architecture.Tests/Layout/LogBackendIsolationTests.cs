@@ -12,7 +12,8 @@ public sealed class LogBackendIsolationTests
     [Fact]
     public void Only_the_factory_uses_the_etcd_backend()
     {
-        // The settings of the backend are plain data, which the options must be able to fill.
+        // EtcdBackendOptions is exempt. It only holds settings, and the configuration code outside the backend must be
+        // able to set them.
         var users = FindUsers(ServerTypes.Where(type => type.Namespace != EtcdNamespace), used =>
             used.Namespace == EtcdNamespace && used.Name != "EtcdBackendOptions"
         );

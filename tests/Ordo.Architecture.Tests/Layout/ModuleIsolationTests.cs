@@ -3,7 +3,10 @@ using Ordo.Architecture.Tests.Purity;
 
 namespace Ordo.Architecture.Tests.Layout;
 
-/// <summary>The kernel of the state machine and the member know no feature module.</summary>
+/// <summary>
+/// Checks that neither the core of the state machine nor the member code references a feature module, such as sequences
+/// or topics.
+/// </summary>
 public sealed partial class ModuleIsolationTests
 {
     private static readonly Type[] StateMachineTypes = ProjectAssembly.Load("Ordo.StateMachine").GetTypes();

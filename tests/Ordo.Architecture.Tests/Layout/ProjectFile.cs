@@ -20,7 +20,9 @@ internal sealed record ProjectFile(
     public static IReadOnlyList<ProjectFile> All { get; } =
     [.. Repository.EnumerateFiles(TopLevelDirectories, "*.csproj").Select(Load)];
 
-    /// <summary>The reference systems, without the project that they share.</summary>
+    /// <summary>
+    /// The projects of the reference systems (the standalone examples, such as Chord), excluding their shared library.
+    /// </summary>
     public static IEnumerable<ProjectFile> ReferenceSystemProjects =>
         All.Where(project => project is { TopLevelDirectory: "systems", Name: not "Ordo.Systems" });
 

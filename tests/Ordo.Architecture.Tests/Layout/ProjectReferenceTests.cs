@@ -2,13 +2,18 @@ using System.Xml.Linq;
 
 namespace Ordo.Architecture.Tests.Layout;
 
-/// <summary>Which project may reference which. This file is the only place that states it.</summary>
+/// <summary>
+/// Checks which projects may reference each other. The allowed references are defined only in this file.
+/// </summary>
 public sealed class ProjectReferenceTests
 {
     /// <summary>The projects that do no I/O and have no threads, no clock and no unseeded randomness.</summary>
     private static readonly string[] PureProjectNames = ["Ordo.Primitives", "Ordo.Raft", "Ordo.StateMachine"];
 
-    /// <summary>A whole member, without the event loop and the network that host it.</summary>
+    /// <summary>
+    /// The projects that contain a member's logic and storage, but not the event loop and networking that run the
+    /// member.
+    /// </summary>
     private static readonly string[] MemberCoreProjectNames = [.. PureProjectNames, "Ordo.Storage", "Ordo.Replication"];
 
     private static readonly Dictionary<string, string[]> AllowedLibraryReferences = new()
@@ -105,7 +110,9 @@ public sealed class ProjectReferenceTests
         );
     }
 
-    /// <summary>The tests of a project that is missing from the solution would never run.</summary>
+    /// <summary>
+    /// Every project must be listed in the solution, because the tests of an unlisted project would never run.
+    /// </summary>
     [Fact]
     public void Solution_lists_every_project()
     {

@@ -34,7 +34,8 @@ public sealed class ServerLayerTests
     [InlineData("Ordo.Server.Grpc")]
     public void Front_ends_reach_the_member_only_through_operations(string frontEnd)
     {
-        // Health probes are not operations. They ask the member directly whether it is ready.
+        // The health endpoints are exempt from this rule. They bypass the shared API operations and ask the member
+        // directly whether it is ready.
         var adapters = ServerTypes.Where(type =>
             IsInNamespace(type, frontEnd) && !type.FullName!.StartsWith($"{frontEnd}.Health", StringComparison.Ordinal)
         );
@@ -42,7 +43,8 @@ public sealed class ServerLayerTests
         Assert.Contains(used, type => IsInNamespace(type, "Ordo.Server.Operations"));
         Assert.DoesNotContain(used, type => IsRuntimeOrBackend(type) || IsInNamespace(type, "Ordo.Replication"));
 
-        // This excludes all commands, their results, and the state.
+        // Only these state machine types may be used here. The list deliberately contains no commands, command results
+        // or state types.
         string[] allowed = ["AccessUser", "CsvFormulaEscaper", "Permission"];
         Assert.Empty(
             used.Where(type => IsInNamespace(type, "Ordo.StateMachine")).Select(type => type.Name).Except(allowed)

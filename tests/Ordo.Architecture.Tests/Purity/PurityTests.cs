@@ -18,7 +18,7 @@ public sealed class PurityTests
     [Fact]
     public void Detects_banned_types_and_assemblies()
     {
-        // This very assembly reads files, starts processes and waits for them.
+        // The test assembly reads files and starts processes, so the rules must report violations for it.
         var violations = PurityRules
             .FindViolations(AssemblyExternalReferences.FromFile(typeof(PurityTests).Assembly.Location))
             .ToList();

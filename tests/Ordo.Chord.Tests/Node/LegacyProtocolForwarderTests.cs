@@ -33,7 +33,7 @@ public sealed class LegacyProtocolForwarderTests
         await using var peer = new FakePeer { SaveHandler = _ => new save_output { State = true } };
         await peer.StartAsync();
 
-        // The peer has no handler for remove, so that call would fail.
+        // The fake peer has no handler for remove. Success therefore shows that the forwarder did not call remove.
         Assert.Equal(OutcomeKind.Success, (await ForwardAsync(peer, OperationKind.Put)).Kind);
     }
 

@@ -26,7 +26,10 @@ internal sealed class NodeHarness : IAsyncDisposable
 
     public NodeServer Server { get; private set; } = null!;
 
-    /// <summary>A client for the classic protocol.</summary>
+    /// <summary>
+    /// A client that calls this node through the classic protocol, the gRPC protocol that Ordo shares with other Chord
+    /// implementations.
+    /// </summary>
     public LegacyProtocolClient LegacyClient { get; }
 
     /// <summary>A client for Ordo's protocol.</summary>
@@ -50,7 +53,9 @@ internal sealed class NodeHarness : IAsyncDisposable
     /// <summary>The lines on standard error, except the warnings that a busy machine can cause.</summary>
     public string[] UnexpectedErrorLines => DelayWarningFilter.RemoveDelayWarnings(ErrorLines);
 
-    /// <summary>Returns the node's ID in the classic protocol.</summary>
+    /// <summary>
+    /// Returns the integer ID that the node reports to clients of other Chord implementations (the classic protocol).
+    /// </summary>
     public async Task<int> GetLegacyNodeIdAsync() =>
         (await LegacyClient.GetFingerTableAsync(TestContext.Current.CancellationToken)).Id;
 

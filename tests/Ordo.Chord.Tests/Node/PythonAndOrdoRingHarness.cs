@@ -8,7 +8,10 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Tests.Node;
 
-/// <summary>A ring of Python and Ordo nodes that share a registry, accessed through the classic protocol.</summary>
+/// <summary>
+/// A ring of Python and Ordo nodes that share a registry. Tests access the nodes through the classic protocol, the gRPC
+/// protocol that both implementations support.
+/// </summary>
 /// <param name="registry">The registry, which may be either implementation.</param>
 internal sealed class PythonAndOrdoRingHarness(HostAndPort registry) : IAsyncDisposable
 {
@@ -22,7 +25,7 @@ internal sealed class PythonAndOrdoRingHarness(HostAndPort registry) : IAsyncDis
 
     private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
 
-    /// <summary>All nodes.</summary>
+    /// <summary>The gRPC clients of all nodes in the ring, one for each Python node and each Ordo node.</summary>
     public IReadOnlyCollection<LegacyProtocolClient> LegacyNodeClients => _legacyClientsByAddress.Values;
 
     /// <summary>Starts an Ordo node.</summary>
@@ -38,7 +41,10 @@ internal sealed class PythonAndOrdoRingHarness(HostAndPort registry) : IAsyncDis
         return node;
     }
 
-    /// <summary>Waits until every node of the registry's table has the fingers of that table.</summary>
+    /// <summary>
+    /// Waits until every registered node reports the finger table that follows from the registry's current list of
+    /// nodes.
+    /// </summary>
     /// <param name="nodeCount">The expected number of nodes.</param>
     public async Task WaitUntilStableAsync(int nodeCount)
     {

@@ -102,7 +102,8 @@ internal sealed class RandomMessageGenerator(Random random)
             return null;
         }
 
-        // An empty error message is equivalent to no error.
+        // The codec treats an empty error message as no error, so use a nonempty text that survives encoding and
+        // decoding.
         return parameter.Name == "Error"
             ? "too late"
             : CreateRandomValue(

@@ -15,7 +15,8 @@ public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output
     private static readonly IdSpace IdSpace = new(5, KeyHashAlgorithm.Adler32);
 
     /// <summary>
-    /// One key per ring ID. The keys contain only letters, because reference nodes treat any other key as an ID.
+    /// One key for each ID on the ring. The keys contain only letters, because the Python nodes that mimic the
+    /// reference implementation treat any other key as a numeric ID.
     /// </summary>
     private static readonly string[] OneKeyPerRingId =
     [
@@ -40,8 +41,9 @@ public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output
             Assert.True((await ring[0].LegacyClient.SaveAsync(key, $"text of {key}", CancellationToken)).State);
         }
 
-        // Reference nodes take over IDs 25 and 26 from an Ordo node, and then 3 to 16. An Ordo node then takes over 25
-        // from a reference node.
+        // Keys must move in both directions between the implementations. Joining Python nodes take over the ring IDs 25
+        // and 26 from an Ordo node, and then the IDs 3 to 16. A joining Ordo node then takes over ID 25 from a Python
+        // node.
         var (second, fourth) = (FreeAddress.Allocate(), FreeAddress.Allocate());
         await using var python26 = PythonPeer.Start("reference", registry.Address, second);
         await python26.WaitForJsonLineWithValueAsync("id", 26);

@@ -6,7 +6,10 @@ namespace Ordo.Chord.Tests.Node;
 /// <summary>Waits for a ring to reach an expected state.</summary>
 internal static class RingWait
 {
-    /// <summary>A ring recovers within seconds, so this timeout expires only if it is stuck.</summary>
+    /// <summary>
+    /// The maximum time to wait for a condition. A ring recovers within seconds, so this timeout expires only if the
+    /// ring is stuck.
+    /// </summary>
     public static readonly TimeSpan ConditionTimeout = TimeSpan.FromSeconds(60);
 
     /// <summary>Waits until a condition holds. A failed call counts as the condition not holding yet.</summary>

@@ -31,8 +31,8 @@ public sealed class ChurnTests
     }
 
     /// <summary>
-    /// These seeds lost keys when nodes left or crashed right after a join. Those with virtual nodes did so in a ring
-    /// that started with one host.
+    /// Regression test for seeds that once lost keys when nodes left or crashed right after a join. The seeds with
+    /// virtual nodes lost keys in a ring that started with one host.
     /// </summary>
     [Theory]
     [InlineData(1861955412, "Lossy", false)]

@@ -5,7 +5,7 @@ using Ordo.Classics.Files;
 
 namespace Ordo.Classics.Tests.Files;
 
-/// <summary>Real server processes, with a client and a peer that share no code with them.</summary>
+/// <summary>Tests real file server processes against a client and a peer that share no code with the server.</summary>
 [Tier(TestTier.Integration)]
 public sealed class FileServerProcessTests : IAsyncDisposable
 {
@@ -186,7 +186,7 @@ public sealed class FileServerProcessTests : IAsyncDisposable
         );
         Assert.Contains("READING", await SendCommandOverTcpAsync(2, "read old"));
 
-        // These are the steps that the message gives.
+        // Follow the recovery steps that the server's message gives to the operator.
         File.Copy(_tempFolder["server_2.history"], _tempFolder["chosen.history"]);
         await Task.WhenAll(_serverProcesses.Select(server => server!.KillAndWaitAsync()));
         DeleteDataDirectories(0, 1, 2);
@@ -296,7 +296,8 @@ public sealed class FileServerProcessTests : IAsyncDisposable
                     var connection = new TcpClient("127.0.0.1", port);
                     connections.Add(connection);
 
-                    // The send fails if the server has already closed the connection.
+                    // The send fails if the server has already closed the connection. That is acceptable, so the error
+                    // code is discarded.
                     connection.Client.Send(Encoding.ASCII.GetBytes(payload), SocketFlags.None, out _);
                 }
             }
@@ -534,7 +535,10 @@ public sealed class FileServerProcessTests : IAsyncDisposable
         return client.OutputLines;
     }
 
-    /// <summary>Unlike the Python client, this reads a response of any length.</summary>
+    /// <summary>
+    /// Sends a command directly over TCP and returns the response. Unlike the Python client, this method can read a
+    /// response of any length.
+    /// </summary>
     private async Task<string> SendCommandOverTcpAsync(int server, string command)
     {
         using var client = new TcpClient("127.0.0.1", GetClientPort(server));

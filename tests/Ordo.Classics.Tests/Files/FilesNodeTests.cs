@@ -2,7 +2,10 @@ using Ordo.Classics.Core.Files;
 
 namespace Ordo.Classics.Tests.Files;
 
-/// <summary>The rules of the election and of Zab, each in the situation that needs it.</summary>
+/// <summary>
+/// Tests each rule of the leader election and of Zab (ZooKeeper's atomic broadcast protocol) in a scenario that depends
+/// on the rule.
+/// </summary>
 public sealed class FilesNodeTests
 {
     private readonly SimulatedFilesCluster _cluster = new();
@@ -136,7 +139,7 @@ public sealed class FilesNodeTests
         _cluster.KillServer(1, losesDisk: true);
         _cluster.KillServer(2);
 
-        // These two are a quorum, but neither has the change.
+        // Servers 0 and 1 are a majority, but neither has the earlier change, so they must not accept commands.
         _cluster.StartServersAndSettle(0, 1);
         Assert.Contains("NO QUORUM", _cluster.ExecuteClientCommand(0, "create a"));
 
@@ -153,7 +156,8 @@ public sealed class FilesNodeTests
         var token = _cluster.GetLastAnnouncedLeaderToken(2);
         _cluster.SentMessages.Clear();
 
-        // Server 2 still believes that it leads. For all it knows, server 1 helped to elect another leader.
+        // The isolated server 2 still acts as the leader. It must not send its history to server 1, because server 1
+        // may have helped to elect another leader in the meantime.
         _cluster.DeliverMessage(1, 2, new FollowerInfo(new ElectionRank(1, default), 1, AcceptedEpoch: 0, 0, 0, token));
         _cluster.DeliverMessage(1, 2, new HeartbeatAck(1));
         _cluster.RunForSeconds(seconds: 2);
@@ -249,7 +253,8 @@ public sealed class FilesNodeTests
         Assert.Contains(GetPrintedErrorLines(1), line => line.Contains("Server 2 has committed a different history"));
         Assert.Contains(GetPrintedErrorLines(2), line => line.Contains("Leader 1 has a different history"));
 
-        // Server 2 does not count toward a quorum either.
+        // Server 2 has a conflicting history, so it must not count toward a quorum. Without server 0, no new leader can
+        // be established.
         _cluster.KillServer(0);
         _cluster.SentMessages.Clear();
         _cluster.RunForSeconds(seconds: 10);

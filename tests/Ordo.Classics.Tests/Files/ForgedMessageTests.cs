@@ -20,7 +20,8 @@ public sealed class ForgedMessageTests
         cluster.KillServer(2);
         cluster.RunForSeconds(seconds: 2);
 
-        // If server 0 adopted this epoch, its outdated history would outrank that of the others.
+        // The forged message claims epoch 99 (an epoch is like a Raft term). If server 0 adopted that epoch, its
+        // outdated history would appear newer than the histories of the other servers.
         cluster.DeliverMessage(
             1,
             0,
@@ -72,7 +73,8 @@ public sealed class ForgedMessageTests
         cluster.RunForSeconds(seconds: 3 * stepCount);
         Assert.Contains("ALREADY EXISTS", cluster.ExecuteClientCommand(0, "create b"));
 
-        // An empty server can still join, although the epoch is now far ahead of its own.
+        // A server that has lost its data must still be able to join, although the cluster's epoch (like a Raft term)
+        // is now far ahead of that server's epoch.
         cluster.KillServer(1, losesDisk: true);
         cluster.StartServersAndSettle(1);
         cluster.RunForSeconds(seconds: 2 * stepCount);

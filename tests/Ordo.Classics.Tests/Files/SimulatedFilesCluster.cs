@@ -10,7 +10,10 @@ internal sealed class SimulatedFilesCluster
     private static readonly int[] ServerIds = [0, 1, 2];
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>This is enough for an election and the delay before a quorum bootstraps a cluster.</summary>
+    /// <summary>
+    /// The simulated time to wait after starting servers. It covers an election and the delay before a quorum
+    /// bootstraps a new cluster.
+    /// </summary>
     private const double StartupSettleSeconds = 4;
 
     private readonly FilesNode?[] _nodes = new FilesNode?[ServerIds.Length];
@@ -43,7 +46,7 @@ internal sealed class SimulatedFilesCluster
     public static FileCommand ParseCommand(string line) =>
         FileCommand.TryParse(line, out var command) ? command : throw new ArgumentException(line);
 
-    /// <summary>The token that a server has announced last.</summary>
+    /// <summary>Returns the leader token from the server's most recent announcement that it won an election.</summary>
     public long GetLastAnnouncedLeaderToken(int server) =>
         SentMessages
             .Where(sent => sent.From == server)
@@ -82,7 +85,9 @@ internal sealed class SimulatedFilesCluster
         }
     }
 
-    /// <summary>Copies a server's disk. The result puts the copy back, as a restore from a backup does.</summary>
+    /// <summary>
+    /// Copies a server's disk, and returns an action that puts the copy back to simulate a restore from a backup.
+    /// </summary>
     public Action BackUpDiskAndGetRestoreAction(int server)
     {
         List<byte[]> copy = [.. _journalRecordsByServer[server]];

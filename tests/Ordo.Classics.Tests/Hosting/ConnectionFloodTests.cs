@@ -5,7 +5,7 @@ using Ordo.Classics.Tests.Primary;
 
 namespace Ordo.Classics.Tests.Hosting;
 
-/// <summary>Ports receive more silent connections than the server's process has file descriptors.</summary>
+/// <summary>Tests servers that receive more idle connections than their process has file descriptors.</summary>
 [Tier(TestTier.Integration)]
 public sealed class ConnectionFloodTests : IDisposable
 {

@@ -5,7 +5,10 @@ using static Ordo.Classics.Core.Primary.CounterJumpFilter;
 
 namespace Ordo.Classics.Tests.Primary;
 
-/// <summary>Sends high numbers to server 2 of 3, under both protocols.</summary>
+/// <summary>
+/// Tests how a server handles messages with implausibly high IDs and counters. The tests send such messages to server 2
+/// of 3, with both ordering protocols.
+/// </summary>
 public sealed class CounterJumpFilterTests
 {
     private const long NodeIncarnationNumber = 1000;
@@ -182,7 +185,10 @@ public sealed class CounterJumpFilterTests
     private static UpdateIdMessage CreateHeartbeat(long id) =>
         new(View: 1, id, RequestingServerNumber: 1, RequestIds: [], IsCommitted: false);
 
-    /// <summary>The other servers repeat their ID at every tick. It is 50 jumps ahead.</summary>
+    /// <summary>
+    /// Asserts that the node accepts a much higher ID only after 50 ticks. The ID is 50 times the increase that the
+    /// node allows per tick, and is resent at every tick, as the other servers would do.
+    /// </summary>
     private void AssertNodeCatchesUpAfter50Jumps(Action<long> sendId)
     {
         const int Jumps = 50;

@@ -6,7 +6,10 @@ namespace Ordo.Classics.Tests.Primary;
 /// <summary>A working directory with a configuration, and the real processes that run in it.</summary>
 internal sealed class PrimaryBackupClusterHarness : IAsyncDisposable
 {
-    /// <summary>With this option, a busy machine causes no failover, which could skip an ID.</summary>
+    /// <summary>
+    /// Arguments that set a long failure timeout. They prevent a busy machine from causing a failover, which could skip
+    /// an ID and fail the test.
+    /// </summary>
     public static readonly string[] LongFailureTimeoutArguments = ["--failure-timeout", "60"];
 
     private const int MaxServers = 5;
@@ -89,7 +92,9 @@ internal sealed class PrimaryBackupClusterHarness : IAsyncDisposable
         return servers;
     }
 
-    /// <summary>Starts legacy servers, all in one Python process.</summary>
+    /// <summary>
+    /// Starts the given servers as Python implementations of the original protocol, all in one process.
+    /// </summary>
     public async Task<TestChildProcess> StartLegacyServersAsync(params int[] numbers)
     {
         string[] arguments = [$"{GetPeerPort(1)}", $"{_serverCount}", .. numbers.Select(number => $"{number}")];

@@ -92,7 +92,8 @@ public sealed class PrimaryBackupNodeTests
         );
         Assert.Empty(DeliverAndDrainMessages(2, new Prepare(View: 2)));
 
-        // Only server 4 knows of view 4, which this server may have promised before it lost its disk.
+        // A view is a numbered period with one primary, like a Raft term. Only server 4 knows of view 4. The server
+        // under test must take that view into account, because it may have agreed to the view before it lost its disk.
         DeliverAndDrainMessages(
             4,
             new StatusResponse(NodeIncarnationNumber, HasStoredState: true, HasPrimary: true, View: 4, LastStoredId: 39)
@@ -138,7 +139,7 @@ public sealed class PrimaryBackupNodeTests
         );
         Assert.Empty(DeliverAndDrainMessages(1, new Prepare(View: 1)));
 
-        // Server 3 need not respond, because this server has its data.
+        // The server under test still has its stored state, so it does not have to wait for a response from server 3.
         DeliverAndDrainMessages(
             1,
             new StatusResponse(NodeIncarnationNumber, HasStoredState: true, HasPrimary: true, View: 1, LastStoredId: 0)
@@ -215,7 +216,10 @@ public sealed class PrimaryBackupNodeTests
         DrainOutgoingMessages();
     }
 
-    /// <summary>Makes server 1 the primary, with all backups live, and returns its view.</summary>
+    /// <summary>
+    /// Makes server 1 the primary, with all backups live. Returns the view number, which identifies this primary's
+    /// period in office like a Raft term.
+    /// </summary>
     private long StartNodeAsEstablishedPrimary(int serverCount)
     {
         StartNode(

@@ -7,7 +7,10 @@ using static Ordo.Classics.Tests.Primary.PrimaryBackupClusterHarness;
 
 namespace Ordo.Classics.Tests.Primary;
 
-/// <summary>The published behavior, checked on real processes with legacy clients and servers.</summary>
+/// <summary>
+/// Tests that real processes of the primary-based sequencer behave as documented, including with Python clients and
+/// servers that implement the original protocol.
+/// </summary>
 [Tier(TestTier.Integration)]
 public sealed class PrimaryBackupProcessTests : IAsyncDisposable
 {

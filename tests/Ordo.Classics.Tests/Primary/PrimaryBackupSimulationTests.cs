@@ -27,7 +27,10 @@ public sealed class PrimaryBackupSimulationTests
             Assert.Equal(Enumerable.Range(1, requests).Select(id => (long)id), ids.Order());
         });
 
-    /// <summary>This is the original's defect: all waiting clients get the server's current value.</summary>
+    /// <summary>
+    /// Injects a defect of the program that this sequencer reimplements. All waiting clients get the server's current
+    /// counter value, so they receive duplicate IDs.
+    /// </summary>
     [Fact]
     public void Detects_responding_to_all_clients_with_the_current_value() =>
         AssertBugDetected(

@@ -12,7 +12,8 @@ public sealed class OrdoAndPythonRaftClusterTests
     {
         await using var servers = await StartMixedClusterAsync();
 
-        // An Ordo server has led. The remaining one needs the vote of the Python server.
+        // Kill the Ordo server that is the leader. The other Ordo server can then win only with the Python server's
+        // vote.
         var killed = await KillOrdoLeaderAsync(servers);
         await WaitUntilAllFollowLeaderAsync(servers, 1 - killed);
 
@@ -20,12 +21,14 @@ public sealed class OrdoAndPythonRaftClusterTests
         await ElectLegacyServerAsync(servers);
         await WaitUntilAllFollowLeaderAsync(servers, LegacyServerId);
 
-        // No value was set, so the log must be empty. The lab's vote rule then has no log to object to.
+        // No value was set, so the Python server must have stored no log entries. With empty logs, its log comparison
+        // cannot make it refuse a vote.
         Assert.DoesNotContain(servers[LegacyServerId].OutputLines, line =>
             line.StartsWith("Stored", StringComparison.Ordinal)
         );
 
-        // A Python server has led. It returns empty, and is again the only server that can vote.
+        // Kill the Python leader and restart it without its state. The remaining Ordo server again needs the Python
+        // server's vote to win.
         await servers.KillServerAsync(LegacyServerId);
         servers.StartLegacyReplicationServer(LegacyServerId);
         await WaitUntilAllFollowLeaderAsync(servers, 1 - killed);

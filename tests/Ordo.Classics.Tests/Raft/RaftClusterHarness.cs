@@ -3,7 +3,9 @@ using System.Text.Json;
 
 namespace Ordo.Classics.Tests.Raft;
 
-/// <summary>Runs servers as processes, and calls them through a legacy client (raft_peer.py).</summary>
+/// <summary>
+/// Runs Raft servers as processes, and calls them through an independent Python client (raft_peer.py).
+/// </summary>
 internal sealed class RaftClusterHarness : IAsyncDisposable
 {
     private static readonly string[] RequiredPythonModules = ["grpc", "grpc_tools.protoc"];
@@ -13,7 +15,10 @@ internal sealed class RaftClusterHarness : IAsyncDisposable
     private readonly int _basePort;
     private TestChildProcess? _pythonClientProcess;
 
-    /// <summary>Configures some servers, and starts the first of them.</summary>
+    /// <summary>
+    /// Configures <paramref name="count"/> servers and starts the first <paramref name="startedCount"/> servers, or all
+    /// servers by default.
+    /// </summary>
     public RaftClusterHarness(int count, int? startedCount = null)
     {
         _basePort = TestPortAllocator.AllocateTcpRange(count);
@@ -47,7 +52,9 @@ internal sealed class RaftClusterHarness : IAsyncDisposable
         _serverProcessesById.Remove(id);
     }
 
-    /// <summary>Starts a Python server of the election lab in place of an Ordo server.</summary>
+    /// <summary>
+    /// Starts a Python server that implements only Raft's leader election, in place of an Ordo server.
+    /// </summary>
     public async Task<TestChildProcess> StartLegacyElectionServerAsync(int id)
     {
         var server = Python.StartScript("Raft/raft_peer.py", RequiredPythonModules, "server", GetServerAddress(id));
@@ -95,7 +102,7 @@ internal sealed class RaftClusterHarness : IAsyncDisposable
         return leaders[0];
     }
 
-    /// <summary>Calls a server through the legacy client.</summary>
+    /// <summary>Calls an RPC method of a server through the Python client.</summary>
     /// <returns>The response as JSON, or the status code and message if the call failed.</returns>
     public async Task<string> CallRpcViaPythonClientAsync(int id, string method, object? request = null)
     {

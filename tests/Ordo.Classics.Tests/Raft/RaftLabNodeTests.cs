@@ -5,7 +5,9 @@ using Ordo.Primitives;
 
 namespace Ordo.Classics.Tests.Raft;
 
-/// <summary>Server 0 of three, with the test in the place of the other two.</summary>
+/// <summary>
+/// Tests server 0 of a three-server Raft cluster. The test itself sends the messages of the other two servers.
+/// </summary>
 public sealed class RaftLabNodeTests
 {
     private readonly List<string> _outputLines = [];

@@ -39,8 +39,8 @@ public sealed class RaftLabProcessTests
         await using var client = TestChildProcess.StartOrdo(servers.FolderPath, "classic", "raft", "client");
         await client.WaitForNextOutputLineAsync(line => line == "The client starts");
 
-        // With two servers and the published timeout of 150 to 300 ms, one late heartbeat causes an election. Each step
-        // that needs a stable leader is therefore repeated until no election has interrupted it.
+        // With two servers and an election timeout of only 150 to 300 ms, one late heartbeat causes an election. Each
+        // step that needs a stable leader is therefore repeated until it completes without an election.
         var (serverA, serverB) = (0, 0);
         await Eventually.TrueAsync("the follower names the leader", async () =>
         {

@@ -39,7 +39,7 @@ internal sealed class SimulatedRaftCluster
     /// <summary>The server that is partitioned from all others.</summary>
     public MemberId IsolatedMemberId { get; set; }
 
-    /// <summary>The leader of the newest term, cut off or not.</summary>
+    /// <summary>The leader of the newest term, even if that server is partitioned from the other servers.</summary>
     public MemberId LatestLeaderId =>
         _leaderIdsByTerm.Count == 0 ? MemberId.None : _leaderIdsByTerm[_leaderIdsByTerm.Keys.Max()];
 

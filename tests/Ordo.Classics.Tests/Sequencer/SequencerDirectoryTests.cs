@@ -5,7 +5,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Classics.Tests.Sequencer;
 
-/// <summary>From which ID the sequencer continues, given its data directory and its options.</summary>
+/// <summary>Tests how the sequencer determines its next ID at startup from its data directory and options.</summary>
 public sealed class SequencerDirectoryTests : IDisposable
 {
     private const int DeliveryServerPort = 7000;

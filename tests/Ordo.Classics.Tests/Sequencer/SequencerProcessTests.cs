@@ -229,7 +229,8 @@ public sealed partial class SequencerProcessTests : IDisposable
         List<Socket> flood = [];
         try
         {
-            // These exceed both the hold-back queue and the connection table, so the server must close some of them.
+            // Open more connections, each with an out-of-order ID, than the server can queue or keep open. The server
+            // must close some of the connections.
             for (var offset = 0; offset <= DeliveryServerNode.MaxHoldBackQueueLength; offset++)
             {
                 flood.Add(await ConnectAndSendAsync(GetServerPort(0), $"{long.MaxValue - offset}"));
@@ -325,7 +326,8 @@ public sealed partial class SequencerProcessTests : IDisposable
             "would issue it again"
         );
 
-        // The same applies to a server that is no longer configured.
+        // The sequencer must also refuse to start if the server that delivered the ID is no longer configured. Renaming
+        // the server's directory simulates that case.
         Directory.Move(
             _tempFolder[$"ordo-data/sequencer/server-{GetServerPort(0)}"],
             _tempFolder["ordo-data/sequencer/server-1"]
@@ -350,7 +352,8 @@ public sealed partial class SequencerProcessTests : IDisposable
             "--continue-after"
         );
 
-        // A duplicate would block the original server.
+        // Continue after the last issued ID. The Python server mimics the original implementation, which stops
+        // delivering IDs if it receives a duplicate.
         await using var restarted = await StartSequencerAsync(
             servers: 1,
             "--external-servers",
@@ -388,7 +391,8 @@ public sealed partial class SequencerProcessTests : IDisposable
     [Fact]
     public async Task Rejects_the_data_directory_of_a_cluster_member()
     {
-        // The earlier sequencer stored its IDs in a topic of an embedded member, which locked the directory itself.
+        // Simulate the data directory of an earlier version of the sequencer. That version embedded a cluster member,
+        // which created its lock file directly in this directory.
         Directory.CreateDirectory(_tempFolder["ordo-data/sequencer"]);
         await File.WriteAllTextAsync(
             _tempFolder[$"ordo-data/sequencer/{Storage.StorageLock.FileName}"],
@@ -453,7 +457,10 @@ public sealed partial class SequencerProcessTests : IDisposable
             .WaitAsync(Eventually.DefaultTimeout, TestCancellationToken);
     }
 
-    /// <summary>The test of the source: 48 servers, and three clients that share the IDs 1 to 20.</summary>
+    /// <summary>
+    /// Runs the test scenario of the program that this sequencer reimplements. With 48 servers, three clients must
+    /// together receive the IDs 1 to 20.
+    /// </summary>
     private async Task Run48ServerScenarioAsync(params string[] options)
     {
         await using var sequencer = await StartSequencerAsync(ConfiguredServerCount, options);

@@ -4,7 +4,9 @@ using Ordo.Client;
 
 namespace Ordo.Cli.Tests.Watch;
 
-/// <summary>A watch that is stopped still accounts for the request in flight.</summary>
+/// <summary>
+/// Tests that <c>ordo next --watch</c> includes the request in flight in its statistics when the command is stopped.
+/// </summary>
 public sealed class IdRequestLoopTests : IDisposable
 {
     private readonly ManualTimeProvider _timeProvider = new();

@@ -3,7 +3,10 @@ using Ordo.Client.Tests.Fakes;
 
 namespace Ordo.Client.Tests.Connections;
 
-/// <summary><see cref="OrdoClient.ConnectAsync"/> fails long before the client's timeout of 10 minutes.</summary>
+/// <summary>
+/// Tests that <see cref="OrdoClient.ConnectAsync"/> reports a failed connection promptly, instead of waiting for the
+/// 10-minute timeout that these tests configure.
+/// </summary>
 public sealed class InitialConnectionTests
 {
     [Fact]

@@ -83,7 +83,8 @@ public sealed class GrpcContractTests
             }
             catch (InvalidProtocolBufferException)
             {
-                // Rejecting the bytes is a valid outcome.
+                // The parser is allowed to reject malformed bytes with this exception. Any other exception fails the
+                // test.
             }
         }
     }

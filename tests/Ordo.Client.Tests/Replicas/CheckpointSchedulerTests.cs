@@ -24,7 +24,7 @@ public sealed class CheckpointSchedulerTests
         Assert.Null(scheduler.LastSaveFailure);
     }
 
-    /// <summary>A topic whose checkpoints end with a given outcome.</summary>
+    /// <summary>A fake topic for which the test chooses the outcome of saving a checkpoint.</summary>
     public class FakeTopic : DispatchProxy
     {
         public Task SaveCheckpointResult { get; set; } = Task.CompletedTask;

@@ -24,7 +24,7 @@ public sealed class IdAllocationTests
         await using var harness = await ClientHarness.StartAsync(members: 3);
         var orders = harness.Client.GetSequence("orders");
 
-        // The calls queue up while the client connects.
+        // The calls queue up while the client connects, so the client can send them in batches.
         var ids = await Task.WhenAll(Enumerable.Range(0, 500).Select(_ => orders.NextAsync().AsTask()).ToList());
         Assert.Equal(Enumerable.Range(1, 500).Select(id => (long)id), ids.Order());
         Assert.Equal(1, harness.FakeMembers.Sum(member => member.TotalAcceptedConnectionCount));

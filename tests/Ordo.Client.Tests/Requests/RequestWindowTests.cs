@@ -2,7 +2,10 @@ using Ordo.Client.Requests;
 
 namespace Ordo.Client.Tests.Requests;
 
-/// <summary>Request numbers increase, and the pending ones always fit in the session's window.</summary>
+/// <summary>
+/// Tests that request numbers increase, and that pending requests stay within the session's window, which is the range
+/// of request numbers that the cluster can deduplicate.
+/// </summary>
 public sealed class RequestWindowTests
 {
     private readonly RequestPool _requestPool = new();

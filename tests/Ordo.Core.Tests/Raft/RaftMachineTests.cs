@@ -15,7 +15,8 @@ public sealed class RaftMachineTests
     [Fact]
     public void Commit_index_does_not_pass_the_last_entry_of_the_request()
     {
-        // Figure 2, AppendEntries receiver 5. Entries 3 and 4 are not known to match this leader's log.
+        // Entries 3 and 4 are not known to match this leader's log, so the follower must not commit them (Raft paper,
+        // figure 2, AppendEntries receiver rule 5).
         var machine = CreateFollowerWithEntryTerms(1, 1, 1, 1);
 
         machine.Receive(

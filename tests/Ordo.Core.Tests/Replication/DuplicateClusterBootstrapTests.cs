@@ -3,7 +3,10 @@ using Ordo.StateMachine;
 
 namespace Ordo.Replication.Tests;
 
-/// <summary>A bootstrap does not start a second cluster beside an existing one, or that cluster stops.</summary>
+/// <summary>
+/// Tests members that bootstrap although their cluster already exists. Either no second cluster forms, or the second
+/// cluster stops once it meets the original cluster.
+/// </summary>
 public sealed class DuplicateClusterBootstrapTests
 {
     private readonly SimulatedBootstrapNetwork _network = new();
@@ -215,7 +218,10 @@ public sealed class DuplicateClusterBootstrapTests
         Assert.All(_network.RunningHosts.Take(2), host => Assert.Equal(BootstrapState.DataLost, host.State));
     }
 
-    /// <summary>One member of the first quorum loses its data and bootstraps with the members that never ran.</summary>
+    /// <summary>
+    /// One of the members that created the cluster loses its data. It then bootstraps a second cluster together with
+    /// the configured members that had never been started.
+    /// </summary>
     [Theory]
     [InlineData(3)]
     [InlineData(5)]
@@ -291,7 +297,10 @@ public sealed class DuplicateClusterBootstrapTests
         }
     }
 
-    /// <summary>There is no discovery period, and handshakes and failed dials are reported after any delay.</summary>
+    /// <summary>
+    /// The members bootstrap without first waiting to discover an existing cluster. Their handshakes and failed
+    /// connection attempts are reported after arbitrary delays.
+    /// </summary>
     [Fact]
     public void Named_cluster_bootstraps_once_when_handshakes_overlap()
     {

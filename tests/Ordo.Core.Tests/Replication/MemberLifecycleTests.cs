@@ -3,7 +3,9 @@ using Ordo.Storage;
 
 namespace Ordo.Replication.Tests;
 
-/// <summary>The decisions about start-up, readiness and shutdown, without threads or a clock.</summary>
+/// <summary>
+/// Tests a member's decisions about startup, readiness and shutdown, without using threads or a real clock.
+/// </summary>
 public sealed class MemberLifecycleTests : IDisposable
 {
     private static readonly Instant StartTime = new(1_000_000);

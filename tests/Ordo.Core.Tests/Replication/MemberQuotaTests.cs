@@ -3,7 +3,10 @@ using Ordo.StateMachine;
 
 namespace Ordo.Replication.Tests;
 
-/// <summary>The replicated quotas follow the smallest member, and snapshots follow the size of the state.</summary>
+/// <summary>
+/// Tests that the cluster's quotas are limited by the member with the least capacity, and that snapshots become less
+/// frequent as the state grows.
+/// </summary>
 public sealed class MemberQuotaTests
 {
     private static readonly MemberId[] MemberIds = [new(1), new(2), new(3)];
@@ -48,7 +51,8 @@ public sealed class MemberQuotaTests
         Run(Enumerable.Range(0, 2000).Select(key => new NextIdsCommand("ids", IdempotencyKey: $"key-{key}")));
         var snapshots = _cluster.TotalSnapshotsTaken;
 
-        // These commands are about 30 times the configured interval, but less than the state.
+        // The total size of these commands is about 30 times the configured snapshot interval. It is still smaller than
+        // the state, so the commands must not cause frequent snapshots.
         for (var round = 0; round < 30; round++)
         {
             Run(Enumerable.Repeat(new NextIdsCommand("ids"), 20));

@@ -93,7 +93,10 @@ internal sealed class SimulatedBootstrapNetwork
         return configuration;
     }
 
-    /// <summary>Lets all machines dial, ends their discovery periods, and runs several more rounds.</summary>
+    /// <summary>
+    /// Lets all machines connect to their peers, ends the period in which they look for an existing cluster, and then
+    /// runs several more rounds of handshakes.
+    /// </summary>
     public void EndDiscoveryAndRunHandshakeRounds()
     {
         DialAllPeersFromAllHosts();
@@ -201,8 +204,8 @@ internal sealed class SimulatedBootstrapNetwork
             return false;
         }
 
-        // In a named cluster, a member that lost its data can have the same directory ID as before. Its peers reject it
-        // as rolled back, so it does not count toward the quorum.
+        // In a cluster that bootstraps from its name, a member that lost its data can get the same directory ID as
+        // before. Its peers reject that directory as an outdated copy, so the member does not count toward the quorum.
         var configuration = host.BootstrapMachine.Identity.Configuration!;
         var reachableVoters = _runningHosts.Values.Count(other =>
             other.State == BootstrapState.Bootstrapped

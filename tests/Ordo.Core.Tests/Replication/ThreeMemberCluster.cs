@@ -95,7 +95,10 @@ internal sealed class ThreeMemberCluster
     /// <summary>Selects the messages to add to <see cref="InterceptedMessages"/> instead of delivering them.</summary>
     public Predicate<PeerMessage> ShouldInterceptMessage { get; set; } = _ => false;
 
-    /// <summary>The capacity with which a member starts next, where it is not the default.</summary>
+    /// <summary>
+    /// Overrides the largest quotas that a member can support. An entry takes effect at the member's next start, and
+    /// members without an entry use the default.
+    /// </summary>
     public Dictionary<MemberId, Quotas> QuotaCapacityByMember { get; } = [];
 
     /// <summary>How many snapshots all members together have taken.</summary>

@@ -1,6 +1,9 @@
 namespace Ordo.StateMachine.Tests;
 
-/// <summary>Commands are authorized when they are applied, against the users at their log position.</summary>
+/// <summary>
+/// Tests that a command is authorized when it is applied, using the users and permissions that exist at that point in
+/// the log.
+/// </summary>
 public sealed class PrincipalAuthorizationTests
 {
     private static readonly AccessRule[] AdminRules = [new(Permission.Admin, "")];

@@ -87,7 +87,8 @@ public sealed class QuotaTests
             FloodUntilRejected(Principal.System, FloodScenarios[flood].Command).Rejection.ExhaustedScope
         );
 
-        // A state that was loaded from a snapshot has no temporary buffers, but shares no strings.
+        // Measure a copy that is loaded from a snapshot. The copy has no temporary buffers that would distort the
+        // result, although it stores equal strings separately.
         var heap =
             MeasureHeapBytes(SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes())) - heapBefore;
         var estimate = _driver.State.Quotas.TotalUsedBytes - estimateBefore;

@@ -324,7 +324,8 @@ public sealed class RegisterTests
             CommandStatus.FormattedNumberRequired,
             restored.Apply(new ReleaseFenceCommand("invoices", LastUsedId: 4)).Status
         );
-        // Skipping IDs does not release a register, because a register must not have gaps.
+        // After a restore, an operator can unblock plain sequences by skipping IDs. A register must stay blocked after
+        // this command, because its numbers must not have gaps.
         restored.Apply(new ReleaseFenceCommand("", SkipIdCount: 10));
         Assert.Equal(
             CommandStatus.FencedAfterRestore,

@@ -1,6 +1,9 @@
 namespace Ordo.StateMachine.Tests;
 
-/// <summary>After a restore, every sequence and period stays fenced until a release covers it.</summary>
+/// <summary>
+/// Tests that after a restore, every sequence and register period refuses to issue numbers (is fenced) until an
+/// operator's release command unblocks it.
+/// </summary>
 public sealed class RestoreFenceTests
 {
     private const string FencedStatusName = nameof(CommandStatus.FencedAfterRestore);
@@ -219,7 +222,8 @@ public sealed class RestoreFenceTests
     public void Release_without_a_last_number_does_not_lift_an_inherited_fence(string name, long skipCount)
     {
         BackUpAndRestoreState();
-        // Only the register's known periods stay fenced.
+        // This command lets the register issue numbers in new periods. The periods that the register already has stay
+        // blocked.
         ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("inv") { AllowNewNamesOrPeriods = true });
         BackUpAndRestoreState();
         Assert.Equal(

@@ -69,7 +69,8 @@ public sealed class RestoreTests
         restored.Apply(new ReleaseFenceCommand("", SkipIdCount: 100));
         Assert.Equal((11, 102), (restored.NextIds("a").Ids.FirstId, restored.NextIds("b").Ids.FirstId));
 
-        // A name that is missing from the backup stays fenced, because its last ID is unknown.
+        // A sequence that is missing from the backup must still refuse to issue IDs, because the lost cluster may have
+        // used it and its last ID is unknown.
         Assert.Equal(CommandStatus.FencedAfterRestore, restored.NextIds("c").Status);
         restored.Apply(new ReleaseFenceCommand(""));
         Assert.Equal(1, restored.NextIds("c").Ids.FirstId);
@@ -92,7 +93,8 @@ public sealed class RestoreTests
     }
 
     /// <summary>
-    /// Checks that a release with the last used ID prevents duplicates, whether or not the backup has the sequence.
+    /// Checks that no ID is repeated if the operator unblocks a restored sequence by stating its last used ID, whether
+    /// or not the backup contains the sequence.
     /// </summary>
     [Fact]
     public void No_ID_is_issued_twice_after_restoring_a_stale_backup()

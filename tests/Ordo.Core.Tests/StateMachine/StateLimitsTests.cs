@@ -108,7 +108,8 @@ public sealed class StateLimitsTests
             driver.State.Apply(command);
         }
 
-        // The two objects take 96 bytes. The smallest additional object for each of the 1,000 IDs would add 24,000.
+        // Each of the 1,000 requests may allocate two objects with 96 bytes in total. One more object per request would
+        // add at least 24,000 bytes, which exceeds the tolerance of 8,000.
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - allocatedBefore, 0, 96_000 + 8_000);
         Assert.Equal(2000, driver.GetSequence("invoices").LastId);
     }

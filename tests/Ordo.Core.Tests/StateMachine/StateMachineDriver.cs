@@ -3,8 +3,8 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine.Tests;
 
 /// <summary>
-/// Applies commands to a state as a member would. It gives each command an origin and a time, and asserts that the
-/// command is not dropped.
+/// Applies commands to a state as a member would. It gives each command a proposing member, a command number and a
+/// time, and asserts that the state machine does not drop the command.
 /// </summary>
 internal sealed class StateMachineDriver(OrdoState state)
 {
@@ -25,7 +25,7 @@ internal sealed class StateMachineDriver(OrdoState state)
     /// <summary>The events of all commands so far.</summary>
     public List<StateEvent> Events { get; } = [];
 
-    /// <summary>The clock of the proposer.</summary>
+    /// <summary>The cluster time that the driver attaches to each command, in Unix milliseconds.</summary>
     public long ClusterTimeMs { get; set; } = state.ClusterTimeMs == 0 ? 1_700_000_000_000 : state.ClusterTimeMs;
 
     /// <summary>The wall clock of the member that receives the commands.</summary>
@@ -132,8 +132,9 @@ internal static class SnapshotHelpers
 internal static class StateInspectionExtensions
 {
     /// <summary>
-    /// Computes the content hash without the position, cluster time, result hash and last command of member 1. Those
-    /// change with every command, whereas a rejected command leaves the rest unchanged.
+    /// Computes a hash with which a test can check that a rejected command changed no data. The hash excludes the
+    /// fields that every command changes: the command count, the cluster time, the result hash and the last command of
+    /// member 1.
     /// </summary>
     public static ulong ComputeHashExcludingApplyProgress(this OrdoState state)
     {

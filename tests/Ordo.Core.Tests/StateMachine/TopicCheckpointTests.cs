@@ -4,7 +4,8 @@ namespace Ordo.StateMachine.Tests;
 
 public sealed class TopicCheckpointTests
 {
-    // The quota check assumes the longest message header, which is this much longer than the actual one.
+    // The quota check assumes that each message has the longest possible header. That header is this many bytes longer
+    // than the headers in these tests.
     private const int MessageHeaderSlackBytes = 23;
 
     private readonly TopicDriver _topicDriver = new();

@@ -635,7 +635,9 @@ internal sealed class TopicDriver
         Apply(new SetTopicCommand("t", retention, IsUpdate: true));
     }
 
-    /// <summary>Uploads a checkpoint in its parts and seals it.</summary>
+    /// <summary>
+    /// Uploads the parts of a checkpoint, and then applies the command that marks the checkpoint as complete.
+    /// </summary>
     public CommandStatus SaveCheckpoint(long offset, params string[] parts)
     {
         _lastCheckpointUploadId++;

@@ -140,8 +140,8 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
             .GetInt64();
 
     /// <summary>
-    /// Returns whether the log under <c>ordo/</c> has been trimmed, which means that its floor has advanced and no key
-    /// is older than the floor.
+    /// Returns whether old log entries under <c>ordo/</c> have been deleted. This means that the floor (the etcd
+    /// revision from which the log is retained) has advanced, and that no log key is older than the floor.
     /// </summary>
     public async Task<bool> IsOrdoLogTrimmedAsync()
     {

@@ -34,7 +34,8 @@ internal static class OlderVersionBuild
             await TryRunProgramAsync(source.Path, "tar", "-xf", archive, "--exclude=systems"),
             "The sources cannot be unpacked."
         );
-        // MSBuild nodes that outlive the build would keep its output open.
+        // Disable node reuse. MSBuild worker processes that outlive the build would keep its output pipe open, and the
+        // test would keep waiting for the output to end.
         string[] fastBuildOptions = ["-p:RunAnalyzers=false", "-nodeReuse:false"];
         Assert.True(
             await TryRunProgramAsync(

@@ -143,7 +143,8 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
     {
         await OrdoUpProcess.WaitForOutputLineAsync(line => line.Contains("\"ready\"", StringComparison.Ordinal));
 
-        // If a member starts slowly, `up` reports readiness as soon as there is a quorum.
+        // If a member starts slowly, `up` reports readiness as soon as there is a quorum. Therefore, also wait for each
+        // member individually.
         foreach (var member in MemberClients)
         {
             await Eventually.TrueAsync($"member {member.MemberId} is ready", member.IsReadyAsync);

@@ -73,7 +73,8 @@ public sealed class ProxiesDocPageTests
             );
         }
 
-        // A buffering proxy would hold the event back.
+        // Check that a streamed event reaches the client while the response is still open. This fails if the proxy
+        // buffers responses.
         (await RunOrdoAsync("", "topic", "publish", "news", "first")).AssertSuccess();
         await using var follower = TestChildProcess.Start(
             cluster.WorkingDirectory,
@@ -117,7 +118,8 @@ public sealed class ProxiesDocPageTests
             return blocks[0];
         }
 
-        // The second block is a location, which goes before the closing brace of the server.
+        // The page's second code block is an nginx location block, which must be inserted before the closing brace of
+        // the server block.
         return $$"""
             daemon off;
             master_process off;

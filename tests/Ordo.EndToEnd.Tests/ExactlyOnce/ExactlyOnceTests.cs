@@ -10,7 +10,10 @@ public sealed class ExactlyOnceTests
 {
     private const string SequenceName = "once";
 
-    /// <summary>The longest valid name. With the longest key, about 20,000 requests fill a 9 MiB segment.</summary>
+    /// <summary>
+    /// The longest valid sequence name, which makes the log grow quickly. Together with the longest idempotency key,
+    /// about 20,000 requests fill a 9 MiB log segment.
+    /// </summary>
     private static readonly string LongSequenceName = new('n', 200);
 
     /// <summary>Small segments and frequent snapshots, so that the log is compacted early.</summary>

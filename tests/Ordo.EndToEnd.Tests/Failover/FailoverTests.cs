@@ -12,7 +12,8 @@ public sealed class FailoverTests
     private const int ClientLibraryCallerCount = 48;
 
     /// <summary>
-    /// This limit only detects hangs. The measured times are logged for comparison with the target of 1 second.
+    /// The longest failover that the test accepts. The limit is generous because it only detects hangs. The measured
+    /// times are logged for comparison with the target of 1 second.
     /// </summary>
     private static readonly TimeSpan MaxFailoverTime = TimeSpan.FromSeconds(30);
 

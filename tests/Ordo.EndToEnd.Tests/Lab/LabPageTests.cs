@@ -104,7 +104,7 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
     {
         var (page, browserErrors) = await OpenLabPageAsync(InitialUrlFragment);
         await page.GetByLabel("Tours").SelectOptionAsync(tour);
-        // The lab is built with the injected bug first.
+        // The timeout is long, because the lab must be rebuilt with the injected bug before the tour appears.
         await Expect(page.Locator("#tour-content button").First).ToBeVisibleAsync(new() { Timeout = 600_000 });
         while (await page.GetByRole(AriaRole.Button, new() { Name = "Restart the tour" }).CountAsync() == 0)
         {

@@ -184,7 +184,8 @@ public sealed class NuGetPackageTests : IDisposable
 
     private static async Task RunDotnetAsync(string folder, string[] arguments)
     {
-        // MSBuild nodes that outlive the build would keep its output open.
+        // Disable node reuse. MSBuild worker processes that outlive the build would keep its output pipe open, and the
+        // test would keep waiting for the output to end.
         var result = await TestChildProcess.RunAsync(
             folder,
             "dotnet",

@@ -46,7 +46,8 @@ public sealed class BrowserGuardTests(BrowserGuardTests.AllowlistedMemberFixture
     [InlineData("GET", "consumer", "Sec-Fetch-Site: cross-site|Sec-Fetch-Mode: no-cors")]
     [InlineData("GET", "consumer", "Sec-Fetch-Site: cross-site|Sec-Fetch-Mode: navigate")]
     [InlineData("GET", "consumer", "Sec-Fetch-Site: none")] // A link in an email that redirects here.
-    // Browsers omit Sec-Fetch-Site over HTTP unless the host is localhost.
+    // Browsers omit Sec-Fetch-Site over HTTP unless the host is localhost. The server therefore cannot rely on that
+    // header to detect a cross-origin request.
     [InlineData("GET", "consumer", "Host: 0.0.0.0:7410|" + BrowserUserAgentHeader)]
     [InlineData("HEAD", "CONSUMER", BrowserUserAgentHeader)]
     public async Task A_cross_origin_page_cannot_move_a_consumer_offset(string method, string parameter, string headers)

@@ -157,7 +157,8 @@ public sealed class MultiTenancyTests
         };
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
 
-        // The limit is 4 MiB, so not all of these fit.
+        // These six unfinished requests of about 1 MB each exceed the limit of 4 MiB, so the member cannot accept all
+        // of them.
         var calls = Enumerable
             .Range(0, 6)
             .Select(_ => new HttpRequestMessage(HttpMethod.Post, "/ordo.v1.Topics/Publish")

@@ -20,7 +20,8 @@ public sealed class UserRevocationTests
         var reader = await CreateUserAndGetAuthHeaderAsync(api, "reader", "read", admin);
         await api.SendAsync("POST", TopicMessagesUrlPath, "before", "text/plain", admin);
 
-        // The poll stores the consumer's offset before it waits, which shows that it has been admitted.
+        // The long poll stores the consumer's offset before it waits for messages. Once that offset is visible, the
+        // test knows that the poll has passed authorization.
         var cursor = (await api.SendAsync("GET", TopicMessagesUrlPath, headers: reader)).BodyJson["cursor"];
         var poll = api.SendAsync(
             "GET",
@@ -58,7 +59,7 @@ public sealed class UserRevocationTests
 
         var api = cluster.CreateApiClient(3);
 
-        // The status needs no quorum, but it does need a user.
+        // The status endpoint works without a quorum, but it still requires an authenticated user.
         await Eventually.TrueAsync("the status is served", async () =>
             (await api.SendAsync("GET", "/v1/cluster", headers: admin)).Status == HttpStatusCode.OK
         );
@@ -97,7 +98,8 @@ public sealed class UserRevocationTests
         await client.ConnectAsync(api.BaseAddress.Host, api.BaseAddress.Port, cancellation);
         using var response = new StreamReader(client.GetStream());
 
-        // The server sends "100 Continue" when the endpoint starts to read, which shows that it has been admitted.
+        // The server sends "100 Continue" when the endpoint starts to read the body. That response shows that the
+        // request has passed authorization.
         var head =
             $"{request} HTTP/1.1\r\nHost: localhost\r\nAuthorization: {revoked.Item2}\r\nExpect: 100-continue\r\n"
             + $"Content-Type: application/json\r\nContent-Length: {body.Length}\r\n\r\n";

@@ -52,7 +52,10 @@ public sealed class ClientContractFixture : IAsyncLifetime
 
     internal Task StopMemberAsync() => _host.StopAsync(TestContext.Current.CancellationToken);
 
-    /// <summary>Starts a new host on the same data and port. The in-process client belongs to its host.</summary>
+    /// <summary>
+    /// Restarts the member in a new host with the same data and port. The in-process client is a service of the host,
+    /// so tests must get that client again afterward.
+    /// </summary>
     internal async Task RestartMemberAsync()
     {
         await StopMemberAsync();

@@ -4,7 +4,9 @@ using Ordo.Server.Tests.Topics;
 
 namespace Ordo.Server.Tests.ClientContract;
 
-/// <summary>Replicas have the same state in every process, whatever happens to messages and processes.</summary>
+/// <summary>
+/// Tests that all replicas of a topic reach the same state, including after failed messages and restarts.
+/// </summary>
 public sealed class ReplicaContractTests(ClientContractFixture clients) : IClassFixture<ClientContractFixture>
 {
     private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;

@@ -17,7 +17,10 @@ namespace Ordo.Server.Tests.Hosting;
 /// <summary>Members on real ports lose their data and start again with <c>bootstrap</c> on.</summary>
 public sealed class DuplicateClusterTests : IAsyncDisposable
 {
-    /// <summary>A discovery period that does not end during a test.</summary>
+    /// <summary>
+    /// The time for which a bootstrapping member looks for an existing cluster. This value is so long that the search
+    /// never ends during a test.
+    /// </summary>
     private static readonly TimeSpan LongDiscoveryPeriod = TimeSpan.FromMinutes(10);
 
     private readonly TemporaryFolder _folder = new();
@@ -108,7 +111,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
     {
         await BootstrapThreeMembersAsync();
 
-        // A member ignores the handshake while it knows no leader.
+        // A member ignores the handshake while it knows no leader, so resend the handshake until the member stops.
         await Eventually.TrueAsync("member 1 stops", async () =>
         {
             await SendHandshakeOfOlderClusterAsync(1);

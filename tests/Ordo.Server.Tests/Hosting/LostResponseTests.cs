@@ -29,7 +29,8 @@ public sealed class LostResponseTests
         var pending = invoices.NextAsync(1, "order-1", TestCancellationToken).AsTask();
         while ((long)(await api.GetAsync("/v1/sequences/invoices")).BodyJson["last"]! < 2)
         {
-            // The member has not issued the ID yet.
+            // Keep polling until the member has issued ID 2, so that only the response is lost when the connection
+            // breaks.
         }
 
         proxy.BreakConnections();

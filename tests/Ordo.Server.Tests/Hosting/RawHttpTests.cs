@@ -242,7 +242,8 @@ public sealed class RawHttpTests
         catch (SocketException failure)
             when (failure.SocketErrorCode == SocketError.ConnectionReset && response.Length > 0)
         {
-            // Closing a socket with unread request bytes causes a reset. The response has already arrived.
+            // The server resets the connection if it closes the socket with unread request bytes. The response has
+            // already arrived by then, so ignore the error and return the response.
         }
 
         return response.ToString();

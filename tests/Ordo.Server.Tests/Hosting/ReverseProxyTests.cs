@@ -2,7 +2,7 @@ using System.Net.Sockets;
 
 namespace Ordo.Server.Tests.Hosting;
 
-/// <summary>Requests as a reverse proxy sends them.</summary>
+/// <summary>Tests that a member handles requests in the form in which reverse proxies forward them.</summary>
 public sealed class ReverseProxyTests
 {
     // Frame types and flags from RFC 9113, section 6.

@@ -23,7 +23,8 @@ public sealed class RestRouteTests(SingleMemberFixture member) : IClassFixture<S
     [Fact]
     public void Every_operation_has_a_route()
     {
-        // These operations offer another form of a feature that does have a route.
+        // Each key is an operation that needs no REST route, because the operation that it maps to offers the same
+        // feature and has a route.
         var equivalents = new Dictionary<Operation, Operation>
         {
             [SequenceOperations.NextStream] = SequenceOperations.Next, // Batches requests on a duplex stream.

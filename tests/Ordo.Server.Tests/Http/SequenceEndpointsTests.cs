@@ -352,7 +352,8 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
             HttpStatusCode.BadRequest,
             (await _api.SendAsync("DELETE", "/v1/sequences/x", """{"count":1}""")).Status
         );
-        // Many HTTP libraries send an empty object when there is no body.
+        // Many HTTP libraries send an empty JSON object when there is no body, so the server must not reject such a
+        // request as malformed.
         Assert.Equal(HttpStatusCode.NotFound, (await _api.SendAsync("DELETE", "/v1/sequences/x", "{}")).Status);
     }
 

@@ -26,7 +26,8 @@ public sealed class DistributedTracingTests : IAsyncLifetime
                     : ActivitySamplingResult.None, // Ignore the spans of concurrent tests.
             ActivityStopped = span =>
             {
-                // A listener also receives the spans that the listeners of other tests have sampled.
+                // A listener also receives the spans that the listeners of other tests have sampled. Keep only the
+                // spans of this test's trace.
                 if (span.TraceId == _traceId)
                 {
                     _completedSpans.Enqueue(span);

@@ -59,7 +59,7 @@ public sealed class MonitoringConfigTests : IDisposable
                 new JsonObject { ["name"] = "dashboard", ["rules"] = new JsonArray([.. rules]) }
             ),
         };
-        // promtool expects YAML, which is a superset of JSON.
+        // promtool expects YAML. YAML is a superset of JSON, so the test can write the rules as JSON.
         await File.WriteAllTextAsync(
             _folder["rules.json"],
             rulesFile.ToJsonString(),

@@ -7,13 +7,16 @@ namespace Ordo.Server.Tests.Operations;
 
 public sealed class ClientCoverageTests
 {
-    /// <summary>The rpcs that the client does not need, and the rpc that it uses for the same purpose.</summary>
+    /// <summary>
+    /// Maps each RPC that the client library does not call to the RPC that the library uses for the same purpose.
+    /// </summary>
     private static readonly Dictionary<string, string> Equivalents = new()
     {
-        // The same stream under a second name.
+        // These two RPCs provide the same stream under different names.
         ["Topics.PublishStream"] = "Sequences.NextStream",
 
-        // Loading part by part lets a download continue at another member.
+        // The client loads a checkpoint one part at a time, so that an interrupted download can continue on another
+        // member.
         ["Topics.DownloadCheckpoint"] = "Topics.LoadCheckpoint",
     };
 

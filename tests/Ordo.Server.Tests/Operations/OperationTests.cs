@@ -80,7 +80,9 @@ public sealed class InProcessOperationTests(SingleMemberFixture member) : Operat
         using var stream = topics.PublishStream(cancellationToken: Cancellation);
         var invalidItems = new NextFrame { Items = { Enumerable.Repeat(new NextItem(), 1024) } };
 
-        // Unread replies keep the stream open while it ignores more items than may be outstanding.
+        // The replies to the first frames are not read yet, which keeps the stream open during shutdown. The later
+        // frames exceed the limit of outstanding items. The stopping member must discard them without blocking the
+        // sender.
         await SendFramesAsync(3);
         await stopping.CancelAsync();
         await SendFramesAsync(9).WaitAsync(Eventually.DefaultTimeout, Cancellation);

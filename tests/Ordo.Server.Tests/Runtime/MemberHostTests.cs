@@ -217,7 +217,8 @@ public sealed class MemberHostTests : IDisposable
             SenderConfiguration: null,
             MaxFeatureLevel: FeatureLevel.Initial
         );
-        // The host knows the feature level only after the first step.
+        // The host learns the cluster's feature level in the first step of its event loop. This read waits until that
+        // step has run.
         await host.ReadAsync(state => state.Position, local: false, LongRequestDeadline);
         Assert.DoesNotContain("Update it.", host.Peers.HandleHandshake(handshake), StringComparison.Ordinal);
 
@@ -554,7 +555,10 @@ public sealed class MemberHostTests : IDisposable
             Guid.NewGuid
         );
 
-    /// <summary>Creates a handshake from member 2 with the last incarnation of member 1 that it has seen.</summary>
+    /// <summary>
+    /// Creates a handshake from member 2. It reports the latest process start and log record of member 1 that member 2
+    /// has seen, which lets member 1 detect that its own data is outdated.
+    /// </summary>
     private static Handshake CreatePeerHandshake(MemberHost host, IncarnationRecord lastKnownIncarnation)
     {
         var identity = GetDirectoryIdentity(host);

@@ -26,8 +26,8 @@ public sealed class StorageThreadTests
         using (var thread = StartStorageThread(storage))
         {
             thread.EnqueueRecord(TestStorage.CreateLogRecord(last));
-            // The first check may be unrelated to the record, but the second one is for it. By the third check, the
-            // thread has reported the result.
+            // Wait for three free space checks. The first may have started before the record was queued, but the second
+            // is made for the record. By the third check, the thread has reported the result of the second.
             await WaitForFreeSpaceCheckAsync(observableDisk);
             await WaitForFreeSpaceCheckAsync(observableDisk);
             await WaitForFreeSpaceCheckAsync(observableDisk);

@@ -111,7 +111,9 @@ public sealed class EtcdSequencerTests
         return sequencer;
     }
 
-    /// <summary>Returns the first batch of an incarnation as etcd would store it.</summary>
+    /// <summary>
+    /// Returns the first batch of commands that a newly started member process writes, as etcd would store the batch.
+    /// </summary>
     private static EtcdKeyValue ForwardCommandsAndBuildEtcdBatch(
         EtcdSequencer sequencer,
         string sequence,

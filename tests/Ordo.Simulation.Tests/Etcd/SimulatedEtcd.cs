@@ -43,7 +43,9 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
 
     public ILogBackendFactory Factory { get; } = new EtcdLogBackendFactory("simulated");
 
-    /// <summary>How many keys were removed because all snapshots cover them.</summary>
+    /// <summary>
+    /// The number of log keys that were deleted because every member's snapshot already contains their commands.
+    /// </summary>
     public long TrimmedKeyCount { get; private set; }
 
     private long Revision { get; set; } = 7;
@@ -100,7 +102,10 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
             ]
         );
 
-    /// <summary>Removes the keys that every member's snapshot covers. A late put can create such a key again.</summary>
+    /// <summary>
+    /// Deletes the log keys whose commands are contained in every member's snapshot. A delayed put can create a deleted
+    /// key again.
+    /// </summary>
     private void TrimKeysCoveredBySnapshots()
     {
         var minSnapshotRevision = _world.MemberIds.Min(member => _snapshotRevisionByMember.GetValueOrDefault(member));

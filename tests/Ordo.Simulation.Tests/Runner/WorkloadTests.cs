@@ -62,7 +62,8 @@ public sealed class WorkloadTests
     }
 
     /// <summary>
-    /// Without a cluster, there is time for a snapshot after every other command and for more restores.
+    /// This test runs the state machine without a simulated cluster. That is fast enough to take a snapshot after every
+    /// second command, and to run more restores than a full simulation does.
     /// </summary>
     [Fact]
     public void The_state_machine_depends_only_on_its_snapshot_and_repeats_no_number_after_restores()
@@ -77,7 +78,8 @@ public sealed class WorkloadTests
     }
 
     /// <summary>
-    /// Returns what the members of a cluster would propose first, or null once that has been applied.
+    /// Returns the next setup command that the members of a real cluster would propose at startup, or null if the state
+    /// needs no more setup.
     /// </summary>
     private static GeneratedRequest? FindPendingSetupRequest(OrdoState state)
     {

@@ -54,7 +54,8 @@ public sealed class TransferFaultTests : IAsyncDisposable
         await relay.KillAndWaitAsync();
         Assert.False(File.Exists(_inboxFolder[FileName]));
 
-        // The new receiver takes the relay's port, so that the rest arrives at full speed.
+        // The new receiver listens on the port of the relay that slowed the transfer, so the rest of the file arrives
+        // at full speed.
         await StartReceiverAsync(_relayPort);
         await AssertFileArrivesIntactAsync(sender);
     }

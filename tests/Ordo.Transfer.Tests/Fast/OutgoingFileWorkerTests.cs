@@ -10,8 +10,8 @@ namespace Ordo.Transfer.Tests.Fast;
 public sealed class OutgoingFileWorkerTests : IDisposable
 {
     /// <summary>
-    /// Larger than the stream buffer, so that the worker blocks partway through the file. Too small to be resumable, so
-    /// that the worker does not wait for a reply.
+    /// The size of the test file. It is larger than the stream buffer, so the worker blocks partway through the file.
+    /// It is also below the minimum size for resuming a transfer, so the worker does not wait for the receiver's reply.
     /// </summary>
     private const int FileSize = (int)FileOffer.MinResumableSize - 1;
 

@@ -35,7 +35,7 @@ internal sealed class SimulatedNetworkLink(NetworkConditions path, SeededRandom 
     /// <summary>The number of bytes that have passed the bottleneck.</summary>
     public long TransmittedBytes { get; private set; }
 
-    /// <summary>When the next datagram arrives.</summary>
+    /// <summary>The time at which the next datagram arrives.</summary>
     public Instant NextArrivalTime =>
         _inFlightDatagrams.TryPeek(out var next, out _) ? next.ArrivalTime : Instant.DistantFuture;
 

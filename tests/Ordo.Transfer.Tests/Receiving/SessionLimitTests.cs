@@ -9,8 +9,9 @@ using Ordo.Transfer.Tests.Fast;
 namespace Ordo.Transfer.Tests.Receiving;
 
 /// <summary>
-/// Fast-mode sessions count toward the stop-and-wait limit. The reverse does not apply, because stop-and-wait sessions
-/// can be forged.
+/// Tests the receiver's session limits. Fast-mode sessions count toward the limit for stop-and-wait sessions.
+/// Stop-and-wait sessions do not count toward the fast-mode limit, because an attacker could forge them to block
+/// fast-mode transfers.
 /// </summary>
 public sealed class SessionLimitTests : IDisposable
 {

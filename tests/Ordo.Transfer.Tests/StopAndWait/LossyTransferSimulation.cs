@@ -10,7 +10,10 @@ internal sealed class LossyTransferSimulation
 {
     private const int MaxLossesWithoutProgress = StopAndWaitSender.MaxTransmissionsPerMessage - 1;
 
-    /// <summary>A finished session lasts only one second, which allows just one retransmission.</summary>
+    /// <summary>
+    /// The number of datagrams that may be lost after the file is stored. The receiver remembers a finished session for
+    /// only one second, which leaves time for just one retransmission.
+    /// </summary>
     private const int MaxLossesAfterFileStored = 1;
 
     private const double FaultProbability = 0.2;
@@ -19,7 +22,10 @@ internal sealed class LossyTransferSimulation
     private static readonly PeerEndPoint ReceiverPeer = new(2, 7600);
     private static readonly TimeSpan LinkDelay = TimeSpan.FromMilliseconds(1);
 
-    /// <summary>Keeps the round-trip time below the retransmission timeout.</summary>
+    /// <summary>
+    /// The maximum delay that is added to a datagram. It is small enough to keep the round-trip time below the
+    /// retransmission timeout.
+    /// </summary>
     private static readonly TimeSpan MaxExtraDelay = TimeSpan.FromMilliseconds(200);
 
     private readonly SeededRandom _random;

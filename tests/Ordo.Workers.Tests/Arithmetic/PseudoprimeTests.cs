@@ -14,7 +14,8 @@ public sealed class PseudoprimeTests
     [Fact]
     public void Carmichael_numbers_are_not_prime()
     {
-        // Korselt's criterion for (6k + 1)(12k + 1)(18k + 1), whose factors are prime (Chernick 1939).
+        // If all three factors of (6k + 1)(12k + 1)(18k + 1) are prime, the product is a Carmichael number, a composite
+        // that passes Fermat's test (Chernick 1939).
         var found = 0;
         for (ulong k = 1; k < 40_000; k++)
         {
@@ -123,7 +124,8 @@ public sealed class PseudoprimeTests
     [Fact]
     public void Strong_pseudoprime_beyond_64_bits_is_not_prime()
     {
-        // ψ₁₂ (Sorenson and Webster 2015), and a product that Arnault (1995) built to pass for every prime base below
+        // Both numbers are composite. The first is the smallest that passes the Miller-Rabin test for the first twelve
+        // prime bases (Sorenson and Webster 2015). Arnault (1995) built the second to pass for every prime base below
         // 307.
         Assert.False(Primality.IsPrime(BigInteger.Parse("318665857834031151167461")));
         var arnault = BigInteger.Parse(

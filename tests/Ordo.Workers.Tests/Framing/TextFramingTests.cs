@@ -101,7 +101,8 @@ public sealed partial class TextFramingTests
             _framing.AppendBytes(chunk, StartTime);
         }
 
-        // The runtime itself may allocate a little.
+        // The runtime itself may allocate a little, so allow any amount below the size of one chunk instead of
+        // requiring zero.
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, chunk.Length - 1);
         FeedText("\n", StartTime);
         Assert.Equal([null], DequeueAllNumbers());

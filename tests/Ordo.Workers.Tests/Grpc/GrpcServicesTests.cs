@@ -173,7 +173,7 @@ public sealed class GrpcServicesTests : IAsyncLifetime
         }
         catch (RpcException)
         {
-            // The test has canceled the flood.
+            // The test stops the flood of requests by canceling it, so this exception is expected.
         }
     }
 

@@ -40,7 +40,7 @@ public sealed class BrokerClientTests
         }
 
         using var second = new ZmqSocket(context, ZmqSocketType.Router);
-        // libzmq releases a port asynchronously after its socket is closed.
+        // libzmq releases a port asynchronously after its socket is closed. Retry until the port can be bound again.
         await Eventually.TrueAsync("the port is free", () => TryBind(second, inputEndpoint));
         var resent = await ReceiveAsync(second);
         Assert.Equal("1 _ a", BrokerMessageTextNotation.FormatFrames(resent.Skip(1)));

@@ -1,7 +1,8 @@
 namespace Ordo.Workers.Tests.ZeroMq;
 
 /// <summary>
-/// Checks the lab's requirements with real processes: Ordo's, and pyzmq peers written from the assignment.
+/// Tests the ZeroMQ broker with real processes. The peers are Ordo's own commands and independent Python (pyzmq)
+/// implementations of the same protocol.
 /// </summary>
 [Tier(TestTier.Integration)]
 public sealed class BrokerEndToEndTests

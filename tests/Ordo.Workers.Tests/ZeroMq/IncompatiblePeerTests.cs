@@ -88,7 +88,7 @@ public sealed class IncompatiblePeerTests
             --_remainingRepeatCount < 0 || stopSignal.Wait(RepeatInterval) ? null : line;
     }
 
-    /// <summary>A console that waits for a line.</summary>
+    /// <summary>A replacement for console output that signals the test when the expected line is written.</summary>
     private sealed class LineDetectingWriter(string line) : StringWriter
     {
         private readonly TaskCompletionSource _expectedLineSignal = new(

@@ -24,7 +24,8 @@ public sealed class TcpKeepAliveTests
         client.Send("hello"u8);
         server.Receive();
 
-        // The retransmission timer of the last message may still be active for a moment.
+        // The kernel may briefly show the retransmission timer of the last message instead of the keep-alive timer, so
+        // poll until the keep-alive timer appears.
         var port = int.Parse(endpoint[(endpoint.LastIndexOf(':') + 1)..], CultureInfo.InvariantCulture);
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         timeout.CancelAfter(Eventually.DefaultTimeout);

@@ -68,7 +68,7 @@ internal sealed class EtcdPutWorkload : IBenchmarkWorkload, IDisposable
             }
             catch (RpcException) when (!timeout.IsCancellationRequested)
             {
-                // A process that has just started does not listen yet.
+                // An etcd process that has just started may not be listening yet, so ignore the error and try again.
             }
             catch (Exception failure)
                 when (failure is RpcException or OperationCanceledException && !stop.IsCancellationRequested)
@@ -113,7 +113,7 @@ internal sealed class EtcdPutWorkload : IBenchmarkWorkload, IDisposable
         }
         catch (RpcException)
         {
-            // The benchmark has ended.
+            // The watch call fails when the benchmark ends and closes its connections, so this error is expected.
         }
     }
 

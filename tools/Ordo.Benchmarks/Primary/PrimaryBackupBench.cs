@@ -69,7 +69,10 @@ internal static class PrimaryBackupBench
         Console.WriteLine($"None of the {primary.CheckedIdCount + multicast.CheckedIdCount} IDs was issued twice.");
     }
 
-    /// <summary>The protocols alternate, so that noise on the machine affects both alike.</summary>
+    /// <summary>
+    /// Measures both ordering protocols. Their runs alternate, so that background load on the machine affects both
+    /// equally.
+    /// </summary>
     private static async Task CompareProtocolsAsync(
         PrimaryBackupCluster[] clusters,
         RunSettings settings,

@@ -186,7 +186,10 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
         }
     }
 
-    /// <summary>Ends a process once it has left. Another host always stays, so every handover must succeed.</summary>
+    /// <summary>
+    /// Terminates a host once its nodes have left the ring. At least one other host always stays, so the leaving nodes
+    /// must succeed in handing over their keys.
+    /// </summary>
     private void StopHostAfterLeave(SimulatedChordHost host, int incarnation) =>
         world.Events.ScheduleAfter(LeavePollInterval, () =>
         {

@@ -6,7 +6,7 @@ namespace Ordo.Chord.Simulator;
 /// <summary>Records one client operation on one key, with its timing and result.</summary>
 /// <param name="kind">The kind of operation.</param>
 /// <param name="text">The value to write, which is unique to this operation.</param>
-/// <param name="startedAt">When it was submitted.</param>
+/// <param name="startedAt">The simulated time at which the client submitted the operation.</param>
 internal sealed class KeyOperation(OperationKind kind, string? text, Instant startedAt)
 {
     public OperationKind Kind => kind;

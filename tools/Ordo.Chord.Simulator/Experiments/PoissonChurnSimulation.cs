@@ -17,7 +17,10 @@ internal sealed record ChurnParameters(int NodeCount, double ChurnRate, double L
 /// </summary>
 internal sealed class PoissonChurnSimulation
 {
-    /// <summary>The time for churn to affect the initially perfect routing tables.</summary>
+    /// <summary>
+    /// How long the simulation runs before measuring starts. Routing tables are perfect at first, so joins and crashes
+    /// need this time to make them realistic.
+    /// </summary>
     private static readonly TimeSpan WarmUpDuration = TimeSpan.FromMinutes(10);
 
     /// <summary>The time allowed for the last lookups to complete.</summary>

@@ -30,10 +30,15 @@ internal sealed class SimulatedChordHost(ChordSimulationWorld world, int number,
     /// </summary>
     public bool ResetsConnectionsWhenDown { get; private set; }
 
-    /// <summary>The number of restarts. Messages sent to an earlier incarnation are dropped.</summary>
+    /// <summary>
+    /// The number of times that the host has restarted. The network uses it to drop messages that were sent before the
+    /// latest restart.
+    /// </summary>
     public int Incarnation { get; private set; }
 
-    /// <summary>The side of a partition that it is on.</summary>
+    /// <summary>
+    /// The side of the network partition that this host is on. Only hosts on the same side can communicate.
+    /// </summary>
     public int PartitionSide { get; set; }
 
     /// <summary>The delay added to incoming and outgoing messages to simulate an overloaded process.</summary>
@@ -65,7 +70,9 @@ internal sealed class SimulatedChordHost(ChordSimulationWorld world, int number,
         _nodes.Clear();
     }
 
-    /// <summary>Starts a new incarnation that has no nodes.</summary>
+    /// <summary>
+    /// Starts the process again, without any nodes. Messages that were sent to the previous process are dropped.
+    /// </summary>
     public void Restart()
     {
         Incarnation++;

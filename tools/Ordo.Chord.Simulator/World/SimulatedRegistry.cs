@@ -1,8 +1,8 @@
 namespace Ordo.Chord.Simulator;
 
 /// <summary>
-/// Simulates the registry. Each node receives the table on every change and once per second. Terminated nodes are
-/// deregistered after a delay.
+/// Simulates the registry, which keeps a table of the ring's nodes. Each node receives that table whenever it changes,
+/// and also once per second. A terminated node is removed from the table after a delay.
 /// </summary>
 internal sealed class SimulatedRegistry(ChordSimulationWorld world)
 {

@@ -3,9 +3,9 @@ using Ordo.Primitives;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Checks that cluster time follows real time, even if a minority of the clocks is wrong. It must never run faster than
-/// the fastest monotonic clock, and may stall only during faults. A single member has only its own clock, so the upper
-/// limit does not apply to it.
+/// Checks that cluster time, the replicated clock of the state machine, follows real time even if a minority of the
+/// members' clocks is wrong. Cluster time must never run faster than the fastest monotonic clock, and may stall only
+/// during faults. A cluster of one member has only its own clock, so its speed is not limited.
 /// </summary>
 /// <param name="memberCount">The number of members.</param>
 /// <param name="isRestored">

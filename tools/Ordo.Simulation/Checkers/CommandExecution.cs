@@ -2,7 +2,9 @@ using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
 
-/// <summary>An applied command with its position and result.</summary>
+/// <summary>
+/// An applied command and its result. The position is the command's number in the order of all executed commands.
+/// </summary>
 internal sealed record CommandExecution(ulong Position, CommandEnvelope Envelope, CommandResult Result)
 {
     /// <summary>Whether the command issued new IDs instead of replaying a stored result.</summary>

@@ -9,7 +9,8 @@ namespace Ordo.Simulation;
 /// </summary>
 internal sealed class DurabilityChecker
 {
-    // Each generation of a member has its own log.
+    // A member that gets a new disk starts with an empty log. The key therefore includes the member's generation, a
+    // number that changes when the disk is replaced.
     private readonly Dictionary<MemberId, DurableLog> _durableLogs = [];
 
     /// <summary>The durable contents of one disk: a snapshot and the terms of the entries after it.</summary>
@@ -22,7 +23,10 @@ internal sealed class DurabilityChecker
         public bool ContainsEntry(LogIndex index, Term term) =>
             index <= SnapshotIndex || (index.Value <= EntryTerms.Count && EntryTerms[(int)index.Value - 1] == term);
 
-        /// <summary>Replaces the entries after an index. Any gap before them is covered by a snapshot.</summary>
+        /// <summary>
+        /// Replaces the entries after an index. If the stored log ends before that index, the missing entries are
+        /// contained in a snapshot.
+        /// </summary>
         public void ReplaceEntriesAfter(LogIndex previousIndex, ReadOnlySpan<RaftEntry> entries)
         {
             if (previousIndex.Value < EntryTerms.Count)

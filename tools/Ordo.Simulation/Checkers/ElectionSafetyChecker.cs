@@ -4,8 +4,8 @@ using Ordo.Raft;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Checks Election Safety (Raft paper, figure 3). At most one incarnation of one member is the leader of a term, and
-/// each member votes for at most one candidate in a term.
+/// Checks Election Safety (Raft paper, figure 3). Each term has at most one leader, and a restarted member must not
+/// lead the same term again. Each member also votes for at most one candidate in a term.
 /// </summary>
 internal sealed class ElectionSafetyChecker
 {

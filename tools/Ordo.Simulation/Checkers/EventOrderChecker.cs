@@ -5,8 +5,9 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Checks that a process delivers exactly the events of the reference state, in order, and that it delivers each one
-/// before any reply or read that can show its change.
+/// Checks that a member's process delivers the same state change events, in the same order, as the reference state (the
+/// checkers' own copy of the state machine). The process must deliver each event before any reply or read that can show
+/// the change.
 /// </summary>
 /// <param name="member">The member of the process.</param>
 /// <param name="referenceEvents">The events of the reference state. The list grows during the run.</param>
@@ -14,7 +15,10 @@ internal sealed class EventOrderChecker(MemberId member, IReadOnlyList<StateEven
 {
     private int _nextEventIndex;
 
-    /// <summary>Skips the events that a loaded snapshot covers, because they are never delivered.</summary>
+    /// <summary>
+    /// Skips the expected events of the commands that a loaded snapshot already contains. The member does not apply
+    /// those commands, so it never delivers their events.
+    /// </summary>
     public void OnStateLoaded(ulong position)
     {
         while (IsUndeliveredEventAtOrBefore(position))
@@ -38,7 +42,10 @@ internal sealed class EventOrderChecker(MemberId member, IReadOnlyList<StateEven
         }
     }
 
-    /// <summary>Checks that all events up to the position of a reply or read have been delivered.</summary>
+    /// <summary>
+    /// Checks, when the member answers a command or read, that it has already delivered the events of all commands
+    /// whose effects the answer can show.
+    /// </summary>
     public void OnAnswer(ulong position)
     {
         if (IsUndeliveredEventAtOrBefore(position))

@@ -4,8 +4,10 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Checks that each origin, idempotency key and session request is applied once, and that origins are applied in order.
-/// Every response must match that one execution. A request that failed as unavailable must have no effect.
+/// Checks that no request is applied twice. A request is identified by its idempotency key, its session request number,
+/// or its origin (the proposing member process and that process's command number). The commands of one process must be
+/// applied in order. Every response must match the single execution of its request, and a request that failed as
+/// unavailable must have no effect.
 /// </summary>
 internal sealed class ExactlyOnceChecker
 {
@@ -17,7 +19,9 @@ internal sealed class ExactlyOnceChecker
         AtMostOnceRequestCounts
     > _atMostOnceRequestCounts = [];
 
-    /// <summary>Counts the outcomes of one incarnation's requests that have no idempotency key or session.</summary>
+    /// <summary>
+    /// Counts the outcomes of the requests without an idempotency key or session that one member process received.
+    /// </summary>
     private sealed class AtMostOnceRequestCounts
     {
         public int AppliedCount { get; set; }
@@ -37,7 +41,10 @@ internal sealed class ExactlyOnceChecker
             _ => null,
         };
 
-    /// <summary>Checks only the origin, for a command whose keys and sessions are misused on purpose.</summary>
+    /// <summary>
+    /// Checks that the command has the next command number of the member process that proposed it. Randomly generated
+    /// commands get only this check, because they misuse idempotency keys and sessions on purpose.
+    /// </summary>
     public void CheckCommandNumberIsConsecutive(CommandExecution execution)
     {
         var envelope = execution.Envelope;
@@ -125,7 +132,8 @@ internal sealed class ExactlyOnceChecker
     }
 
     /// <summary>
-    /// Checks that all acknowledged requests were applied, and that any others had an unknown outcome.
+    /// Checks that every acknowledged request was applied, and that every other applied request ended with an unknown
+    /// outcome for its client.
     /// </summary>
     public void CheckFinalState()
     {

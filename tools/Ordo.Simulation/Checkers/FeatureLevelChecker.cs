@@ -3,7 +3,10 @@ using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
 
-/// <summary>Checks that the feature level rises only when every member supports the new level.</summary>
+/// <summary>
+/// Checks that the feature level rises only when every member supports the new level. The feature level is a
+/// cluster-wide version number that determines which commands may be used.
+/// </summary>
 internal sealed class FeatureLevelChecker
 {
     private readonly Dictionary<MemberId, int> _supportedLevelByMember = [];

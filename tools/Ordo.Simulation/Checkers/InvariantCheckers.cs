@@ -5,12 +5,16 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Holds the checkers of a run and their reference state. When the first member applies an entry, the reference state
-/// applies it too. The checkers compare responses and reads with the resulting <see cref="CommandExecution"/>.
+/// Holds the checkers of a run and the reference state, which is the checkers' own copy of the state machine. When the
+/// first member applies an entry, the reference state applies that entry too. The checkers compare responses and reads
+/// with the resulting <see cref="CommandExecution"/>.
 /// </summary>
 internal sealed class InvariantCheckers
 {
-    /// <summary>A reload copies the state of all clients, so it is rare enough to keep a seed fast.</summary>
+    /// <summary>
+    /// The probability that the snapshot checker reloads its state from a snapshot after a generated command. A reload
+    /// copies the whole state, so a low probability keeps the simulation fast.
+    /// </summary>
     private const double SnapshotReloadChance = 0.05;
 
     private readonly Func<OrdoState> _createInitialState;
@@ -43,7 +47,8 @@ internal sealed class InvariantCheckers
         StateConsistencyChecker.AddReferenceHash(_referenceState.Hash);
         if (restored is not null)
         {
-            // The restored snapshot stands for the first entry of the log.
+            // A restored cluster starts from a snapshot that takes the place of the first log entry. No member applies
+            // that entry, so record it here.
             StateMachineSafetyChecker.OnEntryApplied(
                 members[0],
                 new RaftEntry(new LogIndex(1), new Term(1), EntryKind.NoOp, default)
@@ -63,7 +68,10 @@ internal sealed class InvariantCheckers
 
     public StateConsistencyChecker StateConsistencyChecker { get; }
 
-    /// <summary>Null unless the run has generated commands.</summary>
+    /// <summary>
+    /// The checker that verifies that snapshots contain the whole state, or null if the run does not use randomly
+    /// generated commands.
+    /// </summary>
     public SnapshotEquivalenceChecker? SnapshotEquivalenceChecker { get; private set; }
 
     public IdOrderChecker IdOrderChecker { get; } = new();
@@ -159,7 +167,8 @@ internal sealed class InvariantCheckers
         _onCommandApplied?.Invoke(execution);
         if (CommandGenerator.TargetsGeneratedName(execution.Envelope.Command))
         {
-            // The checkers below model only the commands of the other clients.
+            // This command was generated at random. Skip the checkers below, because they model only the commands of
+            // clients that predict their results.
             ExactlyOnceChecker.CheckCommandNumberIsConsecutive(execution);
             return;
         }

@@ -1,18 +1,18 @@
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Checks that commands and reads are linearizable (Herlihy and Wing, 1990), with the position as the linearization
-/// point. A command must take effect after every position that was acknowledged before it began. A read must see at
-/// least those positions.
+/// Checks that commands and reads are linearizable (Herlihy and Wing, 1990). They are ordered by position, which is the
+/// number of commands that the state machine has executed. A command must take effect after every command that was
+/// acknowledged before it began. A read must see all commands that were acknowledged before the read began.
 /// </summary>
 internal sealed class LinearizabilityChecker
 {
-    /// <summary>The highest position that any client has seen in a response.</summary>
+    /// <summary>The highest position (count of executed commands) that any client has seen in a response.</summary>
     public ulong HighestAcknowledgedPosition { get; private set; }
 
     /// <summary>
-    /// Checks that a command took effect after <paramref name="startPosition"/>, the highest acknowledged position when
-    /// it began.
+    /// Checks that a command was executed after all commands that clients had seen when it was sent.
+    /// <paramref name="startPosition"/> is the number of the last of those commands.
     /// </summary>
     public void OnCommandCompleted(ulong startPosition, ulong position, string description)
     {
@@ -28,8 +28,8 @@ internal sealed class LinearizabilityChecker
     }
 
     /// <summary>
-    /// Checks that a linearizable read saw at least <paramref name="startPosition"/>, the highest acknowledged position
-    /// when it began.
+    /// Checks that a linearizable read saw all commands that clients had seen when the read was sent.
+    /// <paramref name="startPosition"/> is the number of the last of those commands.
     /// </summary>
     public void OnReadCompleted(ulong startPosition, ulong position, string description)
     {

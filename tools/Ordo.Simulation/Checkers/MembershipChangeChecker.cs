@@ -5,7 +5,8 @@ namespace Ordo.Simulation;
 
 /// <summary>
 /// Checks that each membership change affects at most one voter, so that the old and new quorums overlap (Ongaro's
-/// thesis, section 4.1). It also checks that a removed generation of a member never returns.
+/// thesis, section 4.1). It also checks that a removed member never returns with the same generation, the number that
+/// distinguishes a member's successive data directories.
 /// </summary>
 internal sealed class MembershipChangeChecker(Membership initial)
 {

@@ -3,8 +3,9 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// No permanent sequence of the <see cref="CommandGenerator"/> repeats a number, in one cluster or in any cluster that
-/// is restored from it. A period that is closed in a backup issues nothing until it is reopened.
+/// Checks that the sequences that <see cref="CommandGenerator"/> never removes do not repeat a number, either in the
+/// original cluster or in any cluster restored from its backups. It also checks that a register period that is closed
+/// in a backup issues no numbers until the period is reopened.
 /// </summary>
 /// <remarks>This is also the operator's own record of the numbers in use, which outlives every cluster.</remarks>
 internal sealed class NumberUniquenessChecker
@@ -17,21 +18,33 @@ internal sealed class NumberUniquenessChecker
     /// <summary>Whether no number was issued between the latest backup and the loss of its cluster.</summary>
     public bool BackupCoversAllIssuedNumbers { get; private set; } = true;
 
-    /// <summary>The largest distance that a plain sequence of the latest backup moved after that backup.</summary>
+    /// <summary>
+    /// The largest amount by which any sequence in the latest backup advanced after the backup was taken. Registers are
+    /// not included.
+    /// </summary>
     public long MaxIdsIssuedAfterBackup { get; private set; }
 
-    /// <summary>The last number that any cluster issued, or 0. The date is the default for a plain sequence.</summary>
+    /// <summary>
+    /// Returns the last number that the original cluster or a restored cluster issued, or 0. The date selects a
+    /// register's period. For a sequence without periods, pass the default date.
+    /// </summary>
     public long GetLastIssuedNumber(string name, DateOnly date) =>
         _lastIssuedBySequencePeriod.GetValueOrDefault(new SequencePeriodKey(name, date)).Last;
 
-    /// <summary>Whether a last number was stated for every sequence in use that the backup does not know.</summary>
+    /// <summary>
+    /// Returns whether the simulated operator has given the restored cluster the last issued number of every sequence
+    /// that has been used but is missing from the backup.
+    /// </summary>
     public bool CoversSequencesCreatedAfterBackup(IStateView state) =>
         _lastIssuedBySequencePeriod
             .Keys.Where(counter => !_sequenceNamesInBackup.Contains(counter.Name))
             .GroupBy(counter => counter.Name)
             .All(counters => counters.Any(counter => StateCoversLastIssuedNumber(state, counter)));
 
-    /// <summary>Whether the last number was stated for every period in use that the backup does not know.</summary>
+    /// <summary>
+    /// Returns whether the simulated operator has given the restored cluster the last issued number of every period of
+    /// this register that has been used but is missing from the backup.
+    /// </summary>
     public bool CoversPeriodsCreatedAfterBackup(IStateView state, string name) =>
         _lastIssuedBySequencePeriod
             .Keys.Where(counter => counter.Name == name && !_periodsInBackup.Contains(counter))

@@ -1,15 +1,19 @@
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Checks that every read returns the sequence's value at the position of the read, and that local reads on one
-/// incarnation of a member never go backward.
+/// Checks that every read returns the value that the sequence had at the read's position, which is the number of
+/// commands executed so far. It also checks that local reads on one member never go backward unless the member
+/// restarts.
 /// </summary>
 internal sealed class ReadValueChecker
 {
     private readonly Dictionary<string, List<(ulong Position, long? Last)>> _valueHistoryBySequence = [];
     private readonly Dictionary<string, ulong> _lastLocalReadPositionByIncarnation = [];
 
-    /// <summary>Records a sequence's last ID at a position. Null means that the sequence was removed.</summary>
+    /// <summary>
+    /// Records a sequence's last ID after the command with the number <paramref name="position"/> was executed. Null
+    /// means that the sequence was removed.
+    /// </summary>
     public void OnSequenceLastIdChanged(string name, ulong position, long? last)
     {
         if (!_valueHistoryBySequence.TryGetValue(name, out var values))

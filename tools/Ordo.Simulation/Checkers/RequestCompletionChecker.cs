@@ -9,7 +9,9 @@ namespace Ordo.Simulation;
 /// stopped. Only a crash may leave requests unanswered.
 /// </summary>
 /// <param name="member">The member of the process.</param>
-/// <param name="onAnswerAt">Receives the position of each result and read.</param>
+/// <param name="onAnswerAt">
+/// Called for each result and read with its position, which is the number of executed commands that it reflects.
+/// </param>
 internal sealed class RequestCompletionChecker(MemberId member, Action<ulong> onAnswerAt)
 {
     private int _unansweredCount;

@@ -3,8 +3,8 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Checks that a message is trimmed only if the older of the last two checkpoints covers it. A topic without
-/// checkpoints may be trimmed only if it has had a retention limit.
+/// Checks that a topic deletes a message only if the older of its last two checkpoints already includes the message's
+/// effect. A topic without checkpoints may delete messages only if it has had a retention limit.
 /// </summary>
 /// <remarks>A replica that loads a checkpoint therefore finds all messages after it.</remarks>
 internal sealed class RetentionChecker

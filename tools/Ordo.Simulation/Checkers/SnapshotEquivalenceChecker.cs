@@ -3,7 +3,10 @@ using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
 
-/// <summary>The effect of a command and the result of a read depend on nothing that a snapshot leaves out.</summary>
+/// <summary>
+/// Checks that snapshots are complete. A state that is loaded from a snapshot must respond to commands and reads
+/// exactly as the original state does.
+/// </summary>
 /// <remarks>
 /// Two more states apply every command beside the reference state. One is read all the time and never reloaded, which
 /// exposes a read that writes. The other is replaced by its own snapshot again and again, which exposes a field that is
@@ -16,10 +19,16 @@ internal sealed class SnapshotEquivalenceChecker(Func<OrdoState> createState, Se
 {
     private OrdoState _reloadedState = createState();
 
-    /// <summary>The state that is never reloaded. Anyone may read it at any time.</summary>
+    /// <summary>
+    /// The copy of the state that is never reloaded from a snapshot. Other simulator code may read this copy at any
+    /// time.
+    /// </summary>
     public OrdoState NeverReloadedState { get; } = createState();
 
-    /// <summary>Applies a command to both states, and compares the results and hashes with the reference.</summary>
+    /// <summary>
+    /// Applies a command to both of this checker's copies of the state, and checks that each copy produces the expected
+    /// result and hash.
+    /// </summary>
     public void OnCommandApplied(ReadOnlySpan<byte> bytes, CommandExecution execution, StateHash hash)
     {
         ApplyAndCompare(NeverReloadedState, bytes, execution, hash, "that has been read");
@@ -36,7 +45,7 @@ internal sealed class SnapshotEquivalenceChecker(Func<OrdoState> createState, Se
         }
     }
 
-    /// <summary>Applies a cluster configuration to both states.</summary>
+    /// <summary>Applies a cluster configuration to both of this checker's copies of the state.</summary>
     public void OnClusterConfigurationApplied(ReadOnlySpan<byte> members)
     {
         NeverReloadedState.ApplyClusterConfiguration(members);
@@ -68,7 +77,8 @@ internal sealed class SnapshotEquivalenceChecker(Func<OrdoState> createState, Se
         _reloadedState.CreateSnapshot().VerifyAndWriteInChunks(loader.LoadChunk);
         _reloadedState = loader.VerifyCompleteAndGetState();
 
-        // Reads could fill a cache and hide that it started empty, so most reloads are not followed by any.
+        // Run the reads after only a quarter of the reloads. A read could fill a cache, which would hide a bug in which
+        // a command relies on a cache that the reload left empty.
         foreach (var read in random.NextBool(0.25) ? StateReads.All : [])
         {
             var seed = random.NextUInt64();

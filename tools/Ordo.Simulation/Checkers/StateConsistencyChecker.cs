@@ -4,15 +4,17 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Checks that states at the same position have the same hash. The reference is a state that applies every committed
-/// command and is never replaced by a snapshot.
+/// Checks that states that have executed the same number of commands (their position) have the same hash. The expected
+/// hashes come from a reference state that applies every committed command and is never replaced by a snapshot.
 /// </summary>
 /// <param name="initialPosition">The position at which the cluster starts.</param>
 internal sealed class StateConsistencyChecker(ulong initialPosition = 0)
 {
     private readonly List<StateHash> _referenceHashes = [];
 
-    /// <summary>Records the reference hash of the next position, starting with the initial position.</summary>
+    /// <summary>
+    /// Records the expected state hash. Call this once for the initial state, and then after each executed command.
+    /// </summary>
     public void AddReferenceHash(StateHash hash) => _referenceHashes.Add(hash);
 
     public void CheckHash(MemberId member, ulong position, StateHash hash)

@@ -23,7 +23,10 @@ internal sealed class TopicOffsetChecker
             ? messages[(int)offset - 1]
             : null;
 
-    /// <summary>The log position at which a topic was created, or 0. The IDs themselves have no order.</summary>
+    /// <summary>
+    /// Returns the number of the command that created a topic, or 0 if the topic is unknown. Use this number to tell
+    /// which of two topics is newer, because topic IDs are not ordered.
+    /// </summary>
     public ulong GetTopicCreationPosition(ulong topicId) => _creationPositionsByTopicId.GetValueOrDefault(topicId);
 
     /// <summary>The offset that the next message of a topic gets.</summary>

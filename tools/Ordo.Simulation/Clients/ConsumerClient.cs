@@ -3,7 +3,8 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Reads a topic with retention as a named consumer. It commits its offset, and sometimes resumes from the stored one.
+/// A client that reads, as a named consumer, a topic whose old messages are deleted. The client commits its offset to
+/// the cluster, and sometimes resumes from the stored offset.
 /// </summary>
 internal sealed class ConsumerClient(SimulationWorld world, int number, string topic)
     : TopicReaderClient(world, number, topic)

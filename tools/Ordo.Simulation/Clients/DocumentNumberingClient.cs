@@ -90,8 +90,8 @@ internal sealed class DocumentNumberingClient : SimulatedClient
     /// Retries until it gets a result. The same key must return the same numbers even if the date changes.
     /// </summary>
     /// <param name="startPosition">
-    /// The highest acknowledged position when the first attempt began, or 0 if an earlier request already received the
-    /// numbers.
+    /// The number of the latest command that any client had seen in a response when the first attempt began, or 0 if an
+    /// earlier request already received the document numbers.
     /// </param>
     private void IssueNumbersWithRetries(IssueNumbersCommand command, ulong startPosition)
     {

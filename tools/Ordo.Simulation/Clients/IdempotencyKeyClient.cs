@@ -15,7 +15,10 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
     {
         public Command Command { get; } = command;
 
-        /// <summary>The highest acknowledged position when the first attempt began.</summary>
+        /// <summary>
+        /// The number of the latest command that any client had seen in a response when the first attempt began. The
+        /// request must take effect after that command.
+        /// </summary>
         public ulong AcknowledgedPositionAtStart { get; } = startPosition;
 
         public int AttemptsInFlight { get; set; }
@@ -129,7 +132,10 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
         );
     }
 
-    /// <summary>About half of the retries expect an offset that is taken. They must still get the stored result.</summary>
+    /// <summary>
+    /// Changes about half of the retried publish commands to expect an offset that already holds a message. Such a
+    /// retry must still get the original result instead of a rejection.
+    /// </summary>
     private Command ExpectTakenOffset(Command command) =>
         command is PublishCommand publish && _generatedKeyCount % 2 == 0
             ? publish with

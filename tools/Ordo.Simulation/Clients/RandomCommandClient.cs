@@ -3,8 +3,9 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Sends generated commands of every kind, runs every kind of read at single members, and takes backups. It tries each
-/// request once and expects nothing of the result. The checkers look at what was applied.
+/// A client that sends randomly generated commands of every kind, runs every kind of read on individual members, and
+/// takes backups. The client sends each request once and does not check the result. Instead, the checkers verify the
+/// commands that the cluster applied.
 /// </summary>
 internal sealed class RandomCommandClient(SimulationWorld world, int number, CommandGenerator generator)
     : SimulatedClient(world, number)

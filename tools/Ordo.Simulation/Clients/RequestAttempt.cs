@@ -18,11 +18,17 @@ internal abstract class RequestAttempt(SimulationWorld world, SimulatedHost targ
 
     public SimulatedHost TargetHost { get; } = target;
 
-    /// <summary>The highest acknowledged position when this attempt began.</summary>
+    /// <summary>
+    /// The number of the latest command that any client had seen in a response when this attempt began. The
+    /// linearizability check compares the attempt's result with this number.
+    /// </summary>
     public ulong AcknowledgedPositionAtStart { get; } =
         world.Checkers.LinearizabilityChecker.HighestAcknowledgedPosition;
 
-    /// <summary>The incarnation of the member that received the request, or 0 if none did.</summary>
+    /// <summary>
+    /// Identifies the member process that received the request, or is 0 if no process did. A member gets a new
+    /// incarnation number each time it starts.
+    /// </summary>
     public ulong TargetIncarnation { get; private set; }
 
     /// <summary>The feature level that the member must support to accept the request.</summary>
@@ -48,7 +54,10 @@ internal abstract class RequestAttempt(SimulationWorld world, SimulatedHost targ
     /// <summary>Handles a timeout or a lost connection.</summary>
     protected abstract void OnTimedOut();
 
-    /// <summary>Ends the attempt when the answer has come back to the client, unless it has ended by then.</summary>
+    /// <summary>
+    /// Completes the attempt after the simulated delay of the response to the client. Does nothing if the attempt has
+    /// already completed by then, for example by timing out.
+    /// </summary>
     protected void CompleteAfterNetworkDelay(Action onCompleted) =>
         World.EventQueue.ScheduleAfter(World.PickClientNetworkDelay(), () => CompleteOnce(onCompleted));
 

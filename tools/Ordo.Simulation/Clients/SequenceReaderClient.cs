@@ -1,6 +1,9 @@
 namespace Ordo.Simulation;
 
-/// <summary>Reads sequences, mostly linearizably. It prefers the target of the latest fault.</summary>
+/// <summary>
+/// A client that reads sequences, mostly with linearizable reads. It prefers the member that the latest fault affected,
+/// because that member is the most likely to return stale data.
+/// </summary>
 internal sealed class SequenceReaderClient(SimulationWorld world, int number) : SimulatedClient(world, number)
 {
     protected override void SendNextRequest()

@@ -170,7 +170,10 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
             _ => ExpectOffsetEveryThirdTime(GeneratePublishCommand()),
         };
 
-    /// <summary>The offset is correct now, so the command is rejected if another one overtakes it.</summary>
+    /// <summary>
+    /// Makes every third publish command conditional on the topic's current next offset. The command is then rejected
+    /// if another publish to the topic is applied first.
+    /// </summary>
     private PublishCommand ExpectOffsetEveryThirdTime(PublishCommand publish) =>
         _lastRequestNumber % 3 == 0
             ? publish with

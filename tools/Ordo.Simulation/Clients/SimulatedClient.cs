@@ -13,7 +13,10 @@ internal abstract class SimulatedClient
     /// <summary>A topic with retention limits.</summary>
     public const string RetentionTopicName = "news";
 
-    /// <summary>The topic from which replicas build their state. They need every message.</summary>
+    /// <summary>
+    /// The topic from which the simulated replicas build their state. A replica must not miss any message of this
+    /// topic.
+    /// </summary>
     protected const string CheckpointedTopicName = "ledger";
 
     /// <summary>A topic that is removed and created again.</summary>
@@ -67,7 +70,10 @@ internal abstract class SimulatedClient
             action
         );
 
-    /// <summary>Picks the client's preferred member, the target of the latest fault, or a random member.</summary>
+    /// <summary>
+    /// Picks the host for a request. The choices are the client's preferred member, the member that the latest fault
+    /// affected, and a random member.
+    /// </summary>
     protected SimulatedHost PickHost()
     {
         var hosts = World.Hosts;

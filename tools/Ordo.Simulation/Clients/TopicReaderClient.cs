@@ -34,7 +34,10 @@ internal abstract class TopicReaderClient(SimulationWorld world, int number, str
 
     protected abstract void HandleMessages(TopicPage page);
 
-    /// <summary>The log position at which a topic was created, or 0.</summary>
+    /// <summary>
+    /// Returns the number of the command that created a topic, or 0 if the topic is unknown. A newer topic has a higher
+    /// number.
+    /// </summary>
     protected ulong GetTopicCreationPosition(ulong topicId) =>
         World.Checkers.TopicOffsetChecker.GetTopicCreationPosition(topicId);
 
@@ -53,7 +56,8 @@ internal abstract class TopicReaderClient(SimulationWorld world, int number, str
 
     private void HandlePage(TopicCursor from, TopicPage? page)
     {
-        // A local read on a member that is behind finds the cursor beyond the end. The messages will still arrive.
+        // A lagging member can report that the cursor is beyond the end of the topic. This is not an error, because
+        // that member will receive the messages later, so discard the page.
         page = page is { CursorError: CursorError.BeyondEnd } ? null : page;
         if (page is { Kind: TopicPageKind.Messages })
         {

@@ -54,7 +54,10 @@ internal sealed class TopicReplicaClient(SimulationWorld world, int number)
 
     protected override void HandleOffsetOutOfRange(TopicPage page) => FetchAndRestoreCheckpoint();
 
-    /// <summary>Uploads the parts of a checkpoint and seals it. A failed upload is abandoned.</summary>
+    /// <summary>
+    /// Uploads the parts of a checkpoint, and then sends the command that marks the checkpoint as complete. A failed
+    /// upload is not retried.
+    /// </summary>
     private void SaveCheckpoint(ulong uploadId, int part)
     {
         if (part < CheckpointPartCount)

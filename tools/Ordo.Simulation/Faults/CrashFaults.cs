@@ -193,8 +193,9 @@ internal static class CrashFaults
     }
 
     /// <summary>
-    /// Copies a member's directory, and later replaces the directory with the copy. The swap happens only if every peer
-    /// has seen a newer record, so the rollback must be detected and the member must not participate.
+    /// Copies a member's data directory, and later replaces the directory with the outdated copy. The swap happens only
+    /// if every peer knows that the member has written a log record that the copy lacks. The rollback must therefore be
+    /// detected, and the member must not participate in the cluster.
     /// </summary>
     private static Action? RollBackDirectory(FaultContext context)
     {
@@ -239,13 +240,17 @@ internal static class CrashFaults
     }
 
     /// <summary>
-    /// Returns the newest record that a copy made now can contain. It allows for one write in progress and one tail
-    /// marker.
+    /// Returns an upper bound for the newest log record in a disk copy that is made now. The bound allows for one write
+    /// in progress and one tail marker, which is an extra record that the member appends after its last write.
     /// </summary>
     public static IncarnationRecord GetDiskCopyRecordUpperBound(MemberProcess process) =>
         new(process.Member!.Incarnation, process.Member.FlushedRecordNumber + 2);
 
-    /// <summary>Returns whether no directory is swapped and every peer has seen a record that the copy lacks.</summary>
+    /// <summary>
+    /// Returns whether the peers would notice if the host started from an outdated copy of its data directory. This
+    /// requires that all hosts currently use their own directories, and that every peer knows of a log record that the
+    /// copy lacks.
+    /// </summary>
     public static bool IsRollbackDetectable(SimulationWorld world, SimulatedHost host, IncarnationRecord newest) =>
         world.Hosts.All(other =>
             !other.HasSwappedDataDirectory && (other == host || PeerHasSeenNewerLogRecord(other, host.MemberId, newest))

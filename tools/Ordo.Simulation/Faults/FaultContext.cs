@@ -33,8 +33,9 @@ internal sealed class FaultContext(SimulationWorld world, SeededRandom random, F
     }
 
     /// <summary>
-    /// Marks the target of the fault, so that clients prefer it. With <paramref name="asLeader"/>, reads on a leader
-    /// are counted as reads during a leader fault.
+    /// Records which host the fault affects, so that clients send more requests to that host. If
+    /// <paramref name="asLeader"/> is true and the host is the leader, the run's statistics count its reads as reads on
+    /// a faulty leader.
     /// </summary>
     public void SetTargetHost(SimulatedHost host, bool asLeader = false) =>
         World.FaultScheduler.SetFaultTarget(host.MemberId, asLeader && host == LeaderHost);

@@ -9,7 +9,10 @@ internal sealed class FaultScheduler(SimulationWorld world)
     private const int MinFaultsPerRun = 12;
     private const int MinFaultKindsPerRun = 5;
 
-    /// <summary>Fault kinds that apply to any cluster. They are added when a run has had too few faults.</summary>
+    /// <summary>
+    /// Fault kinds that can be injected into any cluster. The scheduler injects extra faults of these kinds if a run
+    /// has had too few faults.
+    /// </summary>
     private static readonly string[] FallbackFaultKindNames =
     [
         "leader killed",
@@ -30,10 +33,13 @@ internal sealed class FaultScheduler(SimulationWorld world)
     private readonly Dictionary<string, long> _countsByKind = [];
     private Instant _faultPhaseEndsAt;
 
-    /// <summary>How often each kind happened.</summary>
+    /// <summary>The number of faults that have occurred, by the name of the fault kind.</summary>
     public IReadOnlyDictionary<string, long> CountsByKind => _countsByKind;
 
-    /// <summary>The target of the latest fault. Clients prefer this member.</summary>
+    /// <summary>
+    /// The member that the latest fault affected. Clients send more requests to this member, because bugs are most
+    /// likely to show there.
+    /// </summary>
     public MemberId? LatestFaultTargetId { get; private set; }
 
     public bool HasFaultPhaseEnded => world.EventQueue.Now >= _faultPhaseEndsAt;

@@ -46,7 +46,8 @@ internal sealed class MembershipFaults(SimulationWorld world)
 
     private static Action? InjectIfNoMemberIsDown(FaultContext context, Action<FaultContext, SimulatedHost> inject)
     {
-        // A member that has lost its disk recovers from its peers. Losing a second disk could lose the quorum.
+        // A member that has lost its disk must recover from its peers. Do not start another such fault during that
+        // time, because losing a second disk could destroy the quorum.
         var hosts = context.World.Hosts;
         if (
             hosts.Count < 3
@@ -103,7 +104,8 @@ internal sealed class MembershipFaults(SimulationWorld world)
     }
 
     /// <summary>
-    /// Returns whether all peers reject the directory, which they do shortly after the change is applied.
+    /// Returns whether all peers reject connections from the given data directory. They do so shortly after they apply
+    /// the membership change that removes or replaces the member.
     /// </summary>
     private static bool IsRemovedFromAllPeers(FaultContext context, SimulatedHost host, Guid directoryId) =>
         context.World.Hosts.All(other =>

@@ -4,7 +4,9 @@ using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
 
-/// <summary>A generated command, with everything that its client puts into the envelope.</summary>
+/// <summary>
+/// A generated command, together with the session request ID and the user identity with which the client sends it.
+/// </summary>
 internal sealed record GeneratedRequest(Command Command, SessionRequestId? SessionRequestId, Principal Principal);
 
 /// <summary>Generates random commands of every kind, administrative ones included.</summary>
@@ -19,7 +21,10 @@ internal sealed class CommandGenerator
 {
     public const string GeneratedNamePrefix = "gen.";
 
-    /// <summary>Every permanent register has daily periods, so the date of a number identifies its period.</summary>
+    /// <summary>
+    /// The name prefix of the sequences and registers that the generator never removes. These registers restart their
+    /// numbering every day, so a number's date identifies its numbering period.
+    /// </summary>
     public const string PermanentNamePrefix = GeneratedNamePrefix + "permanent.";
 
     private const int CommandsPerNewName = 250;
@@ -172,7 +177,10 @@ internal sealed class CommandGenerator
         return _random.NextBool(0.8) ? _principals[^1] : _principals[_random.Next(_principals.Count)];
     }
 
-    /// <summary>Changes the quota for tables, but leaves enough for the clients that predict their results.</summary>
+    /// <summary>
+    /// Generates a command that changes the quota for all state except topics. The quota stays high enough for the
+    /// other simulated clients, which do not expect quota rejections.
+    /// </summary>
     private SetQuotasCommand GenerateSetQuotas(IStateView state)
     {
         var tableBytes = _random.NextInRange(
@@ -204,7 +212,10 @@ internal sealed class CommandGenerator
         return $"{PermanentNamePrefix}{kind}{(_random.NextBool(0.6) ? newest : _random.Next(newest + 1))}";
     }
 
-    /// <summary>A name that is a plain sequence at one time and a register at another.</summary>
+    /// <summary>
+    /// Picks the name of a sequence that may be removed and created again. The same name can refer to a plain sequence
+    /// at one time and to a register at another.
+    /// </summary>
     private string PickTemporarySequenceName() => $"{GeneratedNamePrefix}temporary.{_random.Next(2)}";
 
     private string PickPlainSequenceName() =>
@@ -265,7 +276,10 @@ internal sealed class CommandGenerator
     private DateOnly GetCurrentDocumentDate() =>
         FirstDocumentDate.AddDays(_generatedRequestCount / CommandsPerDocumentDate);
 
-    /// <summary>Mostly today's date, and sometimes a register and date that were in use at any earlier time.</summary>
+    /// <summary>
+    /// Picks a register and a document date. The date is usually the current one, but sometimes the method returns a
+    /// register and date that were used earlier.
+    /// </summary>
     private (string Name, DateOnly Date) PickRegisterAndDate()
     {
         if (_generatedIssueNumbersCommands.Count == 0 || _random.NextBool(0.7))
@@ -287,7 +301,8 @@ internal sealed class CommandGenerator
     }
 
     /// <summary>
-    /// Voids the newest number of a period. A period without valid numbers can still change its format.
+    /// Generates a command that voids the newest number of a register's period. This can produce a period whose numbers
+    /// are all voided, a special case in which the number format may still change.
     /// </summary>
     private VoidNumberCommand GenerateVoidLastNumberCommand(IStateView state)
     {
@@ -309,7 +324,10 @@ internal sealed class CommandGenerator
         return create(name, Math.Max(1, (state.Topics.Find(name)?.LastOffset ?? 0) - _random.Next(2)));
     }
 
-    /// <summary>Only a member may raise the level further, because it knows which levels the others support.</summary>
+    /// <summary>
+    /// Generates a feature level command that does not enable any new commands. Only a member may really raise the
+    /// level, because a client does not know which levels all members support.
+    /// </summary>
     private static RaiseFeatureLevelCommand GenerateRaiseFeatureLevel(IStateView state) =>
         new(state.ClusterFeatureLevel);
 
@@ -336,8 +354,9 @@ internal sealed class CommandGenerator
         };
     }
 
-    // The releases below are those of an operator whose records are correct. Every statement about a permanent
-    // sequence is true, so a repeated number is the cluster's fault.
+    // After a restore, sequences are blocked (fenced) until an operator releases them, for example by stating the last
+    // issued number. The methods below generate these release commands. For sequences that are never removed, they
+    // state only true values, so a repeated number indicates a bug in the cluster.
 
     private ReleaseFenceCommand GenerateSequenceRestoreFenceRelease()
     {

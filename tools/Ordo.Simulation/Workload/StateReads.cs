@@ -11,12 +11,18 @@ namespace Ordo.Simulation;
 /// </param>
 internal sealed record StateReadOperation(string Name, Func<IStateView, SeededRandom, string> Run);
 
-/// <summary>Every way of reading the state, aimed at the names of the <see cref="CommandGenerator"/>.</summary>
+/// <summary>
+/// Lists every kind of read of the state machine. The reads use the sequence and topic names that
+/// <see cref="CommandGenerator"/> uses, so that they find data.
+/// </summary>
 internal static class StateReads
 {
     private const int MaxListedNames = 100;
 
-    /// <summary>A new read needs one entry here. A test fails while a public method of a view is missing.</summary>
+    /// <summary>
+    /// All kinds of reads. Add an entry for each new public method of the state's read-only interfaces, such as
+    /// <see cref="IStateView"/>. A test fails if an entry is missing.
+    /// </summary>
     public static IReadOnlyList<StateReadOperation> All { get; } =
     [
         new("ISequencesView.List", (state, _) =>
@@ -148,7 +154,10 @@ internal static class StateReads
 
     private static string PickIdempotencyKey(SeededRandom random) => CommandGenerator.PickIdempotencyKey(random);
 
-    /// <summary>The ID of a session is the position at which it was opened, so a recent position may be one.</summary>
+    /// <summary>
+    /// Picks a session request ID that may exist. A session's ID is the number of the command that opened the session,
+    /// so the number of a recent command is a plausible guess.
+    /// </summary>
     private static SessionRequestId PickSessionRequestId(IStateView state, SeededRandom random) =>
         new(
             (ulong)Math.Max(1, (long)state.Position - random.Next(50)),

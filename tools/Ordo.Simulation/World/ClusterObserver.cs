@@ -56,7 +56,10 @@ internal sealed class ClusterObserver(SimulationWorld world)
         }
     }
 
-    /// <summary>Checks that neither end of a new connection has a rolled-back data directory.</summary>
+    /// <summary>
+    /// Checks that neither member of a new connection runs on an outdated copy of its data directory. The handshake
+    /// must reject such a member.
+    /// </summary>
     public static void CheckNeitherPeerIsRolledBack(MemberProcess from, MemberProcess to)
     {
         if (from.Host.IsDirectoryRolledBack || to.Host.IsDirectoryRolledBack)

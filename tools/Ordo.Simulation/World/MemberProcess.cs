@@ -13,7 +13,10 @@ namespace Ordo.Simulation;
 /// </summary>
 internal sealed class MemberProcess
 {
-    /// <summary>The same limit as in the server's event loop.</summary>
+    /// <summary>
+    /// The maximum number of queued inputs that the member handles in one step. The server's event loop has the same
+    /// limit.
+    /// </summary>
     private const int MaxInputsPerStep = 4096;
 
     private readonly SimulationWorld _world;
@@ -73,7 +76,10 @@ internal sealed class MemberProcess
     /// <summary>Whether a peer gets an answer from the peer port.</summary>
     public bool CanHandshake => !HasEnded && !IsPaused;
 
-    /// <summary>Returns the newest record of a peer that this member has stored on its disk.</summary>
+    /// <summary>
+    /// Returns the latest progress of a peer (its process start and log record number) that this member has stored on
+    /// disk. Members use this information to detect a peer that starts from an outdated copy of its data.
+    /// </summary>
     public IncarnationRecord GetFlushedPeerIncarnationRecord(MemberId member) =>
         _logWorker?.FlushedMetadata.GetPeerIncarnationRecord(member) ?? default;
 
@@ -256,7 +262,8 @@ internal sealed class MemberProcess
 
     private void OpenDirectory()
     {
-        // These runs skip the discovery of a named cluster, and start with the identity that it would lead to.
+        // Runs that bootstrap from a cluster name skip the initial search for an existing cluster. The data directory
+        // directly gets the identity that it would have after that search.
         if (
             _world.Profile.BootstrapsByClusterName
             && !Host.HasReplacementDisk
@@ -337,7 +344,9 @@ internal sealed class MemberProcess
                 ExitAfterFailure(report.Failure);
                 if (wasQuarantining)
                 {
-                    // The faults could not tell whether a half-quarantined disk is the old directory or a new one.
+                    // A real member moves its old files aside (quarantine). The simulator replaces the whole disk at
+                    // once, because the fault injection code could not classify a disk with only some files moved as
+                    // either old or new.
                     Host.KillProcessAndReplaceDisk();
                 }
 
@@ -345,7 +354,11 @@ internal sealed class MemberProcess
         }
     }
 
-    /// <summary>A real process would stay and reject requests. Here it exits, so that the faults can move on.</summary>
+    /// <summary>
+    /// Ends the process if its member can no longer run, and otherwise schedules the next life cycle timer. A real
+    /// process would keep running and reject requests. The simulated process exits so that the injected fault can
+    /// proceed to its repair.
+    /// </summary>
     private void ExitOrArmLifecycleTimer()
     {
         switch (Lifecycle.Status)
@@ -567,7 +580,9 @@ internal sealed class MemberProcess
         }
     }
 
-    /// <summary>The driver of the Raft backend.</summary>
+    /// <summary>
+    /// Performs the disk writes and sends the peer messages that a step has requested, when the log backend is Raft.
+    /// </summary>
     private void PersistAndSend(MemberEffects effects)
     {
         if (effects.RecordToPersist is { } record)
@@ -575,7 +590,8 @@ internal sealed class MemberProcess
             _logWorker!.EnqueueWrite(record);
         }
 
-        // Messages to another generation of this member cannot be delivered.
+        // Skip messages to this member's own number. They are addressed to the member as it was with another data
+        // directory, and the network has no link from a host to itself.
         foreach (var (to, message) in effects.MessagesToSend.Where(message => message.To.Value != MemberId.Value))
         {
             _world.Network[MemberId, to.WithoutGeneration].Send(this, to, message);
@@ -583,7 +599,8 @@ internal sealed class MemberProcess
     }
 
     /// <summary>
-    /// Arms the step timer. As in production, it only moves to an earlier time, because an extra step is harmless.
+    /// Schedules the member's next step. As in production, a pending timer is moved only to an earlier time, because a
+    /// timer that fires too early just causes a harmless extra step.
     /// </summary>
     private void ArmStepTimer(Instant next)
     {

@@ -114,7 +114,10 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
     }
 
     /// <summary>Sends one message, if there is a connection.</summary>
-    /// <param name="to">The recipient. The message is dropped if the connected member has another generation.</param>
+    /// <param name="to">
+    /// The recipient. The message is dropped if the connected member has a different generation, which is the number
+    /// that changes when a member's data directory is replaced.
+    /// </param>
     public void Send(MemberProcess sender, MemberId to, PeerMessage message)
     {
         if (

@@ -158,7 +158,8 @@ internal sealed class SimulatedHost
     }
 
     /// <summary>
-    /// Checks that a reported rollback was injected, and stops the process until its directory is restored.
+    /// Handles a member's report that its data directory is an outdated copy. Checks that the simulator really injected
+    /// this fault, and stops the process until the current directory is mounted again.
     /// </summary>
     public void HandleRollbackDetected()
     {
@@ -182,7 +183,10 @@ internal sealed class SimulatedHost
         KillProcess();
     }
 
-    /// <summary>Restarts a member that has quarantined its files. The remaining contents count as a new disk.</summary>
+    /// <summary>
+    /// Restarts a member that has moved its unusable files aside (quarantine). From then on, the simulator treats the
+    /// disk as a replacement disk.
+    /// </summary>
     public void RestartWithQuarantinedDirectory()
     {
         _world.Trace.WriteLine($"M{MemberId} restarts after quarantining its files");
@@ -192,7 +196,7 @@ internal sealed class SimulatedHost
         StartProcessAfter(_random.NextInRange(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(50)));
     }
 
-    /// <summary>The IDs, random numbers and wall clock of a process on this host.</summary>
+    /// <summary>Creates the sources of GUIDs, random numbers and wall clock time for a process on this host.</summary>
     public MemberEnvironment CreateEnvironment(SeededRandom random) => new(_world.NewGuid, random.NextUInt64, () =>
         {
             var latestMs = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
@@ -207,7 +211,8 @@ internal sealed class SimulatedHost
         KillProcess();
         _originalDisk = Disk;
         Disk = rolledBackCopy ?? new MemoryDisk();
-        // In a named cluster, an empty directory gets the same identity again, so it looks like a rollback.
+        // If the cluster bootstraps from its name, an empty directory gets the same ID as the original directory. The
+        // peers therefore see the empty directory as an outdated copy of the original.
         IsDirectoryRolledBack =
             rolledBackCopy is not null || (_world.Profile.BootstrapsByClusterName && !HasReplacementDisk);
     }

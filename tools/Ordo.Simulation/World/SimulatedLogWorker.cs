@@ -34,14 +34,14 @@ internal sealed class SimulatedLogWorker
     /// <summary>Queues a record to be written and flushed.</summary>
     public void EnqueueWrite(LogRecord record) => Enqueue(new LogJob(record, default));
 
-    /// <summary>Queues the release of the segments that a snapshot covers.</summary>
+    /// <summary>Queues a job that frees the log segments whose entries are all contained in a snapshot.</summary>
     public void ReleaseSegmentsUpTo(LogIndex snapshotIndex) => Enqueue(new LogJob(Record: null, snapshotIndex));
 
     public void Start() => Step();
 
     /// <summary>
-    /// Writes the queued records and the tail marker during a graceful shutdown. Returns false if a disk error ended
-    /// the process.
+    /// Writes the queued records during a graceful shutdown, followed by an extra record that marks the end of the log.
+    /// Returns false if a disk error ended the process.
     /// </summary>
     public bool Drain() => _memberProcess.TryRunDiskOperation(_worker.DrainAndAppendTailMarker);
 

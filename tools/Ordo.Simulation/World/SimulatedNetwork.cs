@@ -23,7 +23,7 @@ internal sealed class SimulatedNetwork
     /// <summary>How the network behaves now.</summary>
     public NetworkProfile CurrentProfile { get; set; }
 
-    /// <summary>The link of one direction.</summary>
+    /// <summary>Gets the link that carries messages from one member to another.</summary>
     public NetworkLink this[MemberId from, MemberId to] => _links[(from, to)];
 
     /// <summary>All links that start at a member.</summary>
@@ -35,7 +35,8 @@ internal sealed class SimulatedNetwork
         _links.Values.Where(link => link.TargetMemberId == member);
 
     /// <summary>
-    /// Connects a new process to its peers, and resets their connections to its previous incarnation.
+    /// Connects a newly started process to its peers, and resets the connections that the peers still have to the
+    /// member's previous process.
     /// </summary>
     public void OnProcessStarted(MemberProcess process)
     {

@@ -27,7 +27,8 @@ internal sealed record SimulationProfile
     public required bool BootstrapsByHandshake { get; init; }
 
     /// <summary>
-    /// Whether the cluster bootstraps from its name. A quorum then starts first, and one member joins late.
+    /// Whether the members derive the new cluster's identity from a configured cluster name, so that they need not all
+    /// be present. In such runs, a quorum starts first and one member joins late.
     /// </summary>
     public required bool BootstrapsByClusterName { get; init; }
 
@@ -63,7 +64,7 @@ internal sealed record SimulationProfile
     /// <summary>Whether a closed connection of the leader starts an election at once.</summary>
     public required bool FastElectionOnDisconnect { get; init; }
 
-    /// <summary>The network without faults.</summary>
+    /// <summary>The latency and reliability of the network while no fault is injected.</summary>
     public required NetworkProfile NetworkProfile { get; init; }
 
     /// <summary>How long a flush takes, without faults.</summary>
@@ -95,13 +96,18 @@ internal sealed record SimulationProfile
     /// </summary>
     public required long TopicQuotaBytes { get; init; }
 
-    /// <summary>Whether clients also send random commands of every kind, and their backups are restored.</summary>
+    /// <summary>
+    /// Whether the run includes clients that send random commands of every kind and take backups. The simulator later
+    /// restores new clusters from those backups.
+    /// </summary>
     public bool HasRandomCommandClients { get; init; }
 
     public required FaultTheme FaultTheme { get; init; }
 
     /// <summary>
-    /// Slower networks always use conflict hints, because backtracking one entry at a time would take minutes.
+    /// The highest network delay at which a run may disable conflict hints, with which a follower tells the leader
+    /// where their logs diverge. Without hints, the leader goes back one entry per round trip, which would take minutes
+    /// on a slower network.
     /// </summary>
     private static readonly TimeSpan MaxNetworkDelayWithoutConflictHints = TimeSpan.FromMilliseconds(2);
 

@@ -8,7 +8,8 @@ namespace Ordo.Simulation;
 /// <param name="Backup">Its first state.</param>
 internal sealed record RestoredClusterInitialState(ClusterConfiguration Configuration, InMemoryBackup Backup);
 
-// The generated workload, and the clusters that are restored from its backups.
+// This part of the class runs the clients that send randomly generated commands, and restores new clusters from the
+// backups that those clients take.
 internal sealed partial class SimulationWorld
 {
     private const int RandomCommandClientCount = 2;
@@ -17,7 +18,8 @@ internal sealed partial class SimulationWorld
     private static readonly Instant RestoredClusterFaultsEndAt = new(10_000_000);
 
     /// <summary>
-    /// Faults that leave every directory in place. At first, a restored cluster has its data in only one.
+    /// The faults to inject into a restored cluster. None of them replaces a data directory, because at first only one
+    /// member has the restored data.
     /// </summary>
     private static readonly FaultTheme RestoredClusterFaultTheme = new(
         "restored",

@@ -95,10 +95,10 @@ internal sealed partial class SimulationWorld
 
     public ClusterObserver Observer { get; }
 
-    /// <summary>When a client last got the result of a command.</summary>
+    /// <summary>The time at which any client last received the result of a command.</summary>
     public Instant LastCommandResultAt { get; set; }
 
-    /// <summary>When a member last received a chunk of a snapshot.</summary>
+    /// <summary>The time at which any member last received a chunk of a snapshot.</summary>
     public Instant LastSnapshotChunkAt { get; set; }
 
     /// <summary>The time after which clients start no new requests.</summary>

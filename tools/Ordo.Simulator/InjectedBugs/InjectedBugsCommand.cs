@@ -13,7 +13,10 @@ internal static partial class InjectedBugsCommand
     /// <summary>The timeout for a match. It is long enough for a heavily loaded machine.</summary>
     private const int RegexTimeoutMs = 60_000;
 
-    /// <summary>Far more seeds than any of the bugs needs.</summary>
+    /// <summary>
+    /// The number of seeds to try before a bug counts as undetected. Every existing bug is detected with far fewer
+    /// seeds.
+    /// </summary>
     private const int MaxSeedsPerBug = 400;
 
     /// <summary>

@@ -30,7 +30,7 @@ internal sealed class TemporarySourceTree : IDisposable
         }
     }
 
-    /// <summary>The simulator, once it is built.</summary>
+    /// <summary>The path of the simulator executable in this copy. The file exists only after a build.</summary>
     public string SimulatorExecutablePath =>
         Path.Combine(_rootDirectory, "artifacts", "bin", "Ordo.Simulator", "release", "Ordo.Simulator");
 

@@ -21,7 +21,10 @@ internal sealed record SimulateOptions
     /// <summary>Whether every seed writes its trace.</summary>
     public bool WritesTrace { get; init; }
 
-    /// <summary>Whether the first violated invariant ends the run. A seed with too little coverage does not.</summary>
+    /// <summary>
+    /// Whether the simulator stops running seeds after the first invariant violation. A seed that fails only because it
+    /// had too few operations or faults does not stop the simulator.
+    /// </summary>
     public bool StopsAtFirstFailure { get; init; }
 
     /// <summary>Parses the arguments. Returns null and a one-line error if they are invalid.</summary>

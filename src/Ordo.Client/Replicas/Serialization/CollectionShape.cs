@@ -24,7 +24,10 @@ internal sealed record CollectionShape
     /// <summary>Gets the items in the order in which <see cref="AddItems"/> expects them.</summary>
     public Func<object, IEnumerable> GetItems { get; init; } = collection => (IEnumerable)collection;
 
-    /// <summary>Whether the values for <see cref="CreateEmptyCollection"/> agree with a number of items.</summary>
+    /// <summary>
+    /// Checks that the saved constructor arguments fit the number of saved items. For an array, the product of its
+    /// lengths must equal that number.
+    /// </summary>
     public Func<object?[], int, bool> ArgumentsMatchItemCount { get; init; } = (_, _) => true;
 
     /// <summary>Creates an empty collection.</summary>
@@ -35,7 +38,9 @@ internal sealed record CollectionShape
 
     public bool IsImmutable { get; init; }
 
-    /// <summary>Whether adding an item calls a comparer, so that the item must be complete by then.</summary>
+    /// <summary>
+    /// Whether adding an item calls a comparer. If so, the item's fields must be restored before it is added.
+    /// </summary>
     public bool UsesComparer { get; init; }
 
     /// <summary>
@@ -44,7 +49,10 @@ internal sealed record CollectionShape
     /// </summary>
     public Func<object, Func<object?, object?>>? CreateItemLookupByKey { get; init; }
 
-    /// <summary>Whether a lookup in a set or dictionary finds one of its own items.</summary>
+    /// <summary>
+    /// Looks up an item in a set or dictionary, and is null for other collections. It is used to verify that a restored
+    /// collection can still find all of its items.
+    /// </summary>
     public Func<object, object?, bool>? ContainsItem { get; init; }
 
     /// <summary>Returns the shape of exactly this type, or null if it is not a supported collection.</summary>

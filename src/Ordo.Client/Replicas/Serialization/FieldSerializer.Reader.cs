@@ -13,7 +13,10 @@ internal sealed partial class FieldSerializer
         private readonly Dictionary<int, object> _objectsById = [];
         private readonly Dictionary<string, Type?> _typesByName = [];
 
-        /// <summary>Sets and dictionaries are filled last, because a key in a cycle is incomplete until then.</summary>
+        /// <summary>
+        /// The actions that fill sets and dictionaries after all objects have been read. A key that is part of a
+        /// reference cycle may have unset fields until then, and would be hashed or sorted incorrectly.
+        /// </summary>
         private readonly List<Action> _deferredCollectionFills = [];
 
         public object? Read(ReadOnlyMemory<byte> data)
@@ -141,7 +144,8 @@ internal sealed partial class FieldSerializer
                 ];
             }
 
-            // This comes before the allocation, so that a few bytes cannot request gigabytes.
+            // Check an array's declared length before allocating the array. Otherwise, a small corrupt or malicious
+            // checkpoint could make this process allocate gigabytes.
             if (!collection.ArgumentsMatchItemCount(arguments, savedItems.GetArrayLength()))
             {
                 throw CreateDeserializationException(

@@ -6,7 +6,10 @@ namespace Ordo.Client;
 
 internal sealed partial class FieldSerializer
 {
-    /// <summary>The names of the types that have been written. A name is null if it would not be found again.</summary>
+    /// <summary>
+    /// Caches the name under which each type is written. The name is null if the reader could not resolve it back to
+    /// the same type, in which case the type cannot be saved.
+    /// </summary>
     private readonly ConcurrentDictionary<Type, string?> _typeNames = new();
 
     private string? GetResolvableTypeName(Type type) =>
@@ -90,7 +93,10 @@ internal sealed partial class FieldSerializer
             json.WriteEndObject();
         }
 
-        /// <summary>Refers to an object that the reader already has. Otherwise, gives the object an ID.</summary>
+        /// <summary>
+        /// Writes a reference and returns true if the object was already written or is an immutable static instance.
+        /// Otherwise, writes a new ID for the object and returns false, and the caller writes its content.
+        /// </summary>
         private bool WriteReferenceOrAssignId(object value, TypeShape shape, StateField? owner)
         {
             if (_objectIds.TryGetValue(value, out var id))
@@ -107,7 +113,9 @@ internal sealed partial class FieldSerializer
                     return true;
                 }
 
-                // A reference would lose changes to the object, and a copy would no longer equal the static field.
+                // The object is stored in a static field and may be mutable. Saving only the field's name would lose
+                // changes to the object. Saving a copy works only if the type overrides Equals, because otherwise the
+                // restored copy would not equal the static field.
                 if (!shape.HasValueEquality)
                 {
                     throw CreateUnsupportedException(owner, shape, $"it refers to the mutable static object {name}");

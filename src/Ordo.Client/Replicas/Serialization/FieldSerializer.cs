@@ -19,13 +19,19 @@ internal sealed partial class FieldSerializer
     private const string ConstructorArgumentsPropertyName = "$arguments";
     private const string ItemsPropertyName = "$items";
 
-    /// <summary>Objects below this depth are written after the root, so that long chains need no deep stack.</summary>
+    /// <summary>
+    /// The nesting depth from which an object's fields are written separately, after the root object. This keeps long
+    /// chains of references from overflowing the stack.
+    /// </summary>
     private const int MaxInlineDepth = 32;
 
     /// <summary>The limit for collections and structs that are nested directly in each other.</summary>
     private const int MaxDepth = 256;
 
-    /// <summary>The limit for the types that one checkpoint names. The runtime never unloads a type.</summary>
+    /// <summary>
+    /// The maximum number of distinct type names in one checkpoint. The runtime never unloads a type that it has
+    /// constructed, so unlimited names could exhaust memory.
+    /// </summary>
     private const int MaxTypesPerCheckpoint = 1000;
 
     private const int MaxTypeNameLength = 2000;
@@ -134,7 +140,10 @@ internal sealed partial class FieldSerializer
         }
     }
 
-    /// <summary>Records objects such as <c>Status.Open</c>, which code may compare by reference.</summary>
+    /// <summary>
+    /// Records the objects in a type's static read-only fields, such as <c>Status.Open</c>. Application code may
+    /// compare them by reference, so they must be restored as the same instance and not as a copy.
+    /// </summary>
     private void RegisterStaticInstances(Type type)
     {
         foreach (var field in type.GetFields(TypeShape.DeclaredMemberFlags | BindingFlags.Static))

@@ -27,7 +27,8 @@ internal sealed class ObjectGraphComparer
         new ObjectGraphComparer(isCommand: false).FindDifference(original, copy);
 
     /// <summary>
-    /// Compares the data of commands. Every replica applies the copy, so the kind of a collection does not matter.
+    /// Compares a command with its deserialized copy, ignoring differences between collection types such as an array
+    /// and a list. Such a difference cannot make replicas diverge, because even the submitter applies the copy.
     /// </summary>
     /// <returns>A clause that names a field that differs, or null if the commands are equal.</returns>
     public static string? FindCommandDifference(object original, object? copy) =>
@@ -100,7 +101,8 @@ internal sealed class ObjectGraphComparer
         }
         else if (_isComparingCommands && shape.UnsupportedReason is not null && TypeShape.IsFrameworkType(shape.Type))
         {
-            // Only a converter can write a type such as Memory<byte>, and its private fields are not data.
+            // Skip framework types such as Memory<byte>. A JSON converter serializes them, and their private fields can
+            // differ even if their content is equal.
         }
         else if (shape.IsPointerOrInlineBuffer)
         {
@@ -123,14 +125,20 @@ internal sealed class ObjectGraphComparer
         }
     }
 
-    /// <summary>Whether this is a type such as <c>IPAddress</c>, whose private fields include caches.</summary>
+    /// <summary>
+    /// Returns whether a framework type, such as <c>IPAddress</c>, must be compared with its own <c>Equals</c>. Its
+    /// private fields may include caches that differ between equal values.
+    /// </summary>
     private static bool IsOpaqueEquatableFrameworkType(TypeShape shape) =>
         shape.UnsupportedReason is not null
         && shape.HasValueEquality
         && !shape.Type.IsGenericType
         && TypeShape.IsFrameworkType(shape.Type);
 
-    /// <summary>Returns false if the pair has been compared already, or if it breaks the sharing of objects.</summary>
+    /// <summary>
+    /// Marks a pair of objects as visited, and returns whether their contents still need to be compared. It records a
+    /// difference if one mutable object became two in the copy, or two became one.
+    /// </summary>
     private bool TryVisit(object original, object copy, TypeShape shape, StateField? owner)
     {
         if (_isComparingCommands || IsImmutableValue(original, shape))

@@ -71,7 +71,8 @@ internal static class ScalarSerializer
             _ => left.Equals(right),
         };
 
-    // The default format of a local time is converted to the time zone of the process that reads it.
+    // Write the clock time and the kind separately. With the default JSON format, the reading process would convert a
+    // local time to its own time zone, so replicas in different time zones would diverge.
     private static string FormatDateTime(DateTime value) =>
         string.Create(CultureInfo.InvariantCulture, $"{new DateTime(value.Ticks):O} {value.Kind}");
 

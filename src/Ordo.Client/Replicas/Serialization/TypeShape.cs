@@ -74,7 +74,10 @@ internal sealed class TypeShape
     /// <summary>All instance fields, including private and inherited ones, unless they are excluded.</summary>
     public StateField[] SerializedFields { get; } = [];
 
-    /// <summary>Whether two references to one instance differ from references to two equal instances.</summary>
+    /// <summary>
+    /// Whether object identity matters for this type, so that two references to one instance must also refer to one
+    /// instance after deserialization.
+    /// </summary>
     public bool HasReferenceIdentity { get; }
 
     public bool HasValueEquality { get; }
@@ -176,7 +179,10 @@ internal sealed record StateField(FieldInfo FieldInfo, string SerializedName)
     public static string GetNameInSourceCode(FieldInfo field) =>
         field.Name.StartsWith('<') && field.Name.IndexOf('>') is > 1 and var end ? field.Name[1..end] : field.Name;
 
-    /// <summary>Returns the field to name in an error about this one. It is never a framework's field.</summary>
+    /// <summary>
+    /// Returns the field that an error message should name. For an internal field of a .NET type, this is the
+    /// application's field that contains the value, because the developer can change only that field.
+    /// </summary>
     public StateField? GetFieldForErrorMessage(StateField? owner) => IsDeclaredByFramework ? owner : this;
 
     public override string ToString() =>

@@ -3,7 +3,10 @@ using Ordo.Primitives;
 
 namespace Ordo.Server.Backends.Etcd;
 
-/// <summary>Identifies a batch by the origin of its first command.</summary>
+/// <summary>
+/// Identifies a batch of commands by the member that proposed it, that member's incarnation (a number that increases
+/// with each start), and the number that the member gave to the first command.
+/// </summary>
 /// <remarks>
 /// The etcd key begins with this ID, so the keys of a member sort in the order of its commands. The key ends with a
 /// hash of the value, so a repeated put changes neither the value nor the create revision.

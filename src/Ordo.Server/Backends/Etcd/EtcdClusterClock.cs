@@ -3,7 +3,8 @@ using Ordo.Primitives;
 namespace Ordo.Server.Backends.Etcd;
 
 /// <summary>
-/// Estimates the cluster time from the last value in etcd and the local time that has elapsed since.
+/// Estimates the cluster time, which is the shared clock by which idempotency keys expire. The estimate is the last
+/// value read from etcd plus the local time that has elapsed since.
 /// </summary>
 /// <remarks>
 /// The member whose lease holds the <c>age</c> key advances the cluster time by writing its estimate to etcd every
@@ -13,7 +14,8 @@ namespace Ordo.Server.Backends.Etcd;
 internal sealed class EtcdClusterClock
 {
     /// <summary>
-    /// If no member writes the time, the estimate stops advancing, so keys expire late and never early.
+    /// How far the estimate may run ahead of the last time read from etcd. If no member writes the time, the estimate
+    /// stops at this limit, so idempotency keys expire late and never early.
     /// </summary>
     private const long MaxExtrapolationMs = 2000;
     private static readonly TimeSpan MaxStaleness = TimeSpan.FromSeconds(3);

@@ -11,18 +11,28 @@ namespace Ordo.Server.Backends.Etcd;
 /// </remarks>
 internal static class EtcdCommandBatchCodec
 {
-    /// <summary>The term of an entry has 16 bits for its offset in the batch.</summary>
+    /// <summary>
+    /// The most commands in one batch. The etcd backend stores a command's offset within its batch in the low 16 bits
+    /// of the log entry's term, so every offset must fit there.
+    /// </summary>
     private const int MaxCommandsPerBatch = 1 << 15;
 
     /// <summary>
-    /// By default, etcd accepts requests of 1.5 MiB. A batch with a single command may exceed this limit.
+    /// The most bytes of commands in one batch, chosen to stay below etcd's default request limit of 1.5 MiB. A single
+    /// command that is larger than this constant is sent in a batch of its own.
     /// </summary>
     private const int MaxBatchBytes = 1 << 20;
 
-    /// <summary>An offset in a delta is one byte.</summary>
+    /// <summary>
+    /// The length of the longest command that can be delta-encoded. A delta stores the offset of each changed byte in
+    /// one byte, so it cannot describe longer commands.
+    /// </summary>
     private const int MaxDeltaEncodedLength = byte.MaxValue;
 
-    /// <summary>Replaces the length of a command. This is unambiguous because no command is empty.</summary>
+    /// <summary>
+    /// The byte that marks a delta-encoded command. It is written where the command's length would be. No command is
+    /// empty, so the marker cannot be mistaken for a length.
+    /// </summary>
     private const byte DeltaMarker = 0;
 
     /// <summary>Dequeues and encodes as many commands as fit into one batch.</summary>

@@ -153,8 +153,9 @@ internal sealed partial class EtcdConnection : IDisposable
     }
 
     /// <summary>
-    /// Returns the status of the current server, and starts to switch to the leader. The leader learns of commits one
-    /// network hop earlier than its followers.
+    /// Returns the status of the current etcd server. If that server is not etcd's leader, also starts switching to the
+    /// leader in the background. This lowers latency, because the leader learns of commits one network hop before its
+    /// followers.
     /// </summary>
     public async Task<StatusResponse> GetStatusAndSwitchToLeaderAsync()
     {
@@ -197,7 +198,7 @@ internal sealed partial class EtcdConnection : IDisposable
         }
         catch (RpcException)
         {
-            // The connection does not switch to a server that fails.
+            // The server did not report its status, so keep using the current server.
         }
     }
 

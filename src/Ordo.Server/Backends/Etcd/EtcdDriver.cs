@@ -34,7 +34,10 @@ internal sealed class EtcdDriver : ILogBackendDriver
     private readonly Task _backgroundLoopsTask;
     private readonly EtcdHealthTracker _health;
 
-    /// <summary>Completes when etcd is known to continue the history that the member has seen.</summary>
+    /// <summary>
+    /// Completes when the startup checks have found no sign that etcd was rolled back or has lost batches that this
+    /// member received earlier.
+    /// </summary>
     private readonly TaskCompletionSource _etcdHistoryVerifiedSignal = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
@@ -139,7 +142,10 @@ internal sealed class EtcdDriver : ILogBackendDriver
         SendNextBatch();
     }
 
-    /// <summary>Asks etcd which batches the member lacks. A barrier is confirmed once those are delivered.</summary>
+    /// <summary>
+    /// Confirms read barriers, which linearizable reads wait for. The loop asks etcd which batches the member lacks,
+    /// and a barrier is confirmed once those batches have been delivered to the member.
+    /// </summary>
     private async Task RunReadBarrierLoopAsync()
     {
         await _etcdHistoryVerifiedSignal.Task.WaitAsync(_stopSource.Token);
@@ -147,8 +153,8 @@ internal sealed class EtcdDriver : ILogBackendDriver
         {
             await _pendingReadSignal.WaitAsync(_stopSource.Token);
 
-            // An etcd whose database exceeds its quota rejects even read-only transactions. The member then requests
-            // the barrier again until the deadline of its reads.
+            // An etcd whose database exceeds its quota rejects even read-only transactions. That error can be ignored,
+            // because the member keeps requesting the barrier until the waiting reads time out.
             await IgnoreNoSpaceAsync(ConfirmPendingReadBarriersAsync());
         }
     }
@@ -199,7 +205,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
         }
     }
 
-    /// <summary>Delivers the batches that are put from a revision on.</summary>
+    /// <summary>Watches etcd, starting at the given revision, and delivers each new batch to the member.</summary>
     /// <returns>True if the watch can resume, and false if the log must be read again.</returns>
     private async Task<bool> WatchAndAppendBatchesAsync(long from)
     {
@@ -220,7 +226,8 @@ internal sealed class EtcdDriver : ILogBackendDriver
 
     /// <summary>Checks that etcd still holds what the member saw last.</summary>
     /// <remarks>
-    /// The check runs after the watch is created. A later restore of etcd ends that watch, so none is missed.
+    /// The check runs after the watch is created. If etcd is restored from a backup later, the watch ends and the check
+    /// runs again for the next watch. No restore can therefore go unnoticed.
     /// </remarks>
     private async Task<bool> IsHistoryIntactAsync()
     {
@@ -336,7 +343,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
             }
         }
 
-        SendNextBatch(); // The next batch may have waited for these.
+        SendNextBatch(); // A member sends its next batch only after its previous batch has been delivered.
     }
 
     /// <summary>
@@ -396,7 +403,8 @@ internal sealed class EtcdDriver : ILogBackendDriver
         _presence.PostPeerStatusToMember(result);
         if (await _presence.PublishStatusAndTryClaimClockAsync(result, _sequencer.Query(log => log.LocalStatus)))
         {
-            // Beyond the limit the clock stands still. Otherwise its writes alone would fill etcd.
+            // Do not advance the cluster time while the database exceeds etcd:maxBytes. Each update adds a revision, so
+            // these updates alone would eventually fill etcd.
             await (freeBytes < 0 ? Task.CompletedTask : AdvanceClusterTimeAsync(clock));
             _serveSnapshotsAndTrimTask = isBackgroundIdle
                 ? FailMemberOnErrorAsync(
@@ -453,7 +461,8 @@ internal sealed class EtcdDriver : ILogBackendDriver
 
         if (freeBytes < 0 && _sequencer.Query(log => log.HasEntriesAfterSnapshot))
         {
-            _context.PostInput(new SnapshotDueInput()); // The entries that it covers can then be trimmed.
+            // Request a snapshot, so that the log entries included in it can be deleted from etcd.
+            _context.PostInput(new SnapshotDueInput());
         }
 
         return freeBytes;
@@ -467,12 +476,14 @@ internal sealed class EtcdDriver : ILogBackendDriver
         }
         catch (RpcException failure) when (EtcdConnection.IsNoSpaceError(failure))
         {
-            // The backend's health reports the cause. The work is repeated later.
+            // The error can be ignored here. The maintenance loop reports that etcd is full, and the skipped work is
+            // repeated later.
         }
     }
 
     /// <summary>
-    /// Stops the member if a task fails. Its state may be the last copy, so a snapshot is saved first.
+    /// Stops the member if a task fails. A snapshot is saved first, because the member's in-memory state may be the
+    /// only remaining copy if etcd has lost data.
     /// </summary>
     private async Task FailMemberOnErrorAsync(Task work)
     {
@@ -482,7 +493,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
         }
         catch (Exception) when (_stopSource.IsCancellationRequested)
         {
-            // The driver is stopping.
+            // The driver is stopping and has canceled its tasks, so their failures are expected.
         }
 #pragma warning disable CA1031 // Any failure stops the member.
         catch (Exception failure)

@@ -31,7 +31,7 @@ internal sealed partial class EtcdHealthTracker(LogBackendContext context)
     private bool _isConnected;
 
     /// <summary>
-    /// Records that the member is enrolled and that etcd continues the history that the member knows.
+    /// Records that the member has registered itself in etcd and has found no sign that etcd was rolled back.
     /// </summary>
     public void OnConnected()
     {

@@ -40,8 +40,9 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
         );
 
     /// <remarks>
-    /// Commands need no local disk. But with a full disk the member can neither save the snapshots that let the log be
-    /// trimmed, nor record the last batch, by which it detects a rolled-back etcd.
+    /// Commands are rejected while the local disk is full, although they are stored in etcd. The member needs its disk
+    /// to save snapshots, without which the log cannot be trimmed. It also records its last batch on disk in order to
+    /// detect a rollback of etcd.
     /// </remarks>
     public LogBackendHealth Health =>
         _hasFreeDiskSpace ? _etcdHealth : _etcdHealth with { CommandRejection = Member.DiskFullMessage };
@@ -95,7 +96,8 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
 
     public void DispatchRequests(OrdoState state, MemberEffects effects)
     {
-        // Until a command is numbered, it can still fail as unavailable instead of with an unknown outcome.
+        // Leave commands unnumbered and unsent while etcd is unavailable. If such a command times out, its client
+        // learns that it was not executed. After numbering, the outcome would have to be reported as unknown.
         if (!_etcdHealth.IsAvailable)
         {
             return;
@@ -148,7 +150,7 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
             return false;
         }
 
-        CommittedEntries.Clear(); // The snapshot covers them.
+        CommittedEntries.Clear(); // The snapshot already includes the effects of these entries.
         _lastIndex = index;
         return true;
     }
@@ -163,7 +165,8 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
 
     private void AppendEntries(RaftEntry[] entries)
     {
-        // Entries repeat if the log continues after a snapshot that was older than the member's state.
+        // Skip entries that the member already has. After a snapshot transfer, the driver resumes at the end of that
+        // snapshot, even if the member's state was already newer.
         var knownCount = _lastIndex + 1 - entries[0].Index;
         if (knownCount < 0)
         {

@@ -3,7 +3,7 @@ using Ordo.Replication;
 
 namespace Ordo.Server.Backends.Etcd;
 
-/// <summary>Describes the etcd backend, and creates its pure part.</summary>
+/// <summary>Describes the etcd backend, and creates the part of it that runs in the event loop without I/O.</summary>
 /// <param name="clusterName">The name from which the cluster ID is derived. It may be empty.</param>
 internal sealed class EtcdLogBackendFactory(string clusterName) : ILogBackendFactory
 {
@@ -20,7 +20,8 @@ internal sealed class EtcdLogBackendFactory(string clusterName) : ILogBackendFac
         + "Check that a quorum of the etcd servers is running.";
 
     /// <summary>
-    /// All members are learners, because they only follow the log. Each knows only its own directory ID.
+    /// Creates the fixed cluster configuration. All members are learners, because etcd orders the log and no member
+    /// votes. A member knows only the ID of its own data directory, so its peers get placeholder directory IDs.
     /// </summary>
     public ClusterConfiguration? CreateStaticConfiguration(
         IEnumerable<MemberId> members,

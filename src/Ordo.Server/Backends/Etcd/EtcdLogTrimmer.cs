@@ -2,7 +2,7 @@ using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Backends.Etcd;
 
-/// <summary>Deletes the batches from etcd that the snapshots of all members cover.</summary>
+/// <summary>Deletes a batch from etcd once every member has saved a snapshot that includes the batch.</summary>
 internal sealed class EtcdLogTrimmer(PrefixedEtcdStore keys, LogBackendContext context)
 {
     private long _trimmedUpToRevision = EtcdSequencer.RestoredStateRevision;
@@ -22,8 +22,9 @@ internal sealed class EtcdLogTrimmer(PrefixedEtcdStore keys, LogBackendContext c
             result[$"covered/{entry.Id}"]?.ValueAsNumber ?? 0
         );
 
-        // Raise the floor before deleting, so that a reader detects the missing batches. The condition prevents a
-        // member that was paused from lowering the floor.
+        // The key "floor" holds the revision at which the log starts. Raise it before deleting, so that a reader can
+        // tell that older batches may be missing. The write is conditional, so that a member that was paused cannot
+        // overwrite a newer value.
         if (
             floor <= _trimmedUpToRevision
             || (

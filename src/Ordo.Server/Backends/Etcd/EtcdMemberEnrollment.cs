@@ -15,7 +15,8 @@ namespace Ordo.Server.Backends.Etcd;
 internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendContext context)
 {
     /// <summary>
-    /// The file that names the last batch that the member received. It may be newer than the snapshot.
+    /// The file that records the last batch that the member received. That batch may be newer than the member's
+    /// snapshot.
     /// </summary>
     private const string LastBatchMarkerFileName = "etcd";
 
@@ -38,7 +39,8 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
     private string DirectoryId => _ownHandshake.DirectoryId.ToString();
 
     /// <summary>
-    /// Enrolls the member. Returns null on success, or the reason why the member has to wait for a cluster.
+    /// Registers the member and its data directory in etcd. Returns null on success, or the reason why the member has
+    /// to wait for a cluster.
     /// </summary>
     /// <param name="revision">The revision at which the member's snapshot ends.</param>
     /// <exception cref="MemberInvariantException">The data directory does not match the keys in etcd.</exception>
@@ -185,7 +187,8 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
         batch?.CreateRevision > Volatile.Read(ref _savedLastBatchRevision);
 
     /// <summary>
-    /// Records a rollback in etcd, because members that had received fewer batches cannot detect it themselves.
+    /// Writes the key <c>lost</c> to tell all members that etcd was rolled back. Members that never received the lost
+    /// batches cannot detect the rollback themselves.
     /// </summary>
     /// <returns>The error with which this member must stop.</returns>
     public async Task<MemberInvariantException> PublishEtcdRollbackAsync()
@@ -202,7 +205,8 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
         }
         catch (RpcException failure) when (EtcdConnection.IsNoSpaceError(failure))
         {
-            // A full etcd also rejects the commands of the other members.
+            // etcd is full, so the other members cannot be warned. They cannot add to the rolled-back log for now,
+            // because a full etcd rejects their commands too.
         }
 
         return CreateDataLossException("this member");

@@ -9,7 +9,8 @@ namespace Ordo.Server.Backends.Etcd;
 /// Exchanges the status of the members through etcd, and elects the member that advances the cluster time.
 /// </summary>
 /// <remarks>
-/// A member attaches its status and its claim to the clock to a lease, so etcd deletes them after it stops.
+/// A member attaches its status key to an etcd lease. The elected member also attaches the key <c>age</c>, which
+/// records the election. When a member stops, its lease expires and etcd deletes these keys.
 /// </remarks>
 internal sealed class EtcdMemberPresence(EtcdConnection etcd, PrefixedEtcdStore keys, LogBackendContext context)
 {
@@ -47,7 +48,10 @@ internal sealed class EtcdMemberPresence(EtcdConnection etcd, PrefixedEtcdStore 
         }
     }
 
-    /// <summary>Renews the lease, publishes the member's status, and claims the clock if it has no owner.</summary>
+    /// <summary>
+    /// Renews the etcd lease and writes the member's status to etcd. If no member is responsible for advancing the
+    /// cluster time, tries to take over that role.
+    /// </summary>
     /// <returns>Whether this member advances the cluster time. It is safe if two members briefly do so.</returns>
     public async Task<bool> PublishStatusAndTryClaimClockAsync(EtcdReadResult result, MemberStatus? status)
     {

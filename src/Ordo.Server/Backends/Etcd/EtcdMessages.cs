@@ -23,7 +23,10 @@ internal abstract record EtcdRequest : LogBackendRequest
     /// <summary>The member has written an incoming snapshot up to this offset, so the next part may follow.</summary>
     public sealed record AcknowledgeSnapshotPart(long EndOffset) : EtcdRequest;
 
-    /// <summary>The member's state covers the incoming snapshot, so the log may continue after it.</summary>
+    /// <summary>
+    /// The member has installed the incoming snapshot or already has a state at least as new. The driver may now
+    /// deliver the entries that follow the snapshot.
+    /// </summary>
     public sealed record AcknowledgeSnapshot : EtcdRequest;
 
     /// <summary>A durable snapshot covers the entries up to this index, so this member no longer needs them.</summary>

@@ -22,7 +22,9 @@ internal sealed class EtcdSequencer
     /// <summary>How many entries may wait in the member's inbox. They take a few megabytes.</summary>
     private const int MaxUnacknowledgedEntries = 1 << 16;
 
-    /// <summary>By default, etcd accepts 128 operations in a transaction.</summary>
+    /// <summary>
+    /// The limit on key ranges in one read. It stays below etcd's default limit of 128 operations per transaction.
+    /// </summary>
     private const int MaxRangesPerTransaction = 100;
 
     private readonly MemberId _selfId;
@@ -34,7 +36,10 @@ internal sealed class EtcdSequencer
     private readonly Queue<(LogIndex LastIndex, long Revision)> _batchPositionsAfterSnapshot = new();
     private readonly List<ReadOnlyMemory<byte>> _decodedCommands = [];
 
-    /// <summary>The batches of each member up to this one contain no new commands.</summary>
+    /// <summary>
+    /// The highest known batch ID of each member. A batch with the same or a lower ID contains no command that still
+    /// needs to be applied.
+    /// </summary>
     private readonly Dictionary<MemberId, EtcdBatchId> _lastBatchIdByMember = [];
 
     private LogIndex _lastIndex;
@@ -76,7 +81,10 @@ internal sealed class EtcdSequencer
     /// <summary>The last delivered batch, or null while the member has only its snapshot.</summary>
     public EtcdKeyValue? LastBatch { get; private set; }
 
-    /// <summary>The key of this member's batch that etcd has stored but not delivered. It must exist in etcd.</summary>
+    /// <summary>
+    /// The key of this member's batch whose put etcd has acknowledged, but which has not been read back yet. Null if
+    /// there is no such batch. If this key is missing from etcd, then etcd has lost data.
+    /// </summary>
     public string? StoredUndeliveredBatchKey => _isPutInFlight ? null : _inFlightBatchKey;
 
     /// <summary>
@@ -146,7 +154,7 @@ internal sealed class EtcdSequencer
         _firstUncommittedCommandNumber = FirstUnbatchedCommandNumber;
         if (part.Offset == 0)
         {
-            // This may not be the first transfer since the member started.
+            // A new transfer begins, so discard the progress of any earlier transfer.
             AcknowledgedSnapshotBytes = 0;
             LastBatch = null;
             _batchPositionsAfterSnapshot.Clear();
@@ -233,8 +241,9 @@ internal sealed class EtcdSequencer
 
     /// <summary>Returns the key ranges that could hold commands that this member lacks.</summary>
     /// <remarks>
-    /// These ranges follow the last known batch of each member. A put that lands before that batch is a repetition or
-    /// comes from an earlier incarnation, and the state machine ignores both.
+    /// For each member, the ranges include only the keys that sort after its last known batch. A new key that sorts
+    /// earlier either repeats commands or was sent before that member restarted. The state machine ignores the commands
+    /// in both cases.
     /// </remarks>
     public List<EtcdKeyRange> GetMissingLogRanges()
     {
@@ -255,7 +264,10 @@ internal sealed class EtcdSequencer
     }
 
     /// <summary>Confirms barriers as soon as the batches in a read result have been delivered.</summary>
-    /// <param name="result">The missing log ranges and the floor, read after the barriers were requested.</param>
+    /// <param name="result">
+    /// The keys in <see cref="GetMissingLogRanges"/> and the revision at which the log starts. Both must have been read
+    /// after the barriers were requested.
+    /// </param>
     /// <param name="reads">The IDs of the barriers.</param>
     public void ConfirmReads(EtcdReadResult result, List<long> reads)
     {
@@ -317,8 +329,9 @@ internal sealed class EtcdSequencer
             ).IsAfter(new EtcdBatchId(_selfId, _incarnation, _firstUncommittedCommandNumber))
         )
         {
-            // The batch comes from a later incarnation, or from a clone of this process. If this member continued,
-            // its callers would receive the results of the other process's commands.
+            // The batch has this member's ID, but this process did not send it. The sender was started later or is a
+            // clone of this process. If this process continued, its callers would receive the results of the sender's
+            // commands.
             throw new MemberInvariantException(
                 $"Another process writes to etcd as member {_selfId}, so one of the two is a copy. "
                     + "Stop one of them, and restart the other."
@@ -360,7 +373,10 @@ internal sealed class EtcdSequencer
         }
     }
 
-    /// <summary>The member proposes a command again when it makes no progress, but it is queued only once.</summary>
+    /// <summary>
+    /// Queues the proposed commands, skipping those that were queued before. Duplicates occur because the member
+    /// proposes commands again when they take too long to commit.
+    /// </summary>
     private void EnqueueNewCommands(EtcdRequest.Propose propose)
     {
         if (propose.FirstCommandNumber > _nextCommandNumber)

@@ -20,8 +20,8 @@ internal sealed class EtcdSnapshotTransfer(
     private string SnapshotRequestKey => $"wanted/{_selfId}";
 
     /// <summary>
-    /// Publishes the revision of the member's snapshot, even if it is lower than the published one. Also deletes the
-    /// member's snapshot request and the parts that were uploaded for it.
+    /// Writes the revision at which the member's snapshot ends to etcd, even if etcd holds a higher value for this
+    /// member. Also deletes the member's snapshot request and the parts that were uploaded in response.
     /// </summary>
     public Task PublishRevisionAndClearRequestAsync() =>
         keys.WriteAsync(

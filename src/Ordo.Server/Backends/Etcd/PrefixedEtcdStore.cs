@@ -13,7 +13,10 @@ internal sealed class PrefixedEtcdStore(EtcdConnection etcd, string prefix)
     private const int MinPageKeys = 16; // A value can be about 1 MiB.
     private const int MaxPageKeys = 4096;
 
-    /// <summary>A page can be slow, because etcd counts all remaining keys of the range for each one.</summary>
+    /// <summary>
+    /// The timeout for reading one page of the log. It is long because etcd counts all remaining keys of the range for
+    /// every page.
+    /// </summary>
     private static readonly TimeSpan PageReadTimeout = TimeSpan.FromSeconds(30);
 
     public string KeyPrefix => prefix;

@@ -3,10 +3,16 @@ using Ordo.Replication;
 namespace Ordo.Server.Backends.Etcd;
 
 /// <summary>Lets one thread at a time use an <see cref="EtcdSequencer"/>, and posts its output to the member.</summary>
-/// <remarks>An event loop of its own would add two thread wake-ups to every command.</remarks>
+/// <remarks>
+/// The class uses a lock, because giving the sequencer its own event loop would add two thread wake-ups to every
+/// command.
+/// </remarks>
 internal sealed class SynchronizedEtcdSequencer(EtcdSequencer sequencer, Action<MemberInput> post)
 {
-    /// <summary>A member with a full disk never saves its snapshot, so every wait needs a limit.</summary>
+    /// <summary>
+    /// The longest time that <see cref="WaitUntilAsync"/> waits. Without a limit, waiting for a snapshot to be saved
+    /// would never end on a full disk.
+    /// </summary>
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Lock _lock = new();

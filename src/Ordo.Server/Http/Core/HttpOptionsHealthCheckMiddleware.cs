@@ -6,7 +6,9 @@ namespace Ordo.Server.Http;
 /// <summary>Answers health checks that use the method OPTIONS, as those of HAProxy do by default.</summary>
 internal static class HttpOptionsHealthCheckMiddleware
 {
-    /// <summary>Must come before routing.</summary>
+    /// <summary>
+    /// Adds the middleware. It must come before routing, because it rewrites the method and path of a request.
+    /// </summary>
     public static void Use(IApplicationBuilder app) =>
         app.Use(next =>
             context =>

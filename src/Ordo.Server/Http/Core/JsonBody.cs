@@ -35,7 +35,10 @@ internal sealed class JsonBody<T>(T value) : IEndpointParameterMetadataProvider
         return json.IsEmpty ? Empty ?? new(Parse(new("{}"u8.ToArray()))) : new(Parse(json));
     }
 
-    /// <remarks>The metadata lists no content type, because routing would then reject all others on its own.</remarks>
+    /// <remarks>
+    /// The metadata lists no content type. If it listed one, ASP.NET Core routing would reject requests with any other
+    /// content type before this class could handle them.
+    /// </remarks>
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) =>
         builder.Metadata.Add(new AcceptsMetadata([], typeof(T), isOptional: Empty is not null));
 
@@ -53,7 +56,8 @@ internal sealed class JsonBody<T>(T value) : IEndpointParameterMetadataProvider
         }
         catch (Exception failure) when (failure is JsonException or InvalidOperationException)
         {
-            // The latter is thrown for a string that is not valid Unicode.
+            // Both exceptions mean that the body is invalid, which is reported below. InvalidOperationException is
+            // thrown for a string that is not valid Unicode.
         }
 
         throw BindingException.Invalid(

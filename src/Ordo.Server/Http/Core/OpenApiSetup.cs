@@ -178,7 +178,10 @@ internal static class OpenApiSetup
         }
     }
 
-    /// <summary>The framework gives all content types of a response the same schema. Only JSON really has it.</summary>
+    /// <summary>
+    /// Describes every content type except JSON as a text or binary string. By default, ASP.NET Core gives all content
+    /// types of a response the JSON schema, which is wrong for types such as CSV.
+    /// </summary>
     private static void DescribeContent(IDictionary<string, OpenApiMediaType>? content)
     {
         foreach (
@@ -206,7 +209,8 @@ internal static class OpenApiSetup
 
     private static void DescribeSchema(OpenApiSchema schema, OpenApiSchemaTransformerContext context)
     {
-        // Requests are strict, but responses may gain fields. By convention, the name of a request ends with "Body".
+        // Forbid additional properties only in request types, whose names end with "Body". The server rejects unknown
+        // fields in requests, but later versions may add fields to responses.
         if (context.JsonTypeInfo.Type.Name.EndsWith("Body", StringComparison.Ordinal))
         {
             schema.AdditionalPropertiesAllowed = false;
@@ -226,7 +230,8 @@ internal static class OpenApiSetup
             schema.Description = $"Use {union.Allowed}.";
         }
 
-        // In C#, null stands for an absent member. In JSON, such a member is left out.
+        // The C# default of null only means that the field is omitted from the JSON. The schema must therefore not list
+        // null as its default, and allows null only for fields marked with WrittenWith.
         if (member.IsOptional() && member.AssociatedParameter!.DefaultValue is null)
         {
             schema.Default = null;

@@ -31,7 +31,9 @@ internal sealed class Problem : ProblemDetails
 /// <summary>Translates errors into responses with the error table.</summary>
 internal static class ProblemResponse
 {
-    /// <summary>The duration of an election, rounded up to whole seconds.</summary>
+    /// <summary>
+    /// The value of the Retry-After header. One second is usually long enough for a leader election to finish.
+    /// </summary>
     private const string RetryAfterSeconds = "1";
 
     public static void WriteProblem(this HttpResponse response, OperationError error)
@@ -75,7 +77,8 @@ internal static class ProblemResponse
 }
 
 /// <summary>
-/// Also lists the types of parameters and raw bodies, for which the OpenAPI generator needs metadata.
+/// The source-generated JSON metadata for <see cref="Problem"/>. It also includes the types of route parameters and raw
+/// bodies, because the OpenAPI generator needs metadata for those types.
 /// </summary>
 [JsonSerializable(typeof(Problem))]
 [JsonSerializable(typeof(Stream))]

@@ -14,7 +14,10 @@ namespace Ordo.Server.Http;
 /// </summary>
 internal sealed class RestCall(HttpContext context, RestRoute route, OperationCall call)
 {
-    /// <summary>A page of this size occupies the event loop for a fraction of a millisecond.</summary>
+    /// <summary>
+    /// The number of list items to read at a time. Reads block the member's event loop, and a page of this size takes
+    /// only a fraction of a millisecond.
+    /// </summary>
     private const int ListPageSize = 500;
 
     public HttpRequest Request => context.Request;
@@ -107,7 +110,8 @@ internal sealed class RestCall(HttpContext context, RestRoute route, OperationCa
                 yield break;
             }
 
-            // This member's own state is never older than the first page, whichever level that had.
+            // Later pages use local reads, which need no quorum. They cannot return older data than the first page,
+            // because all pages are read from this member and its state only moves forward.
             request = new ListRequest { After = getName(items[^1]), Level = ReadLevel.Local };
         }
     }
@@ -214,7 +218,8 @@ internal sealed class RestCall(HttpContext context, RestRoute route, OperationCa
     }
 
     /// <summary>
-    /// Reports the read level if the state was read. Errors such as "not found" also result from a read.
+    /// Sets the response header that says whether the read was local or linearizable. The header is also set for errors
+    /// such as "not found", because they result from reading the state too.
     /// </summary>
     public void ReportReadLevel(OperationError? error)
     {

@@ -66,7 +66,7 @@ internal static class RestJson
         return writer.BytesCommitted;
     }
 
-    /// <summary>In protobuf, an absent text is empty. In JSON, it is null.</summary>
+    /// <summary>Converts an empty string, which means "not set" in protobuf, to null for a JSON response.</summary>
     public static string? NullIfEmpty(string text) => text.Length == 0 ? null : text;
 
     /// <summary>Formats a time as ISO 8601. Returns null for 0, which stands for no time in protobuf.</summary>
@@ -89,7 +89,10 @@ internal static class RestJson
     }
 }
 
-/// <summary>Writes an optional member, even as null, exactly if another member is not null.</summary>
+/// <summary>
+/// Ties an optional JSON field to another field. If the other field is not null, the marked field is written, even with
+/// the value null. Otherwise the marked field is omitted.
+/// </summary>
 /// <param name="otherMember">The JSON name of the other member.</param>
 [AttributeUsage(AttributeTargets.Property)]
 internal sealed class WrittenWithAttribute(string otherMember) : Attribute

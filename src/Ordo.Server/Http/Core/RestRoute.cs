@@ -184,7 +184,10 @@ internal sealed class RestRoute
     }
 }
 
-/// <summary>Marks a route for monitoring tools, which often add parameters of their own.</summary>
+/// <summary>
+/// Marks a route that ignores unknown query parameters instead of rejecting them. It is meant for routes that
+/// monitoring tools call, because those tools often add parameters.
+/// </summary>
 internal sealed class IgnoresQueryMetadata;
 
 internal static class RestRouteExtensions
@@ -202,7 +205,8 @@ internal static class RestRouteExtensions
             OpenApiSetup.AddMetadata(routeEndpoint, route);
         });
 
-        // The request decides which operation runs. That one checks its own permission, so the weakest suffices here.
+        // A route can call one of several operations, depending on the request. Each operation checks its own
+        // permission when it runs, so the route requires only the weakest of their permissions.
         return builder.RequirePermission(operations.Min(operation => operation.Permission), IsLocalRead);
     }
 

@@ -11,7 +11,9 @@ internal static class UnmatchedRouteMiddleware
 {
     private const string OpenApiHint = "See /openapi/v1.json for the available requests.";
 
-    /// <summary>Must come after routing.</summary>
+    /// <summary>
+    /// Adds the middleware. It must come after routing, because it checks whether a route has matched.
+    /// </summary>
     public static void Use(IApplicationBuilder app) =>
         app.Use(next => context => context.GetEndpoint() is RouteEndpoint ? next(context) : HandleAsync(context, next));
 

@@ -12,7 +12,10 @@ namespace Ordo.Server.Http;
 /// <param name="AllowsJson">Checks the value of a member.</param>
 internal sealed record ValueRule(string Allowed, Func<string, bool> AllowsText, Func<JsonElement, bool> AllowsJson)
 {
-    /// <summary>Returns null for a type that is not a plain value, such as a service.</summary>
+    /// <summary>
+    /// Returns the rule for a parameter or field of the given type. Returns null if the type is not a value that a
+    /// client sends, as with an injected service.
+    /// </summary>
     public static ValueRule? For(Type declaredType, ICustomAttributeProvider? attributes) =>
         (Nullable.GetUnderlyingType(declaredType) ?? declaredType) switch
         {

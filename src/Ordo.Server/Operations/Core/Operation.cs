@@ -77,7 +77,10 @@ internal abstract class Operation<TRequest>(ServiceDescriptor service, string na
     /// <summary>Returns what is wrong with a request, or null. A command also validates its own fields.</summary>
     public Func<TRequest, string?>? Validate { get; init; }
 
-    /// <summary>Returns the consistency that a request asks for. Without it, reads are linearizable.</summary>
+    /// <summary>
+    /// Returns the read consistency that a request asks for. If this property is null, all reads of the operation are
+    /// linearizable.
+    /// </summary>
     public Func<TRequest, ReadLevel>? Level { get; init; }
 
     public override bool SupportsLocalReads => Level is not null && Permission <= Permission.Read;
@@ -86,7 +89,8 @@ internal abstract class Operation<TRequest>(ServiceDescriptor service, string na
 
     /// <summary>Authenticates the caller, checks the permission, and validates the request, in that order.</summary>
     /// <remarks>
-    /// This check gives a quick denial. It is not the final decision, because this member's users can be outdated.
+    /// This check only rejects requests early. This member's user list can be outdated, so the permission is checked
+    /// again when the command is applied or the state is read.
     /// </remarks>
     protected async ValueTask<OperationError?> AdmitAsync(
         TRequest request,

@@ -9,7 +9,10 @@ using ReadLevel = Ordo.Protocol.V1.ReadLevel;
 
 namespace Ordo.Server.Operations;
 
-/// <summary>What all calls through one front end share.</summary>
+/// <summary>
+/// The member and the limits that are shared by all calls through one front end, such as the API port or the in-process
+/// transport.
+/// </summary>
 /// <param name="RequestTimeout">The longest time that a call waits for one command or read.</param>
 /// <param name="Memory">Limits the memory of large replies, or null if replies are not buffered for a network.</param>
 /// <param name="Stopping">Canceled just before the member stops, which ends all streams.</param>
@@ -69,7 +72,10 @@ internal sealed class OperationCall(OperationHost host, Caller caller) : IDispos
         return result.Status == CommandStatus.Ok ? result : CommandErrors.FromResult(result, command);
     }
 
-    /// <summary>Reads the state, and then checks a permission against users that are at least as new.</summary>
+    /// <summary>
+    /// Reads the state, and then checks a permission. Checking after the read ensures that the user list is at least as
+    /// new as the data, so a revoked user cannot see data written after the revocation.
+    /// </summary>
     /// <param name="read">Runs on the event loop, so it must be quick.</param>
     public async ValueTask<OperationResult<T>> ReadAsync<T>(
         Permission permission,
@@ -100,7 +106,8 @@ internal sealed class OperationCall(OperationHost host, Caller caller) : IDispos
     {
         var result = await ReadAgainAsync<T>(state => read(state));
 
-        // "Unavailable" would tell the client that nothing happened.
+        // The command has been applied, so a failed read must not be reported as "unavailable", which means that the
+        // request had no effect. Report an unknown outcome instead.
         return result.Error is { Code: OrdoErrorCode.Unavailable } error
             ? new OperationError(
                 OrdoErrorCode.OutcomeUnknown,

@@ -54,7 +54,7 @@ internal sealed class ServerStreamOperation<TRequest, TReply>(
         await using var replies = Run(request, call, ending.Token).GetAsyncEnumerator(ending.Token);
         while (await ReadNextAsync(replies, stopping) is { } result)
         {
-            // A stream can outlast the permission that admitted it.
+            // Check the permission before every reply, because it can be revoked while the stream is open.
             if (await call.Caller.CheckPermissionCatchingUpIfDeniedAsync(permission, target) is { } denial)
             {
                 result = denial;

@@ -34,8 +34,8 @@ internal sealed class CommandOperation<TRequest, TReply>(ServiceDescriptor servi
 
     /// <summary>Completes the reply from the state after the command, if the result alone is not enough.</summary>
     /// <remarks>
-    /// A later command may have removed the resource. An error would claim that nothing changed, so the client then
-    /// receives the reply of <see cref="ToReply"/> instead.
+    /// This function can fail if a later command has already removed the resource. The client then receives the reply
+    /// of <see cref="ToReply"/> unchanged, because an error would wrongly suggest that its own command had no effect.
     /// </remarks>
     public Func<TRequest, TReply, IStateView, OperationResult<TReply>>? CompleteReply { get; init; }
 

@@ -11,7 +11,10 @@ namespace Ordo.Server.Runtime;
 /// </remarks>
 internal sealed class FrameSender(Stream stream, MemberMetrics metrics, CancellationTokenSource connectionClosed)
 {
-    /// <summary>Covers the data that Raft keeps in flight to one follower. Further messages are dropped.</summary>
+    /// <summary>
+    /// The most bytes that may wait to be sent. This is enough for all data that Raft keeps in flight to one follower.
+    /// Messages beyond the limit are dropped.
+    /// </summary>
     private const int MaxPendingBytes = 32 * 1024 * 1024;
 
     /// <summary>The largest buffer that is reused. It is large enough for the parts of a snapshot.</summary>

@@ -18,7 +18,9 @@ internal sealed partial class PeerConnectionHandler(
 {
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Much longer than the interval at which members send their status.</summary>
+    /// <summary>
+    /// The time after which a silent peer connection is closed. A healthy peer sends its status much more often.
+    /// </summary>
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(10);
 
     private readonly Lock _lock = new();

@@ -50,7 +50,10 @@ internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
 
     public MemberCertificates? Certificates => _options.CertificateProvider?.Invoke();
 
-    /// <remarks>A member with certificates does not bootstrap a cluster with unauthenticated peers.</remarks>
+    /// <remarks>
+    /// The cluster configuration decides. Before there is one, a member with certificates requires TLS, so that it does
+    /// not bootstrap a cluster with unauthenticated peers.
+    /// </remarks>
     public bool RequiresTls =>
         Lifecycle.Status.Identity.Configuration?.RequiresPeerTls ?? _options.CertificateProvider is not null;
 

@@ -11,7 +11,8 @@ using Ordo.Replication.Wire;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// The outbound connection to one peer. It only sends after the handshake, and it reconnects automatically.
+/// The outbound connection to one peer, which reconnects automatically. After the handshake, the connection is used
+/// only for sending. The peer sends its messages over its own outbound connection.
 /// </summary>
 /// <remarks>
 /// Messages are dropped while the link is disconnected. Raft and the proposal queue retransmit what is needed.
@@ -22,7 +23,10 @@ internal sealed partial class PeerLink : IAsyncDisposable
     private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Longer than a typical restart of a peer, which should not cause a warning.</summary>
+    /// <summary>
+    /// How long a peer must be unreachable before a warning is logged. A typical restart of the peer is faster and
+    /// causes no warning.
+    /// </summary>
     private static readonly TimeSpan UnreachableWarningDelay = TimeSpan.FromSeconds(5);
 
     private readonly MemberId _peerId;
@@ -198,7 +202,8 @@ internal sealed partial class PeerLink : IAsyncDisposable
 
         handshake = handshake! with { ArrivedOverMutualTls = stream is SslStream, IsReplyToOutboundDial = true };
 
-        // The host logs any rejection. A different generation of the peer needs a link of its own.
+        // HandleHandshake logs any rejection. The IDs differ if the peer's data directory was replaced, which changes
+        // the generation in its ID. This link serves only one ID, so it does not use such a connection.
         return _host.HandleHandshake(handshake) is null && handshake.From == _peerId;
     }
 

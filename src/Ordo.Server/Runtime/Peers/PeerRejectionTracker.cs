@@ -31,7 +31,9 @@ internal sealed class PeerRejectionTracker(TimeProvider time)
     /// </summary>
     public bool RecordHandshakeResult(MemberId peer, HandshakeRejection? rejection)
     {
-        peer = peer.WithoutGeneration; // Accepting a new generation clears the rejection of the old one.
+        // Ignore the generation, which changes when a peer's data directory is replaced. A successful handshake after
+        // such a replacement then clears the peer's earlier rejection.
+        peer = peer.WithoutGeneration;
         lock (_lock)
         {
             if (rejection is null or { IsTransient: true })

@@ -5,7 +5,10 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>The kinds of records in the section of the <see cref="AccessTable"/>, in their order.</summary>
+/// <summary>
+/// The kinds of records in the snapshot section of the <see cref="AccessTable"/>, in the order in which they are
+/// written.
+/// </summary>
 internal enum AccessRecordKind : byte
 {
     User = 1,
@@ -50,7 +53,9 @@ internal sealed class AccessTable : StateModule, IAccessView
     }
 
     /// <summary>Finds the user that a principal stands for. Returns false if its credential is not valid now.</summary>
-    /// <param name="user">Null for the system, and for every client of a cluster without users.</param>
+    /// <param name="user">
+    /// The user. Null for commands that a member sends itself, and for every client of a cluster without users.
+    /// </param>
     internal bool TryResolveUser(Principal principal, out AccessUser? user)
     {
         user = null;

@@ -18,7 +18,10 @@ public enum Permission : byte
     /// <summary>Get IDs and publish messages.</summary>
     Write = 2,
 
-    /// <summary>Create, change and remove resources. On all names, also change the members and users.</summary>
+    /// <summary>
+    /// Create, change and remove resources. A user who has this permission on all names may also change the cluster's
+    /// members and users.
+    /// </summary>
     Admin = 3,
 }
 
@@ -31,18 +34,28 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IRe
 {
     public const int TokenHashLength = 32;
 
-    /// <summary>The share of each quota that a user gets by default, unless the user is a cluster admin.</summary>
+    /// <summary>
+    /// The percentage of each cluster-wide quota that a user may use by default. The default for a cluster admin is 100
+    /// percent.
+    /// </summary>
     public const int DefaultQuotaPercent = 25;
 
     private const int MaxRules = 100;
 
-    /// <summary>The share of each quota that the user may use, from 1 to 100, or 0 for the default.</summary>
+    /// <summary>
+    /// The percentage of each cluster-wide quota that the user may use, from 1 to 100, or 0 for the default.
+    /// </summary>
     public int QuotaPercent { get; init; }
 
-    /// <summary>The log position at which the user was created. The user's records name it as their owner.</summary>
+    /// <summary>
+    /// The unique ID of the user, which is the log position of the command that created the user. Records that the user
+    /// creates store this ID as their owner.
+    /// </summary>
     public ulong Id { get; init; }
 
-    /// <summary>The log position at which the current token was set.</summary>
+    /// <summary>
+    /// The unique ID of the user's current token, which is the log position of the command that set the token.
+    /// </summary>
     public ulong TokenId { get; init; }
 
     /// <summary>
@@ -58,7 +71,10 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IRe
     /// <summary>Whether the user has the admin permission on all names, and so administers the cluster.</summary>
     public bool IsClusterAdmin => HasPermission(Permission.Admin, "");
 
-    /// <summary>The share of each quota that the user may use, with the default applied.</summary>
+    /// <summary>
+    /// The percentage of each cluster-wide quota that the user may use. This is <see cref="QuotaPercent"/>, or the
+    /// default if that is 0.
+    /// </summary>
     public int EffectiveQuotaPercent
     {
         get
@@ -82,7 +98,9 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IRe
         return permission == Permission.None;
     }
 
-    /// <summary>Works like the other overload, for the target name of an encoded command.</summary>
+    /// <summary>
+    /// Returns whether the user has a permission on a name that is given as bytes, as in an encoded command.
+    /// </summary>
     internal bool HasPermission(Permission permission, ReadOnlySpan<byte> name)
     {
         for (var i = 0; i < Rules.Count; i++)

@@ -20,7 +20,10 @@ public sealed record SetAccessCommand(
     bool OnlyIfNoUsers = false
 ) : Command
 {
-    /// <summary>The user's share of each quota, from 1 to 100, or 0 to keep the current one.</summary>
+    /// <summary>
+    /// The percentage of each cluster-wide quota that the user may use, from 1 to 100, or 0 to keep the current
+    /// percentage.
+    /// </summary>
     public int QuotaPercent { get; init; }
 
     internal static CommandDefinition<SetAccessCommand> Definition { get; } = new(kind: 64, Permission.Admin, Read);

@@ -14,7 +14,10 @@ internal sealed class UserRevocationTable(IncrementalStateHash contentHash)
 {
     internal const int MaxUserNames = 10_000;
 
-    /// <summary>The entry for all names whose revocations were evicted or lost. No user has this name.</summary>
+    /// <summary>
+    /// The key of the entry whose revocation time applies to every user name. That entry stands in for revocations that
+    /// were evicted from the table or lost in a restore. No real user has this name.
+    /// </summary>
     private const string AllUserNamesKey = "";
 
     private readonly SortedDictionary<string, long> _revokedAtMsByName = new(StringComparer.Ordinal);
@@ -23,7 +26,10 @@ internal sealed class UserRevocationTable(IncrementalStateHash contentHash)
     public long GetLastRevokedAtMs(string name) =>
         Math.Max(_revokedAtMsByName.GetValueOrDefault(name), _revokedAtMsByName.GetValueOrDefault(AllUserNamesKey));
 
-    /// <summary>Records a revocation. If the table is full, the oldest entry applies to every name instead.</summary>
+    /// <summary>
+    /// Records a revocation. If the table is full, the oldest entry is evicted and its time is applied to all names, so
+    /// that the certificates of the evicted name stay invalid.
+    /// </summary>
     public void Add(string name, long timeMs)
     {
         RecordLatestRevocation(name, timeMs);

@@ -17,7 +17,10 @@ public abstract record Command
     /// </summary>
     public Permission RequiredPermission => GetDefinition().RequiredPermission;
 
-    /// <summary>The feature level that the cluster must have reached before the command can be applied.</summary>
+    /// <summary>
+    /// The version of the command set (feature level) that the cluster must have reached before the command can be
+    /// applied.
+    /// </summary>
     public int RequiredFeatureLevel => GetDefinition().RequiredFeatureLevel;
 
     /// <summary>The size of the user data in the command. Fields that are always short do not count.</summary>
@@ -30,7 +33,10 @@ public abstract record Command
     /// <remarks>Each value is a string, a long or a bool. Leave out secrets and user data.</remarks>
     public virtual IEnumerable<(string Name, object Value)> DescribeFields() => [];
 
-    /// <summary>Keeps the properties of this class out of the text of a command, which shows only its fields.</summary>
+    /// <summary>
+    /// Omits the properties of this base class from <c>ToString</c>, so that the output shows only the members of the
+    /// derived command.
+    /// </summary>
     protected virtual bool PrintMembers(StringBuilder builder) => false;
 
     internal abstract CommandDefinition GetDefinition();

@@ -11,7 +11,8 @@ public static class CommandCodec
     public const int MaxCommandBytes = 1 << 20;
 
     /// <summary>
-    /// The latest valid time, which is the end of the year 9999 in Unix milliseconds. Sums of times cannot overflow.
+    /// The latest valid time, which is the end of the year 9999 in Unix milliseconds. The limit ensures that adding two
+    /// times cannot overflow.
     /// </summary>
     public const long MaxUnixTimeMs = 253_402_300_799_999;
 
@@ -64,8 +65,14 @@ public static class CommandCodec
         return writer.ToArray();
     }
 
-    /// <summary>Returns whether the bytes are one valid command with this origin.</summary>
-    /// <remarks>A leader must not append anything else, because every member would stop when it applies it.</remarks>
+    /// <summary>
+    /// Returns whether the bytes are exactly one valid command whose header has the expected member, process start and
+    /// command number.
+    /// </summary>
+    /// <remarks>
+    /// A leader must not append a command that fails this check, because every member stops when it applies a malformed
+    /// command.
+    /// </remarks>
     /// <param name="notifiesAllMembers">Whether every member should learn at once that the command is committed.</param>
     public static bool IsValidCommandFromOrigin(
         Origin origin,
@@ -88,7 +95,9 @@ public static class CommandCodec
     }
 
     /// <summary>Decodes one command. Returns false if it is malformed, out of range, or of an unknown kind.</summary>
-    /// <param name="modules">The modules that define the commands, or null for those of the product.</param>
+    /// <param name="modules">
+    /// The modules that define the commands, or null for <see cref="OrdoModules.Default"/>.
+    /// </param>
     public static bool TryRead(
         ReadOnlySpan<byte> bytes,
         [NotNullWhen(true)] out CommandEnvelope? envelope,

@@ -5,7 +5,9 @@ namespace Ordo.StateMachine;
 /// <summary>The context in which a command is executed.</summary>
 /// <param name="LogPosition">The command's position among all applied commands.</param>
 /// <param name="ClusterTimeMs">The cluster time, in Unix milliseconds. Use it for everything that expires.</param>
-/// <param name="User">The command's user. It is null for the system, and in a cluster without users.</param>
+/// <param name="User">
+/// The user who sent the command. Null for commands that a member sends itself, and in a cluster without users.
+/// </param>
 internal readonly record struct CommandContext(ulong LogPosition, long ClusterTimeMs, AccessUser? User = null)
 {
     /// <summary>
@@ -23,7 +25,9 @@ internal readonly record struct CommandContext(ulong LogPosition, long ClusterTi
     /// <summary>Returns whether the command may create or reconfigure the resource with this name.</summary>
     public bool HasAdminPermissionOn(string name) => User is null || User.HasPermission(Permission.Admin, name);
 
-    /// <summary>Reports a change that the command has made, and sets the position of the event.</summary>
+    /// <summary>
+    /// Reports a change that the command has made. The event is stamped with the command's <see cref="LogPosition"/>.
+    /// </summary>
     public void Emit(StateEvent stateEvent)
     {
         stateEvent.Position = LogPosition;

@@ -14,7 +14,9 @@ internal delegate TCommand CommandDecoder<out TCommand>(string targetName, ref B
 /// <summary>Returns whether an encoded command is complete and valid, without allocating memory.</summary>
 internal delegate bool InPlaceValidator(ReadOnlySpan<byte> targetName, ReadOnlySpan<byte> fields);
 
-/// <summary>What the kernel needs to know about one kind of command.</summary>
+/// <summary>
+/// Describes one kind of command, so that <see cref="OrdoState"/> can decode, validate and authorize it.
+/// </summary>
 /// <param name="kind">The byte that identifies the command in the log. A kind must never be reused.</param>
 /// <param name="requiredPermission">The permission that the sender needs on the command's target name.</param>
 internal abstract class CommandDefinition(byte kind, Permission requiredPermission)
@@ -23,7 +25,7 @@ internal abstract class CommandDefinition(byte kind, Permission requiredPermissi
 
     public Permission RequiredPermission => requiredPermission;
 
-    /// <summary>The feature level that introduced the command.</summary>
+    /// <summary>The version of the command set (feature level) that introduced the command.</summary>
     public int RequiredFeatureLevel { get; init; } = FeatureLevel.Initial;
 
     /// <summary>

@@ -20,12 +20,16 @@ public readonly record struct CommandResult
 {
     public CommandStatus Status { get; init; }
 
-    /// <summary>The details, or null. The command and the status document which type it has.</summary>
+    /// <summary>
+    /// The details of the result, or null. The documentation of each command and each <see cref="CommandStatus"/> names
+    /// the payload type.
+    /// </summary>
     public ResultPayload? Payload { get; init; }
 
     /// <summary>
-    /// Whether and how the result was replayed. If a session repeats a request that its idempotency key had answered,
-    /// this stays <see cref="ReplaySource.IdempotencyKey"/>, so that the client sees the same result both times.
+    /// Where the result came from, if it is the stored result of an earlier execution. A result that was first found by
+    /// its idempotency key keeps the value <see cref="ReplaySource.IdempotencyKey"/> when a session replays it later.
+    /// The client thus sees the same result both times.
     /// </summary>
     public ReplaySource Replay { get; init; }
 

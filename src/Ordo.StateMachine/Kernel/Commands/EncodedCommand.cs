@@ -44,7 +44,8 @@ internal readonly ref struct EncodedCommand
             ? validate(targetName, fields)
             : TryDecode(definition, targetName, fields, out decoded);
 
-        // A member must stop at a level that it does not support, even if it knows all commands that follow.
+        // Treat a command that raises the feature level (the version of the command set) as invalid if this build does
+        // not support the new level. The member then stops here, even if it knows all commands that follow.
         if (!isValid || (decoded is RaiseFeatureLevelCommand raise && raise.TargetLevel > modules.MaxFeatureLevel))
         {
             return false;
@@ -79,8 +80,8 @@ internal readonly ref struct EncodedCommand
         var reader = new ByteReader(fields);
         command = definition.Decode(name, ref reader);
 
-        // The kernel authorizes the name in the entry. A command about the whole cluster must not have one, or a
-        // permission on that name would be enough to send it.
+        // Permissions are checked against the target name in the log entry, so the decoded command must have the same
+        // name. Otherwise a user could run a cluster-wide command by adding a name on which the user has permission.
         return reader.IsFullyConsumed && command.TargetName == name && command.Validate() is null;
     }
 }

@@ -3,7 +3,10 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>Encodes results for the hash chain and for the responses that sessions store.</summary>
+/// <summary>
+/// Encodes command results. The bytes are stored in client sessions for retries, and are added to the running hash that
+/// members compare to detect diverged state.
+/// </summary>
 internal sealed class ResultCodec
 {
     private const byte NoPayloadKind = 0;
@@ -33,8 +36,9 @@ internal sealed class ResultCodec
             return;
         }
 
-        // Every result is written for the hash chain. A missing registration therefore fails on the first use of the
-        // payload, and not much later, when a session replays it or a snapshot is loaded.
+        // Check the registration while writing, because every result is written in order to hash it. A missing
+        // registration thus fails on the first use of the payload. Otherwise it would fail much later, when a session
+        // replays the result or a snapshot is loaded.
         var definition = payload.GetDefinition();
         if (_definitionsByKind[definition.Kind] != definition)
         {

@@ -16,7 +16,7 @@ public abstract record ResultPayload
 /// <summary>Reads the fields that <see cref="ResultPayload.WriteFields"/> wrote. It must not throw.</summary>
 internal delegate ResultPayload ResultDecoder(ref ByteReader fields);
 
-/// <summary>What the kernel needs to know about one type of payload.</summary>
+/// <summary>Describes one type of result payload, so that stored results of that type can be decoded.</summary>
 /// <param name="kind">The byte that identifies the type in stored responses. It must not be 0 or be reused.</param>
 /// <param name="decode">Reads the payload.</param>
 internal sealed class ResultDefinition(byte kind, ResultDecoder decode)

@@ -11,10 +11,16 @@ internal sealed class CommandDeduplicationTable(IncrementalStateHash contentHash
     private readonly LastAppliedCommandRow[] _lastAppliedByMember = new LastAppliedCommandRow[MemberId.MaxValue + 1];
     private int _memberCount;
 
-    /// <summary>Returns the last applied command of a member. Its numbers are 0 if there was none.</summary>
+    /// <summary>
+    /// Returns the row that identifies a member's last applied command. All fields are 0 if no command of that member
+    /// has been applied.
+    /// </summary>
     public LastAppliedCommandRow GetLastApplied(MemberId member) => _lastAppliedByMember[member.Value];
 
-    /// <summary>Checks that the origin directly follows the last applied command of its member.</summary>
+    /// <summary>
+    /// Checks whether a command is the next one expected from its member, or is a duplicate, out of order, or from
+    /// before a restart.
+    /// </summary>
     public ApplyOutcome CheckForDuplicateOrOutOfOrder(Origin origin)
     {
         ref readonly var last = ref _lastAppliedByMember[origin.Member.Value];
@@ -90,7 +96,10 @@ internal sealed class CommandDeduplicationTable(IncrementalStateHash contentHash
     }
 }
 
-/// <summary>The origin of the last applied command of one member.</summary>
+/// <summary>
+/// Identifies the last applied command of one member by the member's process start (incarnation) and the command
+/// number.
+/// </summary>
 internal readonly record struct LastAppliedCommandRow(MemberId Member, ulong Incarnation, ulong CommandNumber)
     : IStateRecord
 {

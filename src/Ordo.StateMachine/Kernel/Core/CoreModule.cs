@@ -4,7 +4,10 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>The kinds of records in the section of the <see cref="CoreModule"/>, in their order.</summary>
+/// <summary>
+/// The kinds of records in the snapshot section of the <see cref="CoreModule"/>, in the order in which they are
+/// written.
+/// </summary>
 internal enum CoreRecordKind : byte
 {
     ApplyProgress = 1,
@@ -14,8 +17,8 @@ internal enum CoreRecordKind : byte
 }
 
 /// <summary>
-/// The records that the kernel keeps about the log: the position, the feature level, the last applied origins and the
-/// cluster configuration.
+/// Holds the state that belongs to no feature. This is the count of applied commands, the version of the command set
+/// (feature level), each member's last applied command, and the cluster configuration.
 /// </summary>
 internal sealed class CoreModule : StateModule
 {
@@ -66,7 +69,10 @@ internal sealed class CoreModule : StateModule
         _clusterConfiguration = row;
     }
 
-    /// <summary>Clears the origins, because the members of the new cluster start with new incarnations.</summary>
+    /// <summary>
+    /// Forgets each member's last applied command. The members of the restored cluster count their process starts from
+    /// the beginning, so their commands could otherwise be dropped as outdated.
+    /// </summary>
     public override void OnRestore(CommandContext context) => Origins.Clear();
 
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)

@@ -28,7 +28,10 @@ internal sealed class IdempotencyKeyTable
     /// <summary>The seed of the record hashes. It makes equal keys of different resources hash differently.</summary>
     public ulong HashSeed { get; }
 
-    /// <summary>The sum of the record hashes. Removing the resource subtracts it from the content hash.</summary>
+    /// <summary>
+    /// The sum of the hashes of this table's records. When the resource is removed, this sum is subtracted from the
+    /// state's content hash, so the records need not be hashed again.
+    /// </summary>
     public ulong RecordHashSum { get; private set; }
 
     /// <summary>The number of records, including expired ones that have not been removed yet.</summary>

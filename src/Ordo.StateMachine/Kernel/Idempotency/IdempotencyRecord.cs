@@ -3,11 +3,13 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>One idempotency key and its result. It is kept as the bytes that are hashed.</summary>
+/// <summary>
+/// One idempotency key and its result, stored in the same encoding that is used for the state hash and for snapshots.
+/// </summary>
 /// <remarks>
-/// The module decides what the two numbers mean. The fingerprint distinguishes a retry from a different request with
-/// the same key, and the first value is what the module needs to rebuild the result. With one small immutable array for
-/// each key, a million keys take about 120 MB, and snapshots can share the arrays.
+/// A record holds two numbers that the owning module defines. The fingerprint distinguishes a retry from a different
+/// request with the same key. The "first value", such as the first issued ID, lets the module rebuild the result. Each
+/// record is one small immutable array, so a million keys take about 120 MB, and snapshots can share the arrays.
 /// </remarks>
 internal readonly struct IdempotencyRecord
 {

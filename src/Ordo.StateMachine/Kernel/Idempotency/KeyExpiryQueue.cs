@@ -61,7 +61,8 @@ internal sealed class KeyExpiryQueue
         Count--;
         if (Count == 0)
         {
-            // The old chunk still references its records, which no longer count against any quota.
+            // The queue is empty, so start a new chunk. The old chunk still references the removed records, and would
+            // keep memory alive that no quota accounts for.
             _headChunk = _tailChunk = new KeyQueueChunk(MinRecordsPerChunk);
             _headIndex = _tailIndex = 0;
         }

@@ -30,7 +30,10 @@ internal sealed class ModuleRegistry
 
     public ResultCodec Results { get; } = new();
 
-    /// <summary>Adds a module and lets it register. What it registers belongs to it.</summary>
+    /// <summary>
+    /// Adds a module and calls its <see cref="StateModule.Register"/> method. Commands that are registered during that
+    /// call are assigned to the module.
+    /// </summary>
     public void AddModule(StateModule module)
     {
         if (_modules.Exists(other => other.SectionName == module.SectionName))

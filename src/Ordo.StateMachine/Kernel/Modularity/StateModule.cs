@@ -6,9 +6,9 @@ namespace Ordo.StateMachine;
 
 /// <summary>One feature of the state machine, with its commands, results, reads, events and snapshot section.</summary>
 /// <remarks>
-/// A module must be deterministic. What it does may depend only on the commands that it has executed, and on nothing
-/// that its snapshot section leaves out. It keeps <see cref="ModuleServices.ContentHash"/> equal to the sum of the
-/// hashes of the records in that section.
+/// A module must be deterministic. Its behavior may depend only on the commands that it has executed, and all state
+/// that affects its behavior must be in its snapshot section. The module must keep the hash of each record of that
+/// section in <see cref="ModuleServices.ContentHash"/>.
 /// </remarks>
 internal abstract class StateModule
 {
@@ -18,7 +18,10 @@ internal abstract class StateModule
     /// <summary>The version of the section that the module writes.</summary>
     public virtual byte SectionVersion => 1;
 
-    /// <summary>Registers the module's commands, result payloads and view. The kernel calls it once.</summary>
+    /// <summary>
+    /// Registers the module's commands, result payloads and read-only interface. It is called once, when the state is
+    /// created.
+    /// </summary>
     public abstract void Register(ModuleRegistry registry);
 
     /// <summary>Removes records that have expired by the cluster time. The kernel calls it before every command.</summary>
@@ -30,8 +33,8 @@ internal abstract class StateModule
     public virtual CommandResult? FindResultByIdempotencyKey(Command command, long clusterTimeMs) => null;
 
     /// <summary>
-    /// Lets the module replace a result of one of its commands before a session replays it, and changes nothing. This
-    /// is for a result that has become unsafe to use.
+    /// Lets the module replace a stored result before a session returns it for a retry. Override this method if a
+    /// result can become unsafe to use, as a voided number does. The method must not change the state.
     /// </summary>
     public virtual CommandResult ReviseStoredResult(string targetName, in CommandResult result) => result;
 
@@ -53,7 +56,10 @@ internal abstract class StateModule
     /// <summary>Starts to load a section. Returns false if the module cannot read this version.</summary>
     public virtual bool TryBeginSection(byte version) => version == SectionVersion;
 
-    /// <summary>Returns whether a record may follow another one. The first record follows kind 0.</summary>
+    /// <summary>
+    /// Returns whether a snapshot record of one kind may follow a record of another kind. For the first record of the
+    /// section, <paramref name="previousKind"/> is 0.
+    /// </summary>
     /// <remarks>The content hash does not depend on the order of records, so the module has to check the order.</remarks>
     public virtual bool CanRecordFollow(byte previousKind, byte kind) => kind >= previousKind;
 

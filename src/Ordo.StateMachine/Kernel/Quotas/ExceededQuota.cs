@@ -9,7 +9,7 @@ public enum QuotaScope
     /// <summary>The quota of the whole cluster.</summary>
     Cluster,
 
-    /// <summary>The share of the user who sent the command.</summary>
+    /// <summary>The percentage of the cluster's quota that the sender of the command may use.</summary>
     User,
 }
 

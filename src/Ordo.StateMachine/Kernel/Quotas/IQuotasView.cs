@@ -23,6 +23,9 @@ public interface IQuotasView
     /// <summary>Returns what one user may use.</summary>
     QuotaUsage GetLimit(QuotaResource resource, AccessUser user);
 
-    /// <summary>Returns how much of the cluster's count or byte limit is used, whichever is more. Full is 1.</summary>
+    /// <summary>
+    /// Returns the used fraction of the cluster's quota, where 1 means full. The result is the larger of the fractions
+    /// for the record count and for the bytes.
+    /// </summary>
     double GetFractionUsed(QuotaResource resource);
 }

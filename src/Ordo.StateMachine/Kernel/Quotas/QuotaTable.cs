@@ -92,7 +92,9 @@ internal sealed class QuotaTable : StateModule, IQuotasView
             : new ExceededQuota(resource, QuotaScope.Cluster).ToResult();
     }
 
-    /// <summary>Works like <see cref="CheckQuota"/>, but checks only the user's share.</summary>
+    /// <summary>
+    /// Works like <see cref="CheckQuota"/>, but checks only the user's own limit and ignores the cluster's total usage.
+    /// </summary>
     internal CommandResult? CheckUserQuota(
         QuotaResource resource,
         AccessUser? user,

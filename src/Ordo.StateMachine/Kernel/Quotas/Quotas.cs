@@ -14,13 +14,17 @@ public readonly record struct Quotas(long MaxTotalTopicBytes, long MaxNonTopicSt
     private const long BaselineMemoryBytes = 96 * MiB;
 
     /// <summary>
-    /// A member can hold the state three times: the state itself, the log since the last snapshot, and a snapshot that
-    /// it is writing or receiving. The fourth share is headroom for the garbage collector.
+    /// The bytes of memory that a member needs for each byte of state. A member can hold the data three times, in the
+    /// live state, in the log since the last snapshot, and in a snapshot that it is writing or receiving. The same
+    /// amount again is headroom for the garbage collector.
     /// </summary>
     private const int MemoryToStateSizeRatio = 4;
 
     /// <summary>The quotas of a cluster whose members all have enough memory and default settings.</summary>
-    /// <remarks>With these, the tables reach the counts in <see cref="StateLimits"/> with typical records.</remarks>
+    /// <remarks>
+    /// With typical record sizes, these quotas are large enough for the maximum record counts in
+    /// <see cref="StateLimits"/>.
+    /// </remarks>
     public static Quotas Default { get; } = new(MaxTotalTopicBytes: 256 * MiB, MaxNonTopicStateBytes: 640 * MiB);
 
     /// <summary>Returns the largest quotas that a member can honor.</summary>
@@ -30,7 +34,8 @@ public readonly record struct Quotas(long MaxTotalTopicBytes, long MaxNonTopicSt
     {
         var stateBytes = Math.Max((memoryBytes - BaselineMemoryBytes) / MemoryToStateSizeRatio, 8 * MiB);
 
-        // Topics get two fifths, because checkpoints may exceed their quota by a quarter, which makes it one half.
+        // Topics may use half of the memory for the state. Their quota is only 40 percent, because checkpoints may
+        // exceed the quota by a quarter.
         return new Quotas(
             Math.Min(maxTopicBytes, stateBytes / 5 * 2),
             Math.Min(Default.MaxNonTopicStateBytes, stateBytes / 2)
@@ -62,7 +67,10 @@ public readonly record struct Quotas(long MaxTotalTopicBytes, long MaxNonTopicSt
         writer.WriteVarUInt64((ulong)MaxNonTopicStateBytes);
     }
 
-    /// <summary>The upper bound of 1 TiB keeps all percentages of a quota far from overflow.</summary>
+    /// <summary>
+    /// Whether both quotas are between 0 and 1 TiB. The upper bound ensures that computing a percentage of a quota
+    /// cannot overflow.
+    /// </summary>
     public bool IsValid =>
         MaxTotalTopicBytes is >= 0 and <= MiB * MiB && MaxNonTopicStateBytes is >= 0 and <= MiB * MiB;
 

@@ -14,15 +14,22 @@ internal sealed class Session(SessionRow row)
 {
     private readonly List<StoredResponse> _responses = [];
 
-    /// <summary>The row. It is changed in place, together with the content hash.</summary>
+    /// <summary>
+    /// The session's snapshot record. Code that changes it must also update the state's content hash.
+    /// </summary>
     public SessionRow Row = row;
 
-    /// <summary>The sum of the response hashes. Ending the session subtracts it from the content hash.</summary>
+    /// <summary>
+    /// The sum of the hashes of the stored responses. When the session ends, this sum is subtracted from the state's
+    /// content hash.
+    /// </summary>
     public ulong ResponsesHashSum { get; private set; }
 
     public int ResponseCount => _responses.Count;
 
-    /// <summary>What the stored responses count against the owner's quota.</summary>
+    /// <summary>
+    /// The number and estimated size of the stored responses, which count against the quota of the session's owner.
+    /// </summary>
     public QuotaUsage ResponseQuotaUsage { get; private set; }
 
     /// <summary>The highest request number with a stored response. At least one response must be stored.</summary>

@@ -30,7 +30,9 @@ public sealed record CloseSessionCommand(ulong SessionId) : Command
 }
 
 /// <summary>The result of a successful <see cref="OpenSessionCommand"/>.</summary>
-/// <param name="SessionId">The position of the command that opened the session, which is never reused.</param>
+/// <param name="SessionId">
+/// The ID of the new session. It is the log position of the command that opened the session, so it is never reused.
+/// </param>
 public sealed record OpenedSession(ulong SessionId) : ResultPayload
 {
     internal static ResultDefinition Definition { get; } =

@@ -58,7 +58,10 @@ internal sealed class SessionTable(
         registry.AddResults(OpenedSession.Definition);
     }
 
-    /// <summary>Ends all sessions, because the backup lacks the responses that they received after it.</summary>
+    /// <summary>
+    /// Ends all sessions. The backup lacks the responses that were stored after it was taken, so a surviving session
+    /// could execute a retried request twice.
+    /// </summary>
     public override void OnRestore(CommandContext context)
     {
         while (_byLastUse.First is { } oldest)
@@ -131,7 +134,8 @@ internal sealed class SessionTable(
             return null;
         }
 
-        // The size of the response is not known before the command runs, so it can exceed the quota by one record.
+        // The size of the response is not known before the command runs. The stored responses can therefore exceed
+        // their quota by one response.
         if (
             rejection == CommandStatus.None
             && quotas.CheckQuota(
@@ -197,7 +201,10 @@ internal sealed class SessionTable(
         parts.Add(new SessionsSnapshotPart(rows, responses));
     }
 
-    /// <summary>Sessions and responses alternate. Loading them checks their order.</summary>
+    /// <summary>
+    /// Accepts any order of record kinds, because each session is followed by its responses. The methods that load
+    /// these records check the order instead.
+    /// </summary>
     public override bool CanRecordFollow(byte previousKind, byte kind) => true;
 
     public override bool TryLoadRecord(

@@ -3,7 +3,8 @@ using System;
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// The sessions, least recently used first, and their responses. Rows are copied, and responses are shared.
+/// The sessions that were captured for a snapshot, least recently used first. The session records are copies. The
+/// responses are immutable, so they are shared with the live state.
 /// </summary>
 internal sealed class SessionsSnapshotPart(SessionsSnapshotPart.SessionSnapshotEntry[] rows, StoredResponse[] responses)
     : ISnapshotPart

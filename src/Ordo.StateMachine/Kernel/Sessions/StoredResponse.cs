@@ -4,7 +4,10 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>The stored result of one request. It is kept as the bytes that are hashed, which snapshots share.</summary>
+/// <summary>
+/// The stored result of one request. It is kept in encoded form, so that hashing and snapshots can use the bytes
+/// without a copy.
+/// </summary>
 internal readonly struct StoredResponse
 {
     private const int RequestNumberByteOffset = 1;

@@ -3,7 +3,7 @@ using System.Collections.Generic;
 
 namespace Ordo.StateMachine;
 
-/// <summary>The whole state at one position. One thread at a time may use it.</summary>
+/// <summary>A point-in-time copy of the whole state. Only one thread at a time may use it.</summary>
 /// <remarks>
 /// Capturing copies small rows and shares what is immutable, so another thread can write the snapshot while the state
 /// applies more commands. The format is described in docs/internals/formats.md.
@@ -13,7 +13,10 @@ public sealed class StateSnapshot
     /// <summary>The version of the framing. The records of each section have a version of their own.</summary>
     public const byte FormatVersion = 9;
 
-    /// <summary>The size at which a chunk is passed on. It allows efficient writes, and still fits in the cache.</summary>
+    /// <summary>
+    /// The number of buffered bytes at which the snapshot writer outputs a chunk. This size allows efficient writes,
+    /// and still fits in the CPU cache.
+    /// </summary>
     public const int TargetChunkSizeBytes = 64 * 1024;
 
     /// <summary>The kind of the record that starts a section.</summary>

@@ -20,7 +20,7 @@ public sealed class StateSnapshotLoader
     private int _sectionIndex = -1;
     private byte _lastKind = StateSnapshot.SectionHeaderKind;
 
-    /// <param name="modules">The modules of the state, or null for those of the product.</param>
+    /// <param name="modules">The modules of the state, or null for <see cref="OrdoModules.Default"/>.</param>
     public StateSnapshotLoader(ModuleSet? modules = null) => _state = new OrdoState(modules ?? OrdoModules.Default);
 
     internal StateSnapshotLoader(StateLimits limits) => _state = new OrdoState(limits);

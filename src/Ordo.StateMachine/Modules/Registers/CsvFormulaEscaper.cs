@@ -53,7 +53,10 @@ public static class CsvFormulaEscaper
     private static bool IsPossibleCellStart(string text, int index) =>
         index == 0 || text[index - 1] is ';' or '\t' or '\r' or '\n';
 
-    /// <summary>A spreadsheet may drop leading white space and quotes before it looks for a formula.</summary>
+    /// <summary>
+    /// Returns whether the text starts with a character that must be escaped. Leading white space and quotes are
+    /// skipped, because a spreadsheet may drop them before it looks for a formula.
+    /// </summary>
     private static bool NeedsEscape(ReadOnlySpan<char> text)
     {
         foreach (var character in text)

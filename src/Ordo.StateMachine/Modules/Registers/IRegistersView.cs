@@ -11,7 +11,10 @@ public interface IRegistersView
 
     /// <summary>Reads one page of the numbers that match a query, as they were when the first page was read.</summary>
     /// <param name="cursor">The cursor of the previous page, or the default for the first page.</param>
-    /// <param name="position">The current position of the state.</param>
+    /// <param name="position">
+    /// The current <see cref="IStateView.Position"/>. The first page stores it in the cursor, so that later pages
+    /// ignore newer changes.
+    /// </param>
     /// <param name="limit">How many numbers to examine. A page can therefore be empty without being the last.</param>
     /// <returns>The page, or null and the reason for the rejection.</returns>
     (CommandStatus Status, RegisterPage? Page) ReadPage(

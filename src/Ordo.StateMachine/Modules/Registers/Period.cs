@@ -12,7 +12,7 @@ internal sealed class Period(PeriodRow row)
 
     private (NumberFormat Format, NumberTemplate Template)? _cachedTemplate;
 
-    /// <summary>The row. It is changed in place, together with the content hash.</summary>
+    /// <summary>The period's snapshot record. Code that changes it must also update the state's content hash.</summary>
     public PeriodRow Row = row;
 
     /// <summary>The issued numbers that have not been archived.</summary>

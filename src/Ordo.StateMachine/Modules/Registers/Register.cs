@@ -102,8 +102,8 @@ internal sealed class Register(
     public long GetLastIssuedId(Period? period) => period?.Row.LastIssuedId ?? start - 1;
 
     /// <summary>
-    /// The first day after the last period that has a number that is not void, or the default if no period has one. A
-    /// new format takes effect on this day.
+    /// The day on which a new format would take effect. This is the day after the end of the last period in use, or the
+    /// default date if no period is in use. A period is in use if it has issued a number that is not void.
     /// </summary>
     public DateOnly NextUnusedPeriodStart =>
         _periods.Values.LastOrDefault(static period =>
@@ -239,7 +239,10 @@ internal sealed class Register(
     public void SetPeriodClosedAt(Period period, long closedAtMs) =>
         contentHash.ReplaceRecordAndUpdateHash(ref period.Row, period.Row with { ClosedAtMs = closedAtMs });
 
-    /// <summary>Removes the numbers of a period that were issued up to a position, and returns their count.</summary>
+    /// <summary>
+    /// Removes the numbers of a period that were issued by commands up to the log position
+    /// <paramref name="maxPosition"/>, and returns their count.
+    /// </summary>
     public int RemoveArchivedNumbers(Period period, ulong maxPosition)
     {
         var firstRetainedId = period.Row.FirstRetainedId;

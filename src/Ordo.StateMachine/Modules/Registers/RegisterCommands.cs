@@ -119,7 +119,10 @@ public sealed record CreateRegisterCommand(
     }
 }
 
-/// <summary>Changes the format, starting with the first period after those that have valid numbers.</summary>
+/// <summary>
+/// Changes the format of a register. The new format takes effect after the last period that contains a number that is
+/// not void.
+/// </summary>
 public sealed record SetFormatCommand(string RegisterName, string FormatPattern) : RegisterCommand(RegisterName)
 {
     internal static CommandDefinition<SetFormatCommand> Definition { get; } =
@@ -230,8 +233,8 @@ public sealed record ClosePeriodCommand(string RegisterName, string PeriodName, 
 }
 
 /// <summary>
-/// Removes the numbers that a client has archived, which are those issued up to the position at which it read the
-/// register.
+/// Removes the numbers that a client has copied to an archive. The client passes the log position at which it read the
+/// register, and numbers that were issued later are kept.
 /// </summary>
 /// <param name="PeriodName">The period to archive, or an empty string for all periods.</param>
 public sealed record ArchiveNumbersCommand(string RegisterName, string PeriodName, ulong ArchivedUpToLogPosition)
@@ -259,14 +262,16 @@ public sealed record ArchiveNumbersCommand(string RegisterName, string PeriodNam
     }
 }
 
-/// <summary>The fields of an <see cref="IssueNumbersCommand"/>, read in place.</summary>
+/// <summary>
+/// The fields of an <see cref="IssueNumbersCommand"/>, read directly from the encoded bytes without allocating.
+/// </summary>
 internal readonly ref struct IssueNumbersFields
 {
     public DateOnly DocumentDate { get; private init; }
 
     public int Count { get; private init; }
 
-    /// <summary>Empty if the request has no key.</summary>
+    /// <summary>The idempotency key of the request, or empty if the request has none.</summary>
     public ReadOnlySpan<byte> IdempotencyKey { get; private init; }
 
     public static IssueNumbersFields Read(scoped ref ByteReader reader) =>

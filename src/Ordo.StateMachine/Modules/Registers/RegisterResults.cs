@@ -2,7 +2,10 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>The payload of <see cref="CommandStatus.FencedAfterRestore"/> for a period of a register.</summary>
+/// <summary>
+/// The details of a rejection because a register's period is still blocked after a restore
+/// (<see cref="CommandStatus.FencedAfterRestore"/>).
+/// </summary>
 /// <param name="BackupTimeMs">The cluster time of the backup, in Unix milliseconds.</param>
 /// <param name="LastId">The last number of the period according to the backup.</param>
 public sealed record FencedPeriod(long BackupTimeMs, long LastId, NumberTemplate Template) : ResultPayload

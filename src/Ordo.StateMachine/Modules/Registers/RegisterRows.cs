@@ -64,7 +64,10 @@ internal readonly record struct NumberFormatRow(
 /// <summary>The snapshot record of a period.</summary>
 /// <param name="FirstRetainedId">The lowest ID that has not been archived.</param>
 /// <param name="LastIssuedId">The last issued ID, or the start minus 1 if the period is unused.</param>
-/// <param name="LastDocumentDate">The earliest date that a chronological register gives to the next number.</param>
+/// <param name="LastDocumentDate">
+/// The document date of the period's latest number. If the register enforces date order, the next number gets at least
+/// this date.
+/// </param>
 /// <param name="ClosedAtMs">The wall clock when it was closed, in Unix milliseconds, or 0 while it is open.</param>
 internal readonly record struct PeriodRow(
     string RegisterName,
@@ -143,8 +146,8 @@ internal readonly record struct PeriodRow(
 
 /// <summary>The snapshot record of a voided number.</summary>
 /// <param name="VoidedAtLogPosition">
-/// The position of the command that voided the number. An archive that was read earlier lacks this record, and
-/// therefore must not remove it.
+/// The log position of the command that voided the number. An archive that was exported before that command does not
+/// show the number as void, so the number must not be removed based on that archive.
 /// </param>
 internal readonly record struct VoidedNumberRow(
     string RegisterName,
@@ -183,7 +186,10 @@ internal readonly record struct VoidedNumberRow(
 /// <summary>The fields of an issued number, read in place from its snapshot record.</summary>
 internal readonly ref struct IssuedNumberRow
 {
-    /// <summary>The position of the command that issued the number.</summary>
+    /// <summary>
+    /// The log position of the command that issued the number. Paged reads and archiving use it to exclude numbers that
+    /// were issued after the read began.
+    /// </summary>
     public ulong IssuedAtLogPosition { get; private init; }
 
     public DateOnly DocumentDate { get; private init; }
@@ -202,7 +208,7 @@ internal readonly ref struct IssuedNumberRow
     /// <summary>The user whose quota the number counts against, or 0.</summary>
     public ulong OwnerUserId { get; private init; }
 
-    /// <summary>Empty if the request had no key.</summary>
+    /// <summary>The idempotency key of the request that issued the number, or empty if the request had none.</summary>
     public ReadOnlySpan<byte> IdempotencyKey { get; private init; }
 
     public static void Write(

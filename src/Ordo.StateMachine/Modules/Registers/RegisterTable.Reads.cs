@@ -230,9 +230,12 @@ public sealed record RegisterPage(IReadOnlyList<IssuedNumberDescription> Numbers
     public bool IsLastPage => NextCursor.PeriodStartDate == DateOnly.MaxValue;
 }
 
-/// <summary>Where a paged read continues. All pages show the register as it was at one position.</summary>
+/// <summary>
+/// The point at which a paged read continues. All pages show the register as it was when the first page was read.
+/// </summary>
 /// <param name="ArchivedNumberCount">
-/// How many numbers had been archived at that position. The read cannot continue once this count has changed.
+/// How many numbers had been archived when the first page was read. The read cannot continue once this count has
+/// changed.
 /// </param>
 public readonly record struct RegisterCursor(
     DateOnly PeriodStartDate,

@@ -17,7 +17,10 @@ internal sealed partial class RegisterTable
         }
     }
 
-    /// <summary>The kinds ascend, except that each period is followed by its own numbers.</summary>
+    /// <summary>
+    /// Checks the order of snapshot records. Record kinds must ascend, except that the next period may follow the
+    /// issued numbers of the previous period.
+    /// </summary>
     public override bool CanRecordFollow(byte previousKind, byte kind) =>
         kind >= previousKind
         || ((RegisterRecordKind)previousKind, (RegisterRecordKind)kind)
@@ -163,7 +166,10 @@ internal sealed partial class RegisterTable
         return isValid;
     }
 
-    /// <summary>All registers at one position. Rows are copied, and issued numbers are shared.</summary>
+    /// <summary>
+    /// The registers that were captured for a snapshot. Issued numbers are immutable, so they are shared with the live
+    /// state. The other records are copies.
+    /// </summary>
     private sealed class RegistersSnapshotPart : ISnapshotPart
     {
         private readonly RegisterRow[] _registers;

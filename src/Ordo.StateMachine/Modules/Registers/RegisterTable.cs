@@ -65,8 +65,8 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
             };
 
     /// <summary>
-    /// Issues the next numbers of the date's period, or replays the result of the key. A rejected command changes
-    /// nothing.
+    /// Issues the next numbers in the period of the document date, or returns the stored result if the idempotency key
+    /// was used before. A rejected command changes nothing.
     /// </summary>
     private CommandResult IssueNumbers(in EncodedCommand command, CommandContext context)
     {
@@ -92,7 +92,8 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         var period = register.FindPeriod(periodStart);
         if (period is { Row.ClosedAtMs: > 0 and var closedAtMs })
         {
-            // This is reported before a fence, because releasing a closed period would not help.
+            // Report the closed period even if it is also blocked after a restore, because unblocking it would not make
+            // the request succeed.
             return CommandResult.FromStatus(CommandStatus.PeriodClosed, new ClosedPeriod(closedAtMs));
         }
 
@@ -326,8 +327,8 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
     }
 
     /// <summary>
-    /// Returns whether a key record covers a number and is not marked as voided yet. The key may have expired and been
-    /// reused for another number.
+    /// Returns whether a number was issued under this idempotency key record, and the record is not marked as voided
+    /// yet. The check is needed because the key may have expired and been reused for another number.
     /// </summary>
     private static bool IsNumberIssuedUnderIdempotencyKey(
         IdempotencyRecord key,
@@ -416,7 +417,10 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         return CommandResult.Ok(new ArchivedNumbers(archivedCount));
     }
 
-    /// <summary>Executes a release that states formatted numbers. A rejected release changes nothing.</summary>
+    /// <summary>
+    /// Unblocks periods of a register after a restore, given the last formatted number that each period used. A
+    /// rejected command changes nothing.
+    /// </summary>
     internal CommandResult ReleaseRestoreFence(ReleaseFenceCommand release, CommandContext context) =>
         _sequences.Find(release.SequenceName) switch
         {
@@ -434,7 +438,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
     /// Makes periods continue after the given numbers. Each number that was lost in the restore gets an entry without a
     /// date or an idempotency key.
     /// </summary>
-    /// <remarks>Only the periods of these numbers are released. A closed period stays closed.</remarks>
+    /// <remarks>Only the periods of these numbers are unblocked. A closed period stays closed.</remarks>
     internal CommandResult AdvancePeriodsAndReleaseFences(
         Register register,
         IReadOnlyList<string> numbers,
@@ -456,8 +460,9 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
                     : (date, id);
         }
 
-        // If a period is completely archived, its lost numbers count as archived too. Otherwise, a period that has lost
-        // more numbers than the quota allows could never be released.
+        // Count the numbers that were issued after the backup and need a register entry. If a period is completely
+        // archived, those numbers count as archived too and need no entry. Otherwise, a period that has lost more
+        // numbers than the quota allows could never be unblocked.
         var missing = lastUsedByPeriod.ToDictionary(
             entry => entry.Key,
             entry =>
@@ -492,7 +497,10 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         return CommandResult.Ok();
     }
 
-    /// <summary>Rejects a retry if one of its numbers has been voided, because the client would use it.</summary>
+    /// <summary>
+    /// Replaces the stored result of a retried request with a rejection if one of its numbers has been voided.
+    /// Otherwise the client would put the voided number on a document.
+    /// </summary>
     public override CommandResult ReviseStoredResult(string targetName, in CommandResult result)
     {
         if (
@@ -510,7 +518,10 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         return hasVoidedNumber ? result with { Status = CommandStatus.NumberVoided } : result;
     }
 
-    /// <summary>Returns the result of a key. It is a rejection if one of its numbers has been voided.</summary>
+    /// <summary>
+    /// Returns the result that is stored for an idempotency key, or a rejection if one of the key's numbers has been
+    /// voided.
+    /// </summary>
     private static CommandResult CreateReplayedResult(Register register, IdempotencyRecord keyRecord, int count)
     {
         var (request, first, expiresAtMs) = keyRecord.ReadSequenceFields();

@@ -16,7 +16,10 @@ public interface ISequencesView
     /// <summary>Returns the sequences whose names follow <paramref name="after"/>, in ordinal order.</summary>
     IReadOnlyList<SequenceState> List(string after, int limit);
 
-    /// <summary>Returns the active fences, ordered by name and period. Empty unless the cluster was restored.</summary>
+    /// <summary>
+    /// Returns the blocks (fences) that keep sequences from issuing numbers after a restore, ordered by name and
+    /// period. The list is empty unless the cluster was restored.
+    /// </summary>
     IReadOnlyList<RestoreFence> ListActiveRestoreFences();
 }
 

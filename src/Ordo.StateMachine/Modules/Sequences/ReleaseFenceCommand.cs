@@ -4,28 +4,37 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>Lifts fences in a restored cluster. Repeating a release has no further effect.</summary>
+/// <summary>
+/// Lets sequences issue numbers again after a restore. A restore blocks (fences) every sequence, because numbers may
+/// have been issued after the backup. This command removes (releases) such blocks. Repeating it has no further effect.
+/// </summary>
 /// <remarks>
 /// A release that has only a name states that nothing was issued after the latest backup. Neither that statement nor
 /// <see cref="SkipIdCount"/> lifts a fence that is <see cref="RestoreFenceState.Inherited"/>.
 /// </remarks>
-/// <param name="SequenceName">The sequence, or an empty string for everything that the latest restore fenced.</param>
+/// <param name="SequenceName">
+/// The sequence to unblock, or an empty string for everything that the latest restore blocked.
+/// </param>
 /// <param name="LastUsedId">
 /// The last ID in use, or 0. The sequence continues above it, and is created if the backup does not know it.
 /// </param>
 /// <param name="SkipIdCount">
-/// The number of IDs to skip, or 0. It does not release registers, or sequences that the backup does not know.
+/// The number of IDs to skip before the sequence continues, or 0. Skipping does not unblock registers, or sequences
+/// that are missing from the backup.
 /// </param>
 public sealed record ReleaseFenceCommand(string SequenceName, long LastUsedId = 0, long SkipIdCount = 0) : Command
 {
     private const int MaxLastUsedNumberCount = 1000;
 
-    /// <summary>The last formatted number in use in each period that is to be released.</summary>
+    /// <summary>
+    /// The last formatted number in use in each period that is to be unblocked. Each period continues after its number.
+    /// </summary>
     public IReadOnlyList<string> LastUsedNumbers { get; init; } = [];
 
     /// <summary>
-    /// Releases only what the backup does not know: new sequence names if <see cref="SequenceName"/> is empty, and otherwise
-    /// new periods of that register. Everything that the backup knows stays fenced.
+    /// Whether to unblock only names or periods that are missing from the backup. If <see cref="SequenceName"/> is
+    /// empty, new sequence names are allowed. Otherwise, new periods of that register are allowed. Everything in the
+    /// backup stays blocked.
     /// </summary>
     public bool AllowNewNamesOrPeriods { get; init; }
 
@@ -42,7 +51,7 @@ public sealed record ReleaseFenceCommand(string SequenceName, long LastUsedId = 
         (SequenceName.Length == 0 ? null : SequenceRules.ValidateName(SequenceName))
         ?? (
             AllowNewNamesOrPeriods && (LastUsedId != 0 || SkipIdCount != 0 || LastUsedNumbers.Count > 0)
-                ? "allowNew cannot be combined with above or advance. Send separate requests."
+                ? "The field 'allowNew' cannot be combined with 'above' or 'advance'. Send separate requests."
                 : null
         )
         ?? (
@@ -54,13 +63,13 @@ public sealed record ReleaseFenceCommand(string SequenceName, long LastUsedId = 
                 || SkipIdCount != 0
                 || LastUsedNumbers.Count > 0
             )
-                ? "neverUsed applies to one sequence, and cannot be combined with other fields."
+                ? "The field 'neverUsed' applies to one sequence, and cannot be combined with other fields."
                 : null
         )
-        ?? (LastUsedId < 0 || SkipIdCount < 0 ? "The values of above and advance must be 0 or more." : null)
+        ?? (LastUsedId < 0 || SkipIdCount < 0 ? "The values of 'above' and 'advance' must be 0 or more." : null)
         ?? (
             LastUsedId > 0 && (SkipIdCount > 0 || SequenceName.Length == 0)
-                ? "above applies to one sequence, and cannot be combined with advance."
+                ? "The field 'above' applies to one sequence, and cannot be combined with 'advance'."
                 : null
         )
         ?? (

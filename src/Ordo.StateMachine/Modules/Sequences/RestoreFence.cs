@@ -9,18 +9,22 @@ public enum RestoreFenceState : byte
     /// <summary>Numbers may be issued.</summary>
     Released = 0,
 
-    /// <summary>Numbers may have been issued after the backup that the cluster was restored from.</summary>
+    /// <summary>
+    /// No numbers may be issued, because the old cluster may have issued more numbers after the backup was taken.
+    /// </summary>
     Fenced = 1,
 
     /// <summary>
-    /// Only a last number lifts this fence. The backup already contained it, from an earlier restore, or the sequence
-    /// has since been removed or created, so that it no longer continues where the backup ended.
+    /// No numbers may be issued until an operator states the last number in use, because the latest backup does not
+    /// show where to continue. Either the sequence was still blocked by an earlier restore when the backup was taken,
+    /// or it has been removed or created since the restore.
     /// </summary>
     Inherited = 2,
 }
 
 /// <summary>
-/// The fence of one period, of one sequence, or of all sequence names that have no fence of their own.
+/// A block (fence) that keeps a restored cluster from issuing numbers that may already be in use. It applies to one
+/// period, to one sequence, or to all sequence names that have no fence of their own.
 /// </summary>
 /// <param name="SequenceName">The sequence, or an empty string for all other names.</param>
 /// <param name="PeriodStartDate">
@@ -28,7 +32,8 @@ public enum RestoreFenceState : byte
 /// </param>
 /// <param name="State">Whether numbers may be issued.</param>
 /// <param name="BackupTimeMs">
-/// The cluster time of the backup after which numbers are unknown, in Unix milliseconds. 0 once released.
+/// The cluster time of the backup, in Unix milliseconds. Numbers that were issued after this time are unknown. The
+/// value is 0 once the block has been removed.
 /// </param>
 public readonly record struct RestoreFence(
     string SequenceName,

@@ -7,10 +7,12 @@ namespace Ordo.StateMachine;
 
 /// <summary>Decides which sequences and periods of a restored cluster may issue numbers.</summary>
 /// <remarks>
-/// <para>A backup knows neither the numbers that were issued after it, nor the sequences and periods that began after
-/// it. Fences therefore have three levels, and the most specific entry decides: a period, a sequence name, and the
-/// default for all other names. A restore creates an entry for everything that the backup knows. Whatever the backup
-/// does not know falls under the next level.</para>
+/// <para>
+/// A backup lacks the numbers, sequences and periods that were created after it, so a restore blocks all issuing of
+/// numbers. A block is called a fence, and removing it is called a release. Fences have three levels: a period, a
+/// sequence name, and the default for all other names. The most specific entry applies. A restore creates an entry for
+/// every sequence and period in the backup.
+/// </para>
 /// <para>A released entry is stored only as an exception to an active fence on the next level. The table is thus empty
 /// in a cluster that was never restored, and becomes empty again when everything is released.</para>
 /// </remarks>
@@ -32,7 +34,8 @@ internal sealed class RestoreFenceTable(IncrementalStateHash contentHash)
         _fencesBySequenceName.Values.Concat(_periodFences.Values.SelectMany(periods => periods.Values));
 
     /// <summary>
-    /// Returns the entry that decides for a sequence or a period. Without one, the result is released.
+    /// Returns the most specific entry that applies to a sequence or a period. If no entry applies, the result allows
+    /// issuing numbers.
     /// </summary>
     public RestoreFence FindEffectiveFence(string name, DateOnly? period = null)
     {
@@ -53,20 +56,23 @@ internal sealed class RestoreFenceTable(IncrementalStateHash contentHash)
     /// <summary>Whether a name has an entry of its own.</summary>
     public bool ContainsSequenceName(string name) => _fencesBySequenceName.ContainsKey(name);
 
-    /// <summary>Whether a sequence or any of its periods has an inherited fence.</summary>
+    /// <summary>
+    /// Returns whether a sequence or any of its periods is blocked until an operator states its last used number.
+    /// </summary>
     public bool HasInheritedFence(string name) =>
         GetPeriodFences(name).Append(FindEffectiveFence(name)).Any(fence => fence.State == RestoreFenceState.Inherited);
 
-    /// <summary>Fences a name until its last number is stated.</summary>
+    /// <summary>Blocks a sequence name from issuing numbers until an operator states its last used number.</summary>
     public void FenceUntilLastNumberIsKnown(string name, long backupTimeMs) =>
         AddOrReplaceFence(new RestoreFence(name, PeriodStartDate: null, RestoreFenceState.Inherited, backupTimeMs));
 
-    /// <summary>Fences everything, as a restore does.</summary>
+    /// <summary>Blocks all sequences and periods from issuing numbers, as is required after a restore.</summary>
     /// <param name="knownScopes">The sequence names and periods that the backup knows.</param>
     /// <param name="backupTimeMs">The cluster time of the backup.</param>
     public void FenceAll(IEnumerable<(string Name, DateOnly? Period)> knownScopes, long backupTimeMs)
     {
-        // The list is complete before the first change, because each entry depends on the levels above it.
+        // Compute all new entries before storing any of them. The entry of a period or sequence depends on the previous
+        // state of the more general entries.
         var fences = knownScopes
             .Concat(AllFences.Select(fence => (Name: fence.SequenceName, Period: fence.PeriodStartDate)))
             .Append((Name: DefaultFenceName, Period: null))
@@ -79,40 +85,44 @@ internal sealed class RestoreFenceTable(IncrementalStateHash contentHash)
         fences.ForEach(AddOrReplaceFence);
     }
 
-    /// <summary>Releases one period. The other periods of its register stay as they are.</summary>
+    /// <summary>Lets one period issue numbers again. The other periods of its register are not affected.</summary>
     public void ReleasePeriod(string name, DateOnly period)
     {
         if (FindEffectiveFence(name) is { IsActive: true } nameFence)
         {
-            // The register is now known to have been in use, so allowing new names must no longer release it.
+            // The register is now known to have been in use. Give it a blocking entry of its own, so that its other
+            // periods stay blocked when an operator allows new sequence names.
             AddOrReplaceFence(nameFence with { SequenceName = name });
         }
 
         ReleaseFence(name, period);
     }
 
-    /// <summary>Releases a sequence and all of its periods.</summary>
+    /// <summary>Lets a sequence and all of its periods issue numbers again.</summary>
     public void ReleaseSequence(string name)
     {
         GetPeriodFences(name).ForEach(Remove);
         ReleaseFence(name, period: null);
     }
 
-    /// <summary>Releases the periods of a register that have no entry.</summary>
+    /// <summary>Lets a register issue numbers in new periods, which are those without an entry in this table.</summary>
     public void AllowNewPeriods(string name)
     {
         ReleaseFence(name, period: null);
         RemoveRedundantReleasedFences(GetPeriodFences(name));
     }
 
-    /// <summary>Releases the names that have no entry.</summary>
+    /// <summary>Lets new sequences issue numbers. A sequence is new if its name has no entry in this table.</summary>
     public void AllowNewSequenceNames()
     {
         ReleaseFence(DefaultFenceName, period: null);
         RemoveRedundantReleasedFences([.. AllFences]);
     }
 
-    /// <summary>Releases everything that the latest restore fenced. Inherited fences stay.</summary>
+    /// <summary>
+    /// Unblocks everything that the latest restore blocked. Entries in the state
+    /// <see cref="RestoreFenceState.Inherited"/> stay blocked, because they require the last used number.
+    /// </summary>
     public void ReleaseFencesOfLatestRestore()
     {
         foreach (var fence in AllFences.Where(fence => fence.State == RestoreFenceState.Fenced).ToList())
@@ -123,7 +133,10 @@ internal sealed class RestoreFenceTable(IncrementalStateHash contentHash)
         RemoveRedundantReleasedFences([.. AllFences]);
     }
 
-    /// <summary>Keeps a name fenced when its sequence is removed while any part of it is fenced.</summary>
+    /// <summary>
+    /// Keeps the name of a removed sequence blocked if the sequence or any of its periods was blocked. Otherwise,
+    /// recreating the sequence could issue duplicate numbers.
+    /// </summary>
     /// <remarks>The entries of its periods are dropped, because the name may return with another period rule.</remarks>
     public void OnSequenceRemoved(string name)
     {
@@ -174,7 +187,10 @@ internal sealed class RestoreFenceTable(IncrementalStateHash contentHash)
         RemoveRedundantReleasedFences([released]);
     }
 
-    /// <summary>Removes released entries whose next level is released, too. No decision changes.</summary>
+    /// <summary>
+    /// Removes entries that allow issuing numbers where the more general entry allows it too. Such entries have no
+    /// effect.
+    /// </summary>
     private void RemoveRedundantReleasedFences(List<RestoreFence> candidates)
     {
         foreach (var fence in candidates)

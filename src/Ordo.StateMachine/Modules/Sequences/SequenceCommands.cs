@@ -53,8 +53,13 @@ public sealed record NextIdsCommand(
 }
 
 /// <summary>Creates a sequence, or confirms that it exists. The payload is <see cref="SequenceSettings"/>.</summary>
-/// <remarks>A writer may declare a sequence that exists. Creating one requires the admin permission.</remarks>
-/// <param name="IdempotencyKeyRetentionMs">Null accepts any existing retention, and means 7 days otherwise.</param>
+/// <remarks>
+/// The write permission is enough to confirm an existing sequence. Creating a sequence requires the admin permission.
+/// </remarks>
+/// <param name="IdempotencyKeyRetentionMs">
+/// How long idempotency keys are kept. If null, a new sequence keeps keys for 7 days, and an existing sequence may have
+/// any retention.
+/// </param>
 public sealed record CreateSequenceCommand(
     string Name,
     long StartId = 1,
@@ -138,14 +143,16 @@ public sealed record RemoveSequenceCommand(string Name) : Command
     internal override CommandDefinition GetDefinition() => Definition;
 }
 
-/// <summary>The fields of a <see cref="NextIdsCommand"/>, read in place.</summary>
+/// <summary>
+/// The fields of a <see cref="NextIdsCommand"/>, read directly from the encoded bytes without allocating.
+/// </summary>
 internal readonly ref struct NextIdsFields
 {
     public int IdCount { get; private init; }
 
     public bool CreateIfMissing { get; private init; }
 
-    /// <summary>Empty if the request has no key.</summary>
+    /// <summary>The idempotency key of the request, or empty if the request has none.</summary>
     public ReadOnlySpan<byte> IdempotencyKey { get; private init; }
 
     public static NextIdsFields Read(scoped ref ByteReader reader) =>

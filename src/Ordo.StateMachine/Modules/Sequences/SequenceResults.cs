@@ -39,7 +39,10 @@ public sealed record IssuedIds(
 /// <summary>The settings of a sequence after a command has created, declared or changed it.</summary>
 /// <param name="LastId">The last ID that was issued. Before the first one, it is the start minus the step.</param>
 /// <param name="NextIdBeforeRemoval">The next ID of the removed sequence that this one replaces, or 0.</param>
-/// <param name="Template">A sample of the format, if a plain sequence was declared but a register exists.</param>
+/// <param name="Template">
+/// A sample of the existing number format. It is set if the command requested a sequence without a format, but the
+/// existing sequence has a format.
+/// </param>
 public sealed record SequenceSettings(
     long StartId,
     long Step,
@@ -90,7 +93,10 @@ public sealed record RemovedSequence(long NextId) : ResultPayload
     private static RemovedSequence Read(ref ByteReader reader) => new(reader.ReadVarInt64());
 }
 
-/// <summary>The payload of <see cref="CommandStatus.FencedAfterRestore"/> for a name without a register.</summary>
+/// <summary>
+/// The details of a rejection because a sequence without a register is still blocked after a restore
+/// (<see cref="CommandStatus.FencedAfterRestore"/>).
+/// </summary>
 /// <param name="BackupTimeMs">The cluster time of the backup, in Unix milliseconds.</param>
 /// <param name="NextId">The next ID according to the backup, or 0 if the sequence does not exist.</param>
 public sealed record FencedSequence(long BackupTimeMs, long NextId) : ResultPayload

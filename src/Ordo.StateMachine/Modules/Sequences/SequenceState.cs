@@ -17,8 +17,9 @@ public readonly record struct SequenceState(
     internal ulong OwnerUserId { get; init; }
 
     /// <summary>
-    /// If a release of a fenced name created this sequence with assumed settings, the time of the backup, in Unix
-    /// milliseconds. Otherwise 0. Removing such a sequence fences its name again.
+    /// The time of the backup in Unix milliseconds, or 0 for a normally created sequence. It is set if the sequence was
+    /// missing from a restored backup, and was created with default settings when an operator stated its last ID.
+    /// Removing such a sequence discards that ID, so the name is then blocked from issuing IDs again.
     /// </summary>
     internal long RefenceOnRemovalBackupTimeMs { get; init; }
 

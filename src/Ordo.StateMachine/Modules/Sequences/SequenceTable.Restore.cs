@@ -5,7 +5,8 @@ using System.Linq;
 
 namespace Ordo.StateMachine;
 
-// What a restore and the release commands after it do to sequences.
+// A restore blocks (fences) all sequences, because they may have issued numbers after the backup. This file sets those
+// blocks, and executes the release commands with which an operator removes them.
 internal sealed partial class SequenceTable
 {
     /// <summary>The rejection of a release for which <see cref="IsRestoreFenceTableFullFor"/> is true.</summary>
@@ -21,7 +22,9 @@ internal sealed partial class SequenceTable
                 .Order(Comparer<RestoreFence>.Create(RestoreFence.Compare)),
         ];
 
-    /// <summary>Fences every sequence and period, including those that this state does not know.</summary>
+    /// <summary>
+    /// Blocks every sequence and period from issuing numbers, including those that are missing from the backup.
+    /// </summary>
     public override void OnRestore(CommandContext context)
     {
         var knownScopes = new List<(string Name, DateOnly? Period)>();
@@ -42,7 +45,9 @@ internal sealed partial class SequenceTable
         RestoreFences.FenceAll(knownScopes, backupTimeMs: context.ClusterTimeMs);
     }
 
-    /// <summary>Executes a release. A rejected release changes nothing.</summary>
+    /// <summary>
+    /// Executes a command that unblocks sequences after a restore. A rejected command changes nothing.
+    /// </summary>
     private CommandResult ReleaseRestoreFence(ReleaseFenceCommand release, CommandContext context)
     {
         if (release.LastUsedNumbers.Count > 0)
@@ -80,10 +85,14 @@ internal sealed partial class SequenceTable
         };
     }
 
-    /// <summary>Whether releasing a name would add an entry to a fence table that has reached its limit.</summary>
+    /// <summary>
+    /// Returns whether unblocking a sequence name after a restore needs a new entry in <see cref="RestoreFences"/>,
+    /// although that table is full.
+    /// </summary>
     /// <remarks>
-    /// While unknown names are fenced, every released name needs an entry, which outlives its sequence. The limit leaves
-    /// space for a full backup and as many names again. Allowing new names removes the released entries.
+    /// While names that are missing from the backup are blocked, each unblocked name needs an entry as an exception.
+    /// The entry remains even if its sequence is removed. The limit is twice the number of names that a backup can
+    /// hold. The exceptions are removed when an operator allows all new names.
     /// </remarks>
     internal bool IsRestoreFenceTableFullFor(string name) =>
         RestoreFences.FindEffectiveFence(name).IsActive
@@ -115,7 +124,8 @@ internal sealed partial class SequenceTable
             return CommandResult.Ok();
         }
 
-        // Skipping IDs helps only where the backup says from which ID to skip.
+        // Skip IDs only in plain sequences that the backup contains, because skipping needs a known last ID to start
+        // from.
         var sequences = _byName
             .Values.Where(sequence =>
                 sequence.NumberRegister is null
@@ -139,7 +149,8 @@ internal sealed partial class SequenceTable
             return CommandResult.FromStatus(CommandStatus.RegisterNotFound);
         }
 
-        // A repeated release must not skip IDs again. A last ID still counts, because the first may have been too low.
+        // If the sequence is already unblocked, a repeated command must not skip IDs again. A command that states a
+        // last used ID is still applied, because the operator may be correcting a value that was too low.
         if (release.LastUsedId == 0 && !RestoreFences.FindEffectiveFence(sequence.Row.Name).IsActive)
         {
             return CommandResult.Ok();
@@ -168,7 +179,7 @@ internal sealed partial class SequenceTable
     {
         if (release.LastUsedId > 0)
         {
-            // A formatted number may consist of digits only.
+            // Treat the numeric ID as a formatted number, because a register's format may produce only digits.
             return Registers.AdvancePeriodsAndReleaseFences(
                 register,
                 [release.LastUsedId.ToString(CultureInfo.InvariantCulture)],
@@ -194,7 +205,9 @@ internal sealed partial class SequenceTable
         return CommandResult.Ok();
     }
 
-    /// <summary>Releases a name that has no sequence: the backup does not know it, or knows it as removed.</summary>
+    /// <summary>
+    /// Unblocks a name that has no sequence after a restore. The backup either lacks the name or lists it as removed.
+    /// </summary>
     private CommandResult ReleaseRestoreFenceOfMissingSequence(ReleaseFenceCommand release, CommandContext context)
     {
         var name = release.SequenceName;
@@ -208,8 +221,9 @@ internal sealed partial class SequenceTable
             return CommandResult.FromStatus(CommandStatus.SequenceExhausted);
         }
 
-        // A removal in the backup stays in force, unless the last ID proves that the sequence was created again.
-        // Without a sequence there is nowhere to record the ID, so the name must stay fenced.
+        // The backup may list the sequence as removed. It then stays removed, unless the stated last ID is high enough
+        // to prove that the sequence was recreated. A removed sequence cannot store the stated ID, so its name must
+        // stay blocked.
         if (
             release.LastUsedId > 0
             && _tombstones.TryFind(name, out var tombstone)

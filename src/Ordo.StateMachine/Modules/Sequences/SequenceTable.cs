@@ -23,7 +23,10 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
 
     public int Count => _byName.Count;
 
-    /// <summary>Releases the fences of registers. The register module sets this when it is created.</summary>
+    /// <summary>
+    /// The register module, which executes the commands that unblock registers after a restore. That module sets this
+    /// property when it is created.
+    /// </summary>
     internal RegisterTable Registers { get; set; } = null!;
 
     public override void Register(ModuleRegistry registry)
@@ -42,7 +45,10 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         registry.AddView<ISequencesView>(this);
     }
 
-    /// <summary>Issues the next IDs, or replays the result of the key. A rejected command changes nothing.</summary>
+    /// <summary>
+    /// Issues the next IDs, or returns the stored result if the idempotency key was used before. A rejected command
+    /// changes nothing.
+    /// </summary>
     private CommandResult AllocateIds(in EncodedCommand command, CommandContext context)
     {
         var reader = new ByteReader(command.Fields);
@@ -107,7 +113,8 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
     }
 
     /// <summary>
-    /// Returns whether a sequence may issue IDs, or may be created for that. It may be missing, removed or fenced.
+    /// Returns whether the request may get IDs from the sequence, creating the sequence if necessary. A request can be
+    /// rejected because the sequence is missing, was removed, or is blocked after a restore.
     /// </summary>
     internal bool CanIssueIds(
         ReadOnlySpan<byte> name,
@@ -124,7 +131,8 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
             && _tombstones.TryFind(Encoding.ASCII.GetString(name), out var tombstone)
         )
         {
-            // This precedes the fence, because a removed sequence must be created before its last ID can be stated.
+            // Report the removal even if the name is also blocked after a restore. The operator must recreate the
+            // sequence before unblocking it with its last used ID.
             rejection = CommandResult.FromStatus(CommandStatus.SequenceRemoved, new RemovedSequence(tombstone.NextId));
         }
         else if (
@@ -175,7 +183,8 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
             return rejection;
         }
 
-        // This sequence does not continue where the backup ended, so skipping IDs must not release its name.
+        // If a restore has blocked this name, require the last used ID to unblock it. The new sequence does not
+        // continue where the backup ended, so merely skipping some IDs could produce duplicates.
         if (
             RestoreFences.ContainsSequenceName(name)
             && RestoreFences.FindEffectiveFence(name) is { State: RestoreFenceState.Fenced } fence
@@ -254,7 +263,8 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         RestoreFences.OnSequenceRemoved(sequence.Row.Name);
         if (sequence.Row.RefenceOnRemovalBackupTimeMs > 0)
         {
-            // The operator is probably correcting the settings, and the removal discards the last ID that was stated.
+            // This sequence was created with default settings when an operator stated its last ID after a restore.
+            // Removing it discards that ID. Block the name again, so that a recreated sequence cannot issue duplicates.
             RestoreFences.FenceUntilLastNumberIsKnown(sequence.Row.Name, sequence.Row.RefenceOnRemovalBackupTimeMs);
         }
 
@@ -334,7 +344,10 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         parts.Add(RestoreFences.CaptureSnapshot());
     }
 
-    /// <summary>The kinds ascend, except that each sequence is followed by its own keys.</summary>
+    /// <summary>
+    /// Checks the order of snapshot records. Record kinds must ascend, except that the next sequence may follow the
+    /// idempotency keys of the previous sequence.
+    /// </summary>
     public override bool CanRecordFollow(byte previousKind, byte kind) =>
         kind >= previousKind
         || ((SequenceRecordKind)previousKind, (SequenceRecordKind)kind)
@@ -485,7 +498,8 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
     }
 
     /// <summary>
-    /// Adds a sequence that fits the quota. If removed names use that capacity, one of them is forgotten.
+    /// Adds a sequence that fits the quota. The remembered names of removed sequences count toward the same table
+    /// limit, so one such name is evicted if the table is full.
     /// </summary>
     private Sequence Add(in SequenceState row)
     {
@@ -527,7 +541,9 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
 /// <summary>One sequence in memory, with its idempotency keys and its register.</summary>
 internal sealed class Sequence(SequenceState row)
 {
-    /// <summary>The row. It is changed in place, together with the content hash.</summary>
+    /// <summary>
+    /// The sequence's snapshot record. Code that changes it must also update the state's content hash.
+    /// </summary>
     public SequenceState Row = row;
 
     public IdempotencyKeyTable? IdempotencyKeys { get; private set; }

@@ -6,7 +6,10 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>The removed names, in the order of their removal. <see cref="SequenceTable"/> keeps their hashes.</summary>
+/// <summary>
+/// Remembers the names of removed sequences, so that a request for IDs does not silently recreate them.
+/// <see cref="SequenceTable"/> adds these records to the state's content hash.
+/// </summary>
 internal sealed class SequenceTombstones
 {
     private readonly Dictionary<string, LinkedListNode<TombstoneRow>> _byName = [];
@@ -76,7 +79,9 @@ internal sealed class SequenceTombstones
     public TombstonesSnapshotPart CaptureSnapshot() => new([.. _byOwner.Values.SelectMany(rows => rows)]);
 }
 
-/// <summary>The removed names at one position. They are written in the order of their removal.</summary>
+/// <summary>
+/// The names of removed sequences that were captured for a snapshot. They are written in the order of their removal.
+/// </summary>
 internal sealed class TombstonesSnapshotPart(TombstoneRow[] rows) : ISnapshotPart
 {
     public void WriteTo(StateSnapshotWriter writer)

@@ -2,7 +2,10 @@ using System;
 
 namespace Ordo.StateMachine;
 
-/// <summary>The sequences and their keys at one position. Rows are copied, and keys are shared.</summary>
+/// <summary>
+/// The sequences that were captured for a snapshot. The sequence records are copies. The idempotency keys are
+/// immutable, so they are shared with the live state.
+/// </summary>
 internal sealed class SequencesSnapshotPart(SequencesSnapshotPart.SequenceSnapshotEntry[] rows) : ISnapshotPart
 {
     /// <summary>Writes the sequences in name order. Each one is followed by its keys in expiry order.</summary>

@@ -16,8 +16,9 @@ public interface ITopicsView
     IReadOnlyList<TopicDescription> List(string after, int limit);
 
     /// <summary>
-    /// Ties an offset without a topic ID to the topic that has the name now. A read does this before it waits, so that
-    /// it notices if the topic is replaced in the meantime.
+    /// If the cursor has no topic ID, fills in the ID of the topic that currently has this name. A read calls this
+    /// method before it waits for messages, so that it can detect if the topic is removed and recreated in the
+    /// meantime.
     /// </summary>
     TopicCursor BindCursorToTopicId(string name, TopicCursor cursor);
 

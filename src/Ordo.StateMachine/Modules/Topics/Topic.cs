@@ -10,7 +10,7 @@ namespace Ordo.StateMachine;
 /// <summary>One topic in memory. Only <see cref="TopicTable"/> changes it.</summary>
 internal sealed class Topic(TopicRow row)
 {
-    /// <summary>The row. It is changed in place, together with the content hash.</summary>
+    /// <summary>The topic's snapshot record. Code that changes it must also update the state's content hash.</summary>
     public TopicRow Row = row;
 
     public RecordLog Messages { get; } = new();
@@ -19,7 +19,8 @@ internal sealed class Topic(TopicRow row)
     public SortedDictionary<string, ConsumerState> Consumers { get; } = new(StringComparer.Ordinal);
 
     /// <summary>
-    /// The bytes of its messages and checkpoints, by owner. Removing the topic refunds them without reading each one.
+    /// The size of the topic's messages and checkpoints for each user who owns some of them. When the topic is removed,
+    /// these totals are subtracted from the users' quota usage without reading every message.
     /// </summary>
     public Dictionary<ulong, long> SizeBytesByOwnerUserId { get; } = [];
 
@@ -29,7 +30,9 @@ internal sealed class Topic(TopicRow row)
     /// <summary>Up to two of the most recent checkpoints, the older one first.</summary>
     public List<Checkpoint> Checkpoints { get; } = [];
 
-    /// <summary>The checkpoint that is being uploaded and has not been sealed yet, or null.</summary>
+    /// <summary>
+    /// The checkpoint whose upload has not been completed by a <see cref="SealCheckpointCommand"/> yet, or null.
+    /// </summary>
     public Checkpoint? UploadingCheckpoint { get; set; }
 
     public IdempotencyKeyTable? IdempotencyKeys { get; private set; }
@@ -67,7 +70,10 @@ internal sealed class Topic(TopicRow row)
     public IdempotencyKeyTable GetOrCreateIdempotencyKeys() =>
         IdempotencyKeys ??= new IdempotencyKeyTable(GetIdempotencyScopeName(Row.Name));
 
-    /// <summary>Adds a slash, which no name can contain, so that the scope differs from that of a sequence.</summary>
+    /// <summary>
+    /// Returns the name under which a topic's idempotency keys are stored. The leading slash, which no resource name
+    /// can contain, separates them from the keys of a sequence with the same name.
+    /// </summary>
     private static string GetIdempotencyScopeName(string name) => "/" + name;
 }
 
@@ -77,8 +83,8 @@ internal sealed class Topic(TopicRow row)
 internal readonly record struct ConsumerState(long NextOffset, ulong OwnerUserId);
 
 /// <summary>
-/// An application's state after all messages up to <see cref="LastCoveredOffset"/>. That offset is 0 until the
-/// checkpoint is sealed.
+/// An application's state after all messages up to <see cref="LastCoveredOffset"/>. That offset is 0 until the upload
+/// of the checkpoint is complete.
 /// </summary>
 internal sealed record Checkpoint(ulong UploadId, long LastCoveredOffset)
 {

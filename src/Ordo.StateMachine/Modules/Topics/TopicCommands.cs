@@ -108,8 +108,9 @@ public sealed record PublishCommand(
 
 /// <summary>Creates a topic or confirms that it exists. With <paramref name="IsUpdate"/>, changes its retention.</summary>
 /// <remarks>
-/// A writer may declare a topic that exists, and may create one that requires a checkpoint. Everything else requires
-/// the admin permission. The payload of a success is <see cref="ConfiguredTopic"/>.
+/// The write permission is enough to confirm an existing topic, or to create a topic with
+/// <see cref="TopicRetention.RequireCheckpoint"/>. Creating any other topic or changing the retention requires the
+/// admin permission. The payload of a success is <see cref="ConfiguredTopic"/>.
 /// </remarks>
 public sealed record SetTopicCommand(string TopicName, TopicRetention Retention, bool IsUpdate = false)
     : TopicCommand(TopicName)
@@ -232,7 +233,10 @@ public sealed record TrimTopicCommand(string TopicName, long BeforeOffset, ulong
 }
 
 /// <summary>Stores the offset that a consumer reads next. The offset 0 removes the consumer.</summary>
-/// <param name="AllowRewind">Whether the offset may decrease. A late acknowledgment must not move it back.</param>
+/// <param name="AllowRewind">
+/// Whether the stored offset may decrease. Acknowledgments pass false, so that a late acknowledgment cannot move the
+/// consumer back.
+/// </param>
 /// <param name="TopicId">The ID of the topic that the offset belongs to, or 0 for whichever topic has the name.</param>
 public sealed record SetConsumerOffsetCommand(
     string TopicName,
@@ -358,7 +362,9 @@ public sealed record SealCheckpointCommand(
     }
 }
 
-/// <summary>The fields of a <see cref="PublishCommand"/>, read in place.</summary>
+/// <summary>
+/// The fields of a <see cref="PublishCommand"/>, read directly from the encoded bytes without allocating.
+/// </summary>
 internal readonly ref struct PublishFields
 {
     /// <summary>The offset that the first message must get, or 0 for any.</summary>
@@ -369,7 +375,7 @@ internal readonly ref struct PublishFields
 
     public bool CreateIfMissing { get; private init; }
 
-    /// <summary>Empty if the request has no key.</summary>
+    /// <summary>The idempotency key of the request, or empty if the request has none.</summary>
     public ReadOnlySpan<byte> IdempotencyKey { get; private init; }
 
     public int MessageCount { get; private init; }

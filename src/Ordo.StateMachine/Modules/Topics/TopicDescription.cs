@@ -27,7 +27,10 @@ public sealed record TopicDescription(
 /// <param name="NextOffset">The offset to read next, or 0 for the oldest retained message.</param>
 public readonly record struct TopicCursor(ulong TopicId, long NextOffset)
 {
-    /// <summary>Whether this is the start of whichever topic has the name, even of one that is created later.</summary>
+    /// <summary>
+    /// Whether the cursor points at the first message and has no topic ID. Such a cursor is valid for any topic with
+    /// the requested name, including a topic that is created later.
+    /// </summary>
     public bool IsAtStartWithoutTopicId => TopicId == 0 && NextOffset <= 1;
 }
 
@@ -58,7 +61,10 @@ public enum CursorError
     /// <summary>The cursor has another topic ID, because the topic was recreated or restored.</summary>
     TopicIdMismatch,
 
-    /// <summary>The cursor is beyond the end of the topic. Waiting there would skip the messages before it.</summary>
+    /// <summary>
+    /// The cursor is beyond the end of the topic. The read fails instead of waiting, because it would miss the messages
+    /// that are published between the current end and the cursor.
+    /// </summary>
     BeyondEnd,
 
     /// <summary>
@@ -79,5 +85,7 @@ public enum TopicPageKind
     OffsetOutOfRange,
 }
 
-/// <summary>A sealed checkpoint. Its data is the concatenation of the parts.</summary>
+/// <summary>
+/// A completely uploaded checkpoint of an application's state. Its data is the concatenation of the parts.
+/// </summary>
 public sealed record TopicCheckpoint(ulong TopicId, long LastCoveredOffset, IReadOnlyList<ReadOnlyMemory<byte>> Parts);

@@ -3,7 +3,10 @@ namespace Ordo.StateMachine;
 /// <summary>Estimates how much memory the records of topics use. See <see cref="MemoryFootprint"/>.</summary>
 internal static class TopicFootprint
 {
-    /// <summary>The object that holds a part of a checkpoint. Its bytes count as <see cref="ForMessages"/>.</summary>
+    /// <summary>
+    /// The memory overhead of one part of a checkpoint. The part's data is counted separately, by
+    /// <see cref="ForMessages"/>.
+    /// </summary>
     public static QuotaUsage PerCheckpointPart => new(0, 48);
 
     public static QuotaUsage ForTopic(int nameLength) => new(1, 2400 + (4 * nameLength));

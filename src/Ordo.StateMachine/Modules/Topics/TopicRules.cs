@@ -39,7 +39,10 @@ public static class TopicRules
 }
 
 /// <summary>The limits beyond which the oldest messages of a topic are trimmed. 0 means no limit.</summary>
-/// <remarks>If the topic has checkpoints, only messages that the oldest one covers are trimmed.</remarks>
+/// <remarks>
+/// If the topic has checkpoints (saved application states), messages after the oldest checkpoint are never trimmed,
+/// because replicas need them to catch up.
+/// </remarks>
 /// <param name="RequireCheckpoint">Whether all messages are kept until the topic has a checkpoint.</param>
 public readonly record struct TopicRetention(
     long MaxMessages = 0,

@@ -138,7 +138,10 @@ internal sealed partial class TopicTable
         }
     }
 
-    /// <summary>The kinds ascend within each topic, except that a seal is followed by the next checkpoint.</summary>
+    /// <summary>
+    /// Checks the order of snapshot records. Record kinds must ascend within each topic, except that the parts of
+    /// another checkpoint may follow the record that completes a checkpoint.
+    /// </summary>
     public override bool CanRecordFollow(byte previousKind, byte kind) =>
         kind >= previousKind
         || ((TopicRecordKind)previousKind, (TopicRecordKind)kind)

@@ -22,7 +22,10 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     /// <summary>The topics whose oldest message will expire, ordered by that time.</summary>
     private readonly SortedSet<ExpiryQueueEntry> _messageExpiryQueue = [];
 
-    /// <summary>The topics whose oldest message is covered by a checkpoint, and may be trimmed to free quota.</summary>
+    /// <summary>
+    /// The topics whose oldest message may be trimmed to free quota, because a checkpoint already includes the effect
+    /// of that message.
+    /// </summary>
     private readonly SortedSet<string> _trimmableTopicNames = new(StringComparer.Ordinal);
     private readonly ByteWriter _scratch = new();
     private readonly IncrementalStateHash _contentHash = services.ContentHash;
@@ -69,7 +72,8 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     /// <summary>Gives each topic a new ID, so that cursors from before the restore are rejected.</summary>
     public override void OnRestore(CommandContext context)
     {
-        // The restore skips the positions below the new one, so no command will derive an ID from them.
+        // Topic IDs are derived from log positions. Use the positions just below the restored cluster's first position.
+        // The restore skips them, so no command can derive an ID from the same position.
         var position = context.LogPosition - (ulong)Count;
         foreach (var topic in _topics.EnumerateAfter(""))
         {
@@ -96,7 +100,9 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         return _topics.TryGet(name, out topic) && (topicId == 0 || topicId == topic.Row.Id);
     }
 
-    /// <summary>Appends messages, or replays the result of the key.</summary>
+    /// <summary>
+    /// Appends messages to a topic, or returns the stored result if the idempotency key was used before.
+    /// </summary>
     private CommandResult Publish(in EncodedCommand command, CommandContext context)
     {
         var reader = new ByteReader(command.Fields);
@@ -119,8 +125,8 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             return CommandResult.FromStatus(CommandStatus.TopicNotFound);
         }
 
-        // This check follows the replay, because a retry must not fail on the offset that its own messages have taken.
-        // It precedes the quota check, which can trim messages.
+        // Check the expected offset after the idempotency key lookup, because a retry must not fail just because its
+        // first attempt advanced the offset. Check it before the quota, because the quota check can trim messages.
         var first = topic?.Messages.NextOffset ?? 1;
         if (request.ExpectedOffset != 0 && request.ExpectedOffset != first)
         {
@@ -225,8 +231,9 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
 
     private CommandResult Create(string name, TopicRetention retention, CommandContext context)
     {
-        // The write permission is enough for the topic of a replica. That topic trims only what a checkpoint covers,
-        // and a writer can already create topics by publishing, and save checkpoints.
+        // Creating a topic normally requires the admin permission, because retention deletes messages. The write
+        // permission is enough for a topic that trims only messages that a checkpoint includes, as replicas use. This
+        // grants nothing new, because a writer can already create topics by publishing and can save checkpoints.
         if (!retention.RequireCheckpoint && !context.HasAdminPermissionOn(name))
         {
             return CommandResult.Forbidden;
@@ -440,7 +447,8 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
                 .Sum(part => part.Length);
         }
 
-        // Trimming covered messages comes first. Only what still does not fit may exceed the quota.
+        // First try to free space by trimming messages that an existing checkpoint includes. Only if the part still
+        // does not fit may it use the extra quota that checkpoints are allowed.
         if (
             TrimToFitQuota(topic, bytes, context) is not null
             && _quotas.CheckQuota(
@@ -546,8 +554,8 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     }
 
     /// <summary>
-    /// Counts the oldest messages that retention would trim if more were added. The limits on count and size keep the
-    /// newest message.
+    /// Counts the oldest messages that the retention limits would trim once the new messages are added. The limits on
+    /// count and size never trim the newest message.
     /// </summary>
     private static (int Messages, long TotalSizeBytes) CountMessagesExceedingRetention(
         Topic topic,
@@ -588,7 +596,10 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         return (count, bytes);
     }
 
-    /// <summary>Checks that new messages fit the quota. What retention would trim for them counts as free.</summary>
+    /// <summary>
+    /// Checks that new messages fit the quota. Old messages that retention would trim after this publish count as free
+    /// space.
+    /// </summary>
     /// <returns>The result that rejects the command, or null if the messages fit.</returns>
     private CommandResult? TrimAndCheckQuotaForPublish(Topic? topic, in PublishFields request, CommandContext context)
     {
@@ -606,12 +617,14 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         );
         if (topic.Checkpoints.Count > 0)
         {
-            // A checkpoint covers these messages, so they may be trimmed even if the command is rejected.
+            // A checkpoint already includes the effect of these messages, so trimming them is safe even if the command
+            // is then rejected.
             TrimMessages(topic, excess);
             return TrimToFitQuota(topic, bytes, context);
         }
 
-        // Trimming another user's messages frees the cluster's quota, but not this user's share.
+        // For the user's own limit, subtract only the trimmed messages that this user owns. Trimming the messages of
+        // other users frees only the cluster's quota.
         var ownBytes = bytes - CountOwnedBytesInOldestMessages(context.OwnerUserId, topic, excess);
         if (
             _quotas.CheckUserQuota(QuotaResource.Messages, context.User, TopicFootprint.ForMessages(ownBytes)) is
@@ -637,9 +650,13 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         return bytes;
     }
 
-    /// <summary>Trims messages that a checkpoint covers until more bytes fit the quota.</summary>
+    /// <summary>
+    /// Frees quota for <paramref name="bytes"/> more bytes by trimming old messages whose effect a checkpoint already
+    /// includes.
+    /// </summary>
     /// <remarks>
-    /// This topic is trimmed first. For a user's share, only that user's own messages in this topic are trimmed.
+    /// If the cluster's quota is exceeded, the given topic is trimmed before other topics. If the user's own limit is
+    /// exceeded, only that user's messages in the given topic are trimmed.
     /// </remarks>
     /// <returns>The result that rejects the command, or null if the bytes fit.</returns>
     private CommandResult? TrimToFitQuota(Topic? topic, long bytes, CommandContext context)

@@ -5,7 +5,8 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// The topics at one position, in name order. Rows are copied, and messages, keys and checkpoints are shared.
+/// The topics that were captured for a snapshot, in name order. The topic records are copies. The data of messages,
+/// idempotency keys and checkpoints is immutable, so it is shared with the live state.
 /// </summary>
 internal sealed class TopicsSnapshotPart(List<TopicsSnapshotPart.TopicSnapshotEntry> rows) : ISnapshotPart
 {
@@ -76,7 +77,10 @@ internal sealed class TopicsSnapshotPart(List<TopicsSnapshotPart.TopicSnapshotEn
         }
     }
 
-    /// <summary>The captured records of one topic. An unsealed checkpoint comes after the sealed ones.</summary>
+    /// <summary>
+    /// The captured records of one topic. A checkpoint that is still being uploaded comes after the complete
+    /// checkpoints.
+    /// </summary>
     internal sealed record TopicSnapshotEntry(
         TopicRow Topic,
         ulong HashSeed,

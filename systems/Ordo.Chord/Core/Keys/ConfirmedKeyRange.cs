@@ -40,7 +40,10 @@ internal sealed class ConfirmedKeyRange(NodeContext context)
         return start;
     }
 
-    /// <summary>Follows a change of the range. The confirmed part shrinks with the range, but does not grow.</summary>
+    /// <summary>
+    /// Records a new start of the range that the node owns. If the range shrinks, the confirmed part (the part known to
+    /// have no other owner) is cut to fit. If the range grows, the added IDs stay unconfirmed for now.
+    /// </summary>
     public void OnOwnedRangeStartChanged(RingId rangeStart)
     {
         if (IsShorterRange(_fullOwnedRangeStart, rangeStart))
@@ -73,7 +76,10 @@ internal sealed class ConfirmedKeyRange(NodeContext context)
         }
     }
 
-    /// <summary>Adds the confirmed part of a node that has left, unless a gap would remain between the two.</summary>
+    /// <summary>
+    /// Extends this node's confirmed range by the confirmed range of a node that has left. Does nothing unless the two
+    /// ranges are adjacent, because another node may own the IDs between them.
+    /// </summary>
     public void OnRangeReceivedFromLeavingNode(RingId leavingNode, RingId leavingNodeStart)
     {
         _joiningNodeIds.Remove(leavingNode);
@@ -83,7 +89,10 @@ internal sealed class ConfirmedKeyRange(NodeContext context)
         }
     }
 
-    /// <summary>Confirms the complete range if it has neither grown nor been joined for a long time.</summary>
+    /// <summary>
+    /// Marks the node's whole range as having no other owner, once <see cref="ConfirmationDelay"/> has passed since the
+    /// range last grew or another node last started to join inside it.
+    /// </summary>
     public void ConfirmFullRangeIfStable()
     {
         if (context.Now > _confirmFullRangeAt)

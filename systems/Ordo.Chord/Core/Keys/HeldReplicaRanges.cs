@@ -8,7 +8,8 @@ internal sealed class HeldReplicaRanges(NodeContext context)
     private readonly Dictionary<NodeRef, (RingId From, Instant ExpiresAt)> _rangesByOwner = [];
 
     /// <summary>
-    /// How long an assignment lasts without renewal. It spans several synchronization rounds, so one round may be lost.
+    /// How long this node remains a replica of a range after the owner last renewed the range. The time spans several
+    /// synchronization rounds, so that one missed round does not make the range expire.
     /// </summary>
     public System.TimeSpan TimeToLive { get; } =
         (context.Options.ReplicaSyncInterval * 3)

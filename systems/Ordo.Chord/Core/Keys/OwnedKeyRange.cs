@@ -19,12 +19,12 @@ internal sealed class OwnedKeyRange(NodeContext context)
     public RingId Start { get; private set; } = context.Self.Id;
 
     /// <summary>
-    /// The successor that granted a lease after a period without one. It may have served the range during that period.
-    /// The value is null once the range is synced.
+    /// The successor that may have served this node's keys while this node had no lease, and may therefore hold newer
+    /// entries. The value is reset to null once this node has fetched those entries.
     /// </summary>
     public NodeRef? PreviousOwner { get; private set; }
 
-    /// <summary>When this node last gained or regained IDs that another node may have served.</summary>
+    /// <summary>The time at which this node last gained or regained IDs that another node may have served.</summary>
     public Instant LastExpandedAt { get; private set; } = Instant.DistantPast;
 
     /// <summary>Increases whenever the range changes or must be synchronized again.</summary>
@@ -56,7 +56,7 @@ internal sealed class OwnedKeyRange(NodeContext context)
 
         if (_syncedRangeStart is { } from && start.IsInRange(from, context.Self.Id))
         {
-            // The range has shrunk to a part that is already synced.
+            // The new range lies within the part that is already synchronized, so nothing needs to be fetched again.
             _syncedRangeStart = start;
         }
 
@@ -82,7 +82,8 @@ internal sealed class OwnedKeyRange(NodeContext context)
         var expiresAt = grantedAt + context.Options.LeaseDuration;
         if (_leaseExpiresAt < context.Now && _leaseExpiresAt != Instant.DistantFuture)
         {
-            // Another node may have accepted writes while this node had no lease.
+            // Another node may have accepted writes while this node had no lease, so the range must be synchronized
+            // again.
             _syncedRangeStart = null;
             PreviousOwner = successor;
             LastExpandedAt = context.Now;
@@ -119,7 +120,8 @@ internal sealed class OwnedKeyRange(NodeContext context)
         {
             _leaseExpiresAt = context.Now + context.Options.LeaseDuration;
 
-            // The other nodes may have served this range before this node discovered them.
+            // The other nodes may have accepted writes in this range before this node discovered them, so the range
+            // must be synchronized again.
             _syncedRangeStart = null;
             LastExpandedAt = context.Now;
             Version++;

@@ -29,12 +29,14 @@ internal sealed class Replicator(
     private const int MaxEntrySummariesPerSubrange = 256;
 
     /// <summary>
-    /// The total length of the keys summarized for one part. All sixteen parts together must fit into one message.
+    /// The maximum total length of the keys that a comparison response lists for one subrange. A range is split into
+    /// sixteen subranges, and the lists for all sixteen must fit into one message.
     /// </summary>
     private const int MaxSummaryKeyCharsPerSubrange = 64 * 1024;
 
     /// <summary>
-    /// How many entries are sent to a classic node at a time. Each needs a call, and all must end within one timeout.
+    /// How many entries are sent to a non-Ordo node at a time. Such a node needs a separate call for each entry, and
+    /// all calls of a batch must finish within one request timeout.
     /// </summary>
     private const int MaxLegacyBatchSize = 16;
 
@@ -44,7 +46,8 @@ internal sealed class Replicator(
     private int _receivedEntriesChangeCounter;
 
     /// <summary>
-    /// The value of <see cref="CurrentChangeCounters"/> when all holders were last known to have the whole range.
+    /// The value of <see cref="CurrentChangeCounters"/> when all replicas were last known to have every entry of this
+    /// node's range.
     /// </summary>
     private (int Range, int Successors, int Imports)? _changeCountersAtLastSync;
 
@@ -55,11 +58,14 @@ internal sealed class Replicator(
     private Instant _lastTimeWithoutStrayEntries;
 
     /// <summary>
-    /// Whether entries have arrived that the holders may lack. The caller resets it and schedules a comparison.
+    /// Whether this node has received entries that its replicas may lack. The caller resets this flag and schedules a
+    /// synchronization with the replicas.
     /// </summary>
     public bool HasUnreplicatedEntries { get; set; }
 
-    /// <summary>Changes whenever the holders may lack entries of this node's range.</summary>
+    /// <summary>
+    /// Counters that change whenever the replicas may have come to lack entries of this node's range.
+    /// </summary>
     private (int Range, int Successors, int Imports) CurrentChangeCounters =>
         (range.Version, membership.SuccessorListVersion, _receivedEntriesChangeCounter);
 
@@ -69,7 +75,8 @@ internal sealed class Replicator(
     public List<NodeRef> GetReplicaNodes() => GetSuccessorsOnDistinctHosts(context.Options.ReplicationFactor - 1);
 
     /// <summary>
-    /// The nodes that may have newer entries in this node's range. They are the holders and the former owners.
+    /// Returns the nodes that may have newer entries in this node's range. These are its replicas and the nodes that
+    /// may have owned the range before.
     /// </summary>
     public List<NodeRef> GetSyncPeers()
     {
@@ -80,7 +87,8 @@ internal sealed class Replicator(
     }
 
     /// <summary>
-    /// Adds a possible former owner. Unlike a holder, it may run on the same host as this node.
+    /// Adds a node that may have owned this node's range to the list of peers. Unlike a replica, a former owner may run
+    /// on the same host as this node.
     /// </summary>
     private void AddPreviousOwnerToPeers(List<NodeRef> peers, NodeRef? owner)
     {
@@ -118,7 +126,7 @@ internal sealed class Replicator(
         {
             if (table.Successors.Count > 0)
             {
-                range.MarkSynced(from); // The other nodes are classic nodes, which keep no replicas.
+                range.MarkSynced(from); // The other nodes are non-Ordo nodes, which keep no replicas.
             }
 
             return;
@@ -142,7 +150,10 @@ internal sealed class Replicator(
         }
     }
 
-    /// <summary>Stores replicas from an owner, strays that this node owns, or the entries of a leaving node.</summary>
+    /// <summary>
+    /// Stores entries from another node. The sender is an owner that replicates its entries, a node that returns
+    /// entries which belong to this node, or a node that is leaving the ring.
+    /// </summary>
     public void HandleStoreRequest(NodeRef from, StoreEntriesRequest request)
     {
         RecordHeldReplicaRange(from, request.ReplicaRangeStart);
@@ -202,20 +213,28 @@ internal sealed class Replicator(
             return true;
         }
 
-        // Only the owner accepts a stray, so that strays do not multiply.
+        // A request without a replica range carries stray entries, which the sender neither owns nor replicates. Accept
+        // such an entry only if this node owns it, because it would otherwise be a stray entry here too.
         var isOwned = range.Owns(entry.Name.KeyId);
         if (request.ReplicaRangeStart is null)
         {
             return isOwned;
         }
 
-        // A delayed write from a former owner could undo writes that this node has acknowledged since. The sender
-        // learns from the range in the response that it no longer owns the key.
+        // Ignore a replicated write to a key that this node now serves itself. A delayed write from the former owner
+        // could undo writes that this node has acknowledged since. The sender learns from the range in the response
+        // that it no longer owns the key.
         return !(isOwned && membership.CanServeReads);
     }
 
-    /// <summary>Whether other nodes may delete their strays in this node's range.</summary>
-    /// <remarks>A leaving node may have finished its transfer, so it takes no responsibility for more keys.</remarks>
+    /// <summary>
+    /// Returns whether all replicas have this node's entries. Only then may other nodes delete their leftover copies of
+    /// those entries.
+    /// </summary>
+    /// <remarks>
+    /// The result is false while this node is leaving. It may already have transferred its entries to its successor, so
+    /// entries that arrive now could be lost.
+    /// </remarks>
     private bool IsOwnedRangeFullyReplicated() =>
         membership.State == NodeState.Member
         && (_changeCountersAtLastSync == CurrentChangeCounters || GetReplicaNodes().Count == 0);
@@ -290,7 +309,9 @@ internal sealed class Replicator(
         context.Send(from, new CompareDigestsResponse(compare.RequestId, differences));
     }
 
-    /// <summary>Offers strays to their owners, one message at a time.</summary>
+    /// <summary>
+    /// Sends stray entries, which this node neither owns nor replicates, to their owners, one message at a time.
+    /// </summary>
     public void MoveStrayEntriesToOwners()
     {
         _heldReplicaRanges.RemoveExpired();
@@ -302,7 +323,8 @@ internal sealed class Replicator(
 
         if (!membership.IsOnRing || table.Successors.Count == 0 || _earliestStrayEntryMoveAt == Instant.DistantFuture)
         {
-            // The owners have not yet had time to assign their ranges to this replica.
+            // This node has just started or is not connected to a ring, so other nodes have not yet told it which
+            // ranges to replicate. Postpone the move, because valid replicas would be mistaken for stray entries.
             (_lastTimeWithoutStrayEntries, _earliestStrayEntryMoveAt) = (
                 context.Now,
                 context.Now + _heldReplicaRanges.TimeToLive
@@ -343,7 +365,7 @@ internal sealed class Replicator(
             }
         }
 
-        // A classic node accepts only one entry per call.
+        // A non-Ordo node accepts only one entry per call, so keep its batch small enough to finish in time.
         var maxCount = membership.LegacyAddresses.Contains(owner.Address) ? MaxLegacyBatchSize : strays.Count;
         var batch = store.WithTombstoneAge(
             EntryBatcher.GetFirstBatch(strays.GetRange(0, Math.Min(maxCount, strays.Count)), out _),
@@ -393,7 +415,9 @@ internal sealed class Replicator(
     }
 
     /// <summary>
-    /// Deletes strays that are so old that their keys may have been removed and the tombstones discarded.
+    /// Deletes all entries that this node neither owns nor replicates. This happens when they could not be moved to
+    /// their owners for a very long time. Their keys may have been removed and the tombstones discarded since then, so
+    /// moving the entries now could bring removed keys back.
     /// </summary>
     private void DeleteAllStrayEntries()
     {

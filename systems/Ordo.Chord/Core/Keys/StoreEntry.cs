@@ -33,8 +33,8 @@ internal readonly record struct EntryVersion(ulong Counter, ulong OperationId) :
 
 /// <summary>Identifies an entry by its key and the key's ID.</summary>
 /// <param name="Key">
-/// The key, or null if a classic node handed over the entry by ID only (<c>deligate_ids</c>). Such an entry matches any
-/// key with that ID.
+/// The key, or null if a non-Ordo node handed over the entry by ID only (<c>deligate_ids</c>). Such an entry matches
+/// any key with that ID.
 /// </param>
 internal readonly record struct EntryName(RingId KeyId, string? Key);
 
@@ -50,7 +50,10 @@ internal sealed record StoreEntry(
     IReadOnlyList<ulong> RecentOperationIds
 )
 {
-    /// <summary>How many earlier writes a new owner of the key can deduplicate.</summary>
+    /// <summary>
+    /// How many IDs of earlier writes an entry keeps. A node that takes over the key uses these IDs to recognize
+    /// retries of writes that were already applied.
+    /// </summary>
     public const int MaxRecentOperationIds = 16;
 
     /// <summary>The approximate memory use of an entry, excluding its key and value.</summary>
@@ -70,7 +73,8 @@ internal sealed record StoreEntry(
     public int SizeInBytes { get; } = OverheadBytes + GetByteCount(Name.Key) + GetByteCount(Text);
 
     /// <summary>
-    /// Whether the history may be incomplete, so that a write missing from it may still have been applied.
+    /// Whether <see cref="RecentOperationIds"/> may omit some earlier writes. If so, a write may have been applied even
+    /// though its ID is not in the list.
     /// </summary>
     public bool IsOperationHistoryTruncated => Version.Counter != (ulong)RecentOperationIds.Count + 1;
 

@@ -48,13 +48,18 @@ internal sealed class LeaveProtocol(
     KeyStore store
 )
 {
-    /// <summary>The slowest expected transfer. A large store extends the timeout accordingly.</summary>
+    /// <summary>
+    /// The slowest expected rate at which a leaving node transfers its entries. The timeout for leaving is extended by
+    /// the time that the whole store takes at this rate.
+    /// </summary>
     private const long MinHandoverBytesPerSecond = 8 * 1024 * 1024;
 
     /// <summary>How many addresses are remembered and passed on. The most recently seen ones are kept.</summary>
     private const int MaxKnownAddresses = 64;
 
-    /// <summary>How many contacts a node without a successor tries in each stabilization interval.</summary>
+    /// <summary>
+    /// How many known addresses a leaving node pings in each stabilization interval while it has no successor.
+    /// </summary>
     private const int AddressesPerSuccessorSearch = 16;
 
     /// <summary>The addresses of other hosts that may still be running.</summary>
@@ -72,10 +77,16 @@ internal sealed class LeaveProtocol(
     /// <summary>What currently prevents the handover. It is reported if the deadline passes.</summary>
     private string _handoverBlockedReason = "writes or a join were still in progress";
 
-    /// <summary>Whether this node has sent an offer, and its latest offer has not been explicitly rejected.</summary>
+    /// <summary>
+    /// Whether the successor may have taken over this node's range. This is true from the time this node offers the
+    /// range until the successor explicitly rejects the offer.
+    /// </summary>
     private bool _rangeOfferMayBeAccepted;
 
-    /// <summary>How many offers this node has accepted. A change during a transfer means that it missed keys.</summary>
+    /// <summary>
+    /// How many ranges this node has accepted from other leaving nodes. If the count changes while this node transfers
+    /// its own entries, the transfer may have missed the new keys and must be repeated.
+    /// </summary>
     private int _acceptedRangeOfferCount;
 
     private enum LeavePhase
@@ -96,7 +107,7 @@ internal sealed class LeaveProtocol(
     /// <summary>Why the keys could not be handed over, or null if the departure has not failed.</summary>
     public string? HandoverError { get; private set; }
 
-    /// <summary>When <see cref="Advance"/> must be called next.</summary>
+    /// <summary>The time at which <see cref="Advance"/> must be called next.</summary>
     public Instant NextDeadline =>
         _handoverRetryAt > context.Now ? Instant.Min(_handoverRetryAt, _leaveDeadline) : _leaveDeadline;
 
@@ -148,7 +159,10 @@ internal sealed class LeaveProtocol(
         }
     }
 
-    /// <summary>Records whether the sender of a request is still joining, and adds it to the contacts.</summary>
+    /// <summary>
+    /// Records whether the sender of a request is still joining the ring. Also remembers the sender's address, in case
+    /// this node later needs to search for a successor.
+    /// </summary>
     public void RecordPeerJoinStatus(NodeRef sender, bool isInProgress)
     {
         AddKnownAddress(sender.Address);
@@ -184,7 +198,10 @@ internal sealed class LeaveProtocol(
     }
 
     /// <summary>Advances the departure. Called after every input.</summary>
-    /// <param name="isWriting">Whether a write is in progress. The transfer could miss it, so it has to wait.</param>
+    /// <param name="isWriting">
+    /// Whether a write is in progress. The transfer of entries to the successor waits for the write to finish, because
+    /// the transfer could otherwise miss the written entry.
+    /// </param>
     public void Advance(bool isWriting)
     {
         if (context.Now >= _leaveDeadline)
@@ -215,7 +232,8 @@ internal sealed class LeaveProtocol(
         var successor = table.Successor;
         if (membership.IsLegacyNode(successor))
         {
-            // The host saves the keys through the classic protocol after the registry has removed this node.
+            // The successor is not an Ordo node and cannot take part in this handover. LegacyKeyHandover sends it the
+            // keys later, after the registry has removed this node.
             NotifyPredecessorAndFinishLeave(successor);
         }
         else if (successor != context.Self)
@@ -233,7 +251,10 @@ internal sealed class LeaveProtocol(
         }
     }
 
-    /// <summary>Pings the next few contacts. A host responds only if it has a node that is not leaving.</summary>
+    /// <summary>
+    /// Pings the next few known addresses to find a node that can take this node's keys. A host confirms the ping only
+    /// if it runs a node that is not leaving.
+    /// </summary>
     private void SearchForSuccessor()
     {
         if (context.Now < _nextSuccessorSearchAt)
@@ -280,7 +301,10 @@ internal sealed class LeaveProtocol(
         }).Start(context.Self.Id, context.Self.Id);
     }
 
-    /// <summary>Asks the successor to take over. This node never serves its range again, even if rejected.</summary>
+    /// <summary>
+    /// Asks the successor to take over this node's key range. From now on, this node never serves the range again, even
+    /// if the successor rejects the request.
+    /// </summary>
     private void OfferRangeToSuccessor(NodeRef successor)
     {
         membership.IsHandingOver = true;
@@ -368,7 +392,10 @@ internal sealed class LeaveProtocol(
         );
     }
 
-    /// <summary>Handles the departure of a neighbor. The message is an offer if this node is its successor.</summary>
+    /// <summary>
+    /// Handles a neighbor's announcement that it is leaving. If this node is the neighbor's successor, the message also
+    /// asks this node to take over the neighbor's key range.
+    /// </summary>
     public void HandleLeaveRequest(NodeRef leavingNode, LeaveRequest request)
     {
         foreach (var contact in request.KnownHosts)
@@ -397,13 +424,15 @@ internal sealed class LeaveProtocol(
     /// <summary>Returns the response that rejects an offer, or null if the offer can be accepted.</summary>
     private RingResponse? GetRangeOfferRejection(NodeRef leavingNode, ulong requestId)
     {
-        // This node has already passed on its own keys, so further keys would be lost with it.
+        // This node has already handed over its own keys and is about to stop, so any keys that it accepted now would
+        // be lost.
         if (_phase == LeavePhase.Finished)
         {
             return new NotOnRingResponse(requestId);
         }
 
-        // The leaving node has skipped its real successor.
+        // If this node's predecessor lies between the leaving node and this node, that predecessor must take the range.
+        // Reject the offer and name the predecessor in the response.
         if (
             table.Predecessor is { } closerSuccessor
             && closerSuccessor.Id.IsStrictlyBetween(leavingNode.Id, context.Self.Id)
@@ -412,7 +441,8 @@ internal sealed class LeaveProtocol(
             return new NotifyResponse(requestId, closerSuccessor);
         }
 
-        // If this node's own offer has been accepted, it is too late to pass on more keys. The other node retries.
+        // If this node is leaving too and its successor may already have taken over, this node cannot pass on any more
+        // keys. Reject the offer in that case. The sender tries again later.
         return _rangeOfferMayBeAccepted ? new NotifyResponse(requestId, null) : null;
     }
 }

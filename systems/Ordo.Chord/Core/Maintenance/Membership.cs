@@ -32,8 +32,9 @@ internal enum NodeState
 internal sealed class Membership(NodeContext context, RoutingTable table, OwnedKeyRange range)
 {
     /// <summary>
-    /// For how many rounds a node without a lease grants none. The limit matters when every lease in the ring has
-    /// expired, because some node then has to grant the first one.
+    /// The number of stabilization rounds for which a node whose own lease has expired refuses to grant a lease to its
+    /// predecessor. Without this limit, a ring in which every lease has expired could never recover, because no node
+    /// would grant the first new lease.
     /// </summary>
     private const int MaxStabilizeRoundsWithoutLease = 4;
 
@@ -63,7 +64,10 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
     /// <summary>Increases whenever the successor list changes.</summary>
     public int SuccessorListVersion { get; private set; }
 
-    /// <summary>The addresses of nodes that speak only the classic protocol, which has no leases or replicas.</summary>
+    /// <summary>
+    /// The addresses of nodes that speak only the classic protocol (the gRPC API of non-Ordo Chord nodes), which has no
+    /// leases or replicas.
+    /// </summary>
     public HashSet<string> LegacyAddresses { get; } = [];
 
     /// <summary>Addresses that may lead to parts of the ring that this node has lost contact with.</summary>
@@ -92,7 +96,7 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
         SuccessorListVersion++;
     }
 
-    /// <summary>Takes a position in a ring whose routing tables were computed in advance.</summary>
+    /// <summary>Makes this node a member of a ring whose routing tables were computed in advance.</summary>
     public void StartInPrecomputedRing(
         NodeRef? predecessor,
         IReadOnlyList<NodeRef> successors,
@@ -113,8 +117,13 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
         }
     }
 
-    /// <summary>Takes the position that a join has found. The successor has yet to accept it.</summary>
-    /// <param name="neighbors">The successor's neighbors and range. This node takes the first part of it.</param>
+    /// <summary>
+    /// Sets this node's neighbors and key range at the end of a join. The successor has not yet accepted this node as
+    /// its predecessor.
+    /// </summary>
+    /// <param name="neighbors">
+    /// The successor's neighbors and key range. This node takes that range from its start up to this node's ID.
+    /// </param>
     public void EnterRing(NodeRef successor, NeighborsResponse neighbors)
     {
         State = IsOnRing ? State : NodeState.Member;
@@ -126,7 +135,9 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
         range.StopOwningWholeRing();
         range.MoveStart(neighbors.RangeStart);
 
-        // What the successor had not confirmed stays unconfirmed, either here or in the part that the successor keeps.
+        // The successor knows only for part of its range (the confirmed part) that no unreachable node still owns it.
+        // Preserve that doubt when the range is split. If this node lies in the confirmed part, it inherits the
+        // unconfirmed IDs. Otherwise the successor still has unconfirmed IDs in the range that it keeps.
         var isInConfirmedPart = context.Self.Id.IsInRange(neighbors.ConfirmedStart, successor.Id);
         range.ConfirmedRange.ResetStart(isInConfirmedPart ? neighbors.ConfirmedStart : neighbors.RangeStart);
     }
@@ -223,7 +234,8 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
     {
         _stabilizeRoundsWithoutLease = range.HasLease ? 0 : _stabilizeRoundsWithoutLease + 1;
 
-        // A leaving node must not become the last node merely by waiting.
+        // After a while, a member assumes that unreachable nodes in its range have failed. A leaving node must not
+        // assume so, because it could conclude that it is the last node and exit without handing over its keys.
         if (State == NodeState.Member)
         {
             range.ConfirmedRange.ConfirmFullRangeIfStable();
@@ -232,10 +244,14 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
 
     public void OnMessageReceived() => _lastMessageReceivedAt = context.Now;
 
-    /// <summary>Whether this node knows enough about its own range to confirm the range that precedes it.</summary>
+    /// <summary>
+    /// Returns whether this node may grant the candidate a lease, which permits the candidate to serve the keys just
+    /// before this node's range. That is safe only while this node is sure of its own range.
+    /// </summary>
     public bool CanGrantLeaseTo(NodeRef candidate)
     {
-        // Without a lease of its own, this node may have been replaced by its successor.
+        // If this node's own lease has expired, its successor may have taken over its range and may be granting leases
+        // in its place.
         var mayBeReplaced =
             !context.Options.UsesRegistry
             && !range.HasLease
@@ -316,14 +332,16 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
             : !range.Owns(leavingNode.Id);
         if (isAdjacent)
         {
-            // The leaving node's predecessor may hold a lease from it, which this node must now honor.
+            // The leaving node may have granted a lease to its own predecessor. Treat that lease as just renewed, so
+            // that this node does not take over keys that the predecessor is still serving.
             var isOnlyOtherNode = request.Predecessor == context.Self;
             table.Predecessor = isOnlyOtherNode ? null : request.Predecessor;
             RenewPredecessorLease();
             range.MoveStart(isOnlyOtherNode ? context.Self.Id : request.RangeStart);
         }
 
-        // This also applies if the range had already grown because the leaving node was presumed dead.
+        // Record the handover even if the range did not grow above. This node may have extended its range earlier
+        // because it presumed the leaving node dead, and the handover proves that those IDs have no other owner.
         range.ConfirmedRange.OnRangeReceivedFromLeavingNode(leavingNode.Id, request.ConfirmedStart);
     }
 
@@ -348,7 +366,8 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
     /// <summary>Takes over the whole ring if no other node is known any more.</summary>
     public void OwnRingIfAlone()
     {
-        // If the registry lists other nodes and messages arrived recently, the fault is probably at this node.
+        // If the registry lists other nodes and messages arrived recently, this node is probably only cut off from
+        // those nodes. It must not take over their keys yet.
         var othersMayBeAlive =
             _nodesInRegistryTable.Count > 0
             && context.Now <= _lastMessageReceivedAt + (context.Options.OperationTimeout * 2);
@@ -359,7 +378,8 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
 
         if (State == NodeState.Leaving && !range.ConfirmedRange.IsWholeRing)
         {
-            // A leaving node keeps looking for a node that takes its keys.
+            // Other nodes may still exist, so a leaving node does not take over the ring. It keeps looking for a node
+            // that takes its keys.
             return;
         }
 

@@ -31,7 +31,9 @@ internal static class OperationKindExtensions
 /// <summary>A client operation, which nodes forward until it reaches the key's owner (recursive lookup).</summary>
 /// <param name="OriginNode">The node that the client called. The outcome is sent directly to it.</param>
 /// <param name="OperationId">A random ID that stays the same across retries.</param>
-/// <param name="VisitedNodes">The path so far, starting with the origin.</param>
+/// <param name="VisitedNodes">
+/// The nodes that the operation has passed through, starting with the node that the client called.
+/// </param>
 /// <param name="IsAddressedToOwner">Whether the sender considers the receiver to be the owner.</param>
 /// <param name="IsRetry">
 /// Whether the operation was resent or deferred, so that another attempt may already have been applied.
@@ -71,7 +73,7 @@ internal enum OutcomeKind
 /// <summary>The result of an operation.</summary>
 /// <param name="Owner">The node that owns the key, or null if no owner was found.</param>
 /// <param name="Text">The value, for <see cref="OperationKind.Get"/>.</param>
-/// <param name="VisitedNodes">The path from the origin to the owner.</param>
+/// <param name="VisitedNodes">The path from the node that the client called to the key's owner.</param>
 /// <param name="Error">The reason for a rejected or unknown outcome.</param>
 internal sealed record OperationOutcome(
     ulong RequestId,

@@ -26,8 +26,12 @@ internal sealed record LookupStepRequest(ulong RequestId, RingId TargetId) : Rin
 
 /// <summary>What a node knows about the target of a lookup.</summary>
 /// <param name="OwnsTarget">Whether the node owns the target.</param>
-/// <param name="OwnerCandidates">Its successors at or after the target. The first live one is the owner.</param>
-/// <param name="ClosestPrecedingNodes">Its closest preceding fingers, best first.</param>
+/// <param name="OwnerCandidates">
+/// The responding node's successors at or after the target ID. The first live node in this list owns the target.
+/// </param>
+/// <param name="ClosestPrecedingNodes">
+/// The nodes known to the responding node that precede the target ID, closest to the target first.
+/// </param>
 internal sealed record LookupStepResponse(
     ulong RequestId,
     bool OwnsTarget,
@@ -68,8 +72,9 @@ internal sealed record NotifyResponse(ulong RequestId, NodeRef? Predecessor) : R
 internal sealed record SuccessorChangedMessage : RingMessage;
 
 /// <summary>
-/// Announces that the sender leaves. Sent to its first successor, this offers the sender's range. Sent to its
-/// predecessor, it reports that the offer was accepted.
+/// Announces that the sender is leaving the ring. The sender first sends this request to its successor, to offer its
+/// key range. After the successor has accepted, the sender sends the request to its predecessor, so that the
+/// predecessor updates its successor list.
 /// </summary>
 /// <remarks>
 /// <see cref="LeaveResponse"/> accepts an offer, and <see cref="NotifyResponse"/> rejects it. A rejection names a
@@ -144,7 +149,7 @@ internal sealed record CompareDigestsRequest(
 internal sealed record CompareDigestsResponse(ulong RequestId, IReadOnlyList<SubrangeDifference> Differences)
     : RingResponse(RequestId);
 
-/// <summary>A part whose digests differ.</summary>
+/// <summary>A subrange in which two nodes store different entries, as shown by their digests.</summary>
 /// <param name="EntrySummaries">
 /// The responder's entries in the part, or null if the part is too large and must be subdivided.
 /// </param>

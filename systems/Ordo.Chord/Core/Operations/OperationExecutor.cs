@@ -25,7 +25,8 @@ internal sealed class OperationExecutor(
     private const int MaxInFlightOperations = 16 * 1024;
 
     /// <summary>
-    /// Limits the total length of the values in flight. The send queue to a replica is twice as large.
+    /// The maximum total length of the values of all running and queued operations. The limit is half the capacity of
+    /// the send queue to a replica, which leaves room in that queue to replicate the values.
     /// </summary>
     private const int MaxInFlightBytes = 16 * 1024 * 1024;
 
@@ -146,7 +147,7 @@ internal sealed class OperationExecutor(
         range.IsKeyIdSynced(name.KeyId) && !_partiallyReplicatedKeys.Contains(name);
 
     /// <summary>
-    /// Finds a key's entry. Falls back to an entry with the same ID that a classic node handed over without a key.
+    /// Finds a key's entry. Falls back to an entry with the same ID that a non-Ordo node handed over without a key.
     /// </summary>
     private StoreEntry? FindCurrentEntry(EntryName name) =>
         store.Find(name) ?? store.Find(new EntryName(name.KeyId, null));
@@ -459,7 +460,8 @@ internal sealed class OperationExecutor(
     {
         if (responses.NewOwner is { } owner)
         {
-            // A replica has taken over the key without this node noticing. The new owner must decide the outcome.
+            // A replica has taken over the key without this node noticing. Forward the operation to that new owner,
+            // which decides the outcome.
             if (FailIfExpired(operation, GetEntryName(operation)))
             {
                 return;
@@ -538,7 +540,8 @@ internal sealed class OperationExecutor(
 
         if (!range.Owns(name.KeyId))
         {
-            // The new owner synchronizes the key itself, and so does this node if it regains the range.
+            // This node no longer needs to remember that the key is only partly replicated. Any node that gains the
+            // range, including this node later, synchronizes the key before serving it.
             _partiallyReplicatedKeys.Remove(name);
         }
 

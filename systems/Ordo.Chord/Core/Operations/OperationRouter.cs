@@ -25,7 +25,8 @@ internal sealed class OperationRouter(
     private const int MaxPendingOperations = 16 * 1024;
 
     /// <summary>
-    /// Limits the total length of pending values. They may all be sent to one peer, whose send queue is twice as large.
+    /// The maximum total length of the values of all pending operations. All of the values may be sent to the same
+    /// peer, so the limit is half the capacity of the send queue to one peer.
     /// </summary>
     private const int MaxPendingBytes = 16 * 1024 * 1024;
 
@@ -37,10 +38,11 @@ internal sealed class OperationRouter(
     private readonly Queue<(Instant Deadline, Operation Operation)> _deferredOperations = new();
     private long _pendingBytes;
 
-    // A random start keeps outcomes addressed to an earlier incarnation from matching new operations.
+    // Request IDs start at a random number. After a restart, a late outcome for the previous process then does not
+    // match a new operation.
     private ulong _lastRequestId = context.Random.NextUInt64() >> 1;
 
-    /// <summary>When the next retry is due.</summary>
+    /// <summary>The time at which the next retry of an operation is due.</summary>
     public Instant NextDeadline => _retryQueue.TryPeek(out var first) ? first.DueAt : Instant.DistantFuture;
 
     /// <summary>Starts a client's operation.</summary>
@@ -126,7 +128,7 @@ internal sealed class OperationRouter(
         }
     }
 
-    /// <summary>Sends an operation's outcome to its origin.</summary>
+    /// <summary>Sends an operation's outcome to the node that received the operation from the client.</summary>
     public void SendOutcome(Operation operation, OutcomeKind kind, string? text, string? error)
     {
         var outcome = new OperationOutcome(
@@ -202,7 +204,8 @@ internal sealed class OperationRouter(
         isOwner = true;
         if (operation.IsAddressedToOwner)
         {
-            // The sender has not yet learned about this node's predecessor.
+            // The sender took this node for the key's owner, because it does not know this node's new predecessor yet.
+            // Pass the operation back to that predecessor.
             return table.Predecessor;
         }
 
@@ -285,8 +288,8 @@ internal sealed class OperationRouter(
                 : FindNextHop(operation, out _) is not null
         )
         {
-            // Route adds this node to the path again. The operation counts as a retry, because its origin may have
-            // resent it while it was deferred.
+            // Remove this node from the path, because Route adds it again. Mark the operation as a retry, because the
+            // node that started the operation may have resent it while this copy was waiting.
             Route(operation with { VisitedNodes = [.. GetPathWithoutLastHop(operation)], IsRetry = true });
         }
         else

@@ -16,7 +16,8 @@ internal sealed record FailureDetectorOptions
     public TimeSpan ResponseTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// How long a new node has to respond for the first time. Classic nodes register before they listen.
+    /// How long a newly registered node has to respond for the first time. The grace period is needed because non-Ordo
+    /// nodes register before they open their port.
     /// </summary>
     public TimeSpan StartupGracePeriod { get; init; } = TimeSpan.FromSeconds(10);
 
@@ -30,8 +31,8 @@ internal sealed record FailureDetectorOptions
     public int MaxConcurrentProbes { get; init; } = 256;
 
     /// <summary>
-    /// A longer interval between two calls means that the registry itself was paused. Probes that time out across such
-    /// a pause are ignored.
+    /// The longest normal interval between two calls to the failure detector. A longer interval means that the registry
+    /// process itself was paused. A probe that times out across such a pause does not count against the node.
     /// </summary>
     public TimeSpan LocalPauseThreshold { get; init; } = TimeSpan.FromSeconds(1);
 }

@@ -21,7 +21,10 @@ internal sealed class IterativeLookup(
     Action<LookupResult> callback
 )
 {
-    /// <summary>Ends a lookup in which faulty peers keep returning new nodes but no owner.</summary>
+    /// <summary>
+    /// The maximum number of queries in one lookup. The limit ends a lookup in which faulty peers keep returning new
+    /// nodes but no owner.
+    /// </summary>
     private const int MaxQueries = 512;
 
     private readonly HashSet<NodeRef> _seenNodes = [];
@@ -134,8 +137,9 @@ internal sealed class IterativeLookup(
         }
         else if (_seenOwnerCandidates.Contains(responder))
         {
-            // This is the closest live node known after the target. A closer owner is either its predecessor or, if
-            // that has failed, a node that only the nodes before the target know about.
+            // The responder does not claim the target, but it is the closest live node known after the target, so keep
+            // it as the best result so far. The real owner may be the responder's predecessor. If that predecessor has
+            // failed, the owner may be a node that only the nodes before the target know about.
             _bestOwnerSoFar = responder;
             _ownerCandidatesToQuery.Clear();
             _mayHaveCloserOwner =

@@ -42,10 +42,16 @@ internal sealed class BullyElection(FilesNodeContext context, ZabHistory history
     /// <summary>A server that has not answered after this time counts as crashed.</summary>
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>This exceeds <see cref="ResponseTimeout"/>, which the higher server may need for its election.</summary>
+    /// <summary>
+    /// How long a candidate waits for a winner's announcement after a higher-ranked server has answered. The wait
+    /// exceeds <see cref="ResponseTimeout"/>, because that server may need so long for its own election.
+    /// </summary>
     private static readonly TimeSpan CoordinatorTimeout = TimeSpan.FromSeconds(1);
 
-    /// <summary>Keeps a failure that repeats at once, such as a closed leader port, from causing a busy loop.</summary>
+    /// <summary>
+    /// The shortest time between two elections. Without this pause, a failure that repeats at once, such as a closed
+    /// leader port, would cause a busy loop.
+    /// </summary>
     private static readonly TimeSpan MinElectionInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly HashSet<int> _awaitedPeers = [];
@@ -140,7 +146,8 @@ internal sealed class BullyElection(FilesNodeContext context, ZabHistory history
     }
 
     /// <summary>
-    /// A broken connection to the leader starts an election. During an election it counts as an answer.
+    /// Handles a broken connection. Losing the leader starts an election. During an election, the candidate stops
+    /// waiting for an answer from the disconnected server.
     /// </summary>
     public void OnDisconnected(int server)
     {
@@ -191,7 +198,8 @@ internal sealed class BullyElection(FilesNodeContext context, ZabHistory history
     {
         if (LeaderNumber == context.OwnServerNumber)
         {
-            // This precedes the answer, so that a higher candidate finds an established leader before it wins.
+            // Announce this leader before answering the request. Otherwise a higher-ranked candidate could declare
+            // itself the winner before it learns that a quorum already follows this leader.
             SendCoordinatorMessage(candidate.ServerNumber);
         }
 

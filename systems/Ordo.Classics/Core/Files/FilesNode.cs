@@ -9,7 +9,10 @@ namespace Ordo.Classics.Core.Files;
 /// A large random number, drawn at every start. Request IDs and session IDs count up from it, so they differ from those
 /// of other servers and of earlier runs without being stored.
 /// </param>
-/// <param name="LeaderToken">The server's <see cref="FilesNodeContext.LeaderToken"/>. No other number may reveal it.</param>
+/// <param name="LeaderToken">
+/// The secret that followers must present when this server leads. The secret must not be derivable from other numbers
+/// that the server sends, such as request IDs.
+/// </param>
 internal sealed record FilesNodeOptions(
     int OwnServerNumber,
     IReadOnlyList<int> ServerNumbers,

@@ -20,7 +20,10 @@ internal sealed class FilesNodeContext(int self, IReadOnlyList<int> servers, lon
     /// </remarks>
     public long LeaderToken => leaderToken;
 
-    /// <summary>Decides which epochs of other servers are plausible. Exhausting them takes over 30 years.</summary>
+    /// <summary>
+    /// Limits how fast messages from other servers can raise the epoch, which is Zab's equivalent of a Raft term. At
+    /// this rate, forged messages need over 30 years to use up all epoch numbers.
+    /// </summary>
     public RateLimitedCeiling EpochJumpLimiter { get; } = new(step: 1L << 32, interval: TimeSpan.FromSeconds(1));
 
     public IReadOnlyList<int> PeerNumbers { get; } = [.. servers.Where(server => server != self)];

@@ -63,7 +63,9 @@ internal sealed record TransactionAck(Transaction Transaction) : FollowerMessage
 /// <summary>Confirms that the follower has handled everything up to the heartbeat with this number.</summary>
 internal sealed record HeartbeatAck(long Number) : FollowerMessage;
 
-/// <summary>A message from the leader to a follower. It travels on the same connection.</summary>
+/// <summary>
+/// A message from the leader to a follower. It travels on the connection that the follower opened to the leader port.
+/// </summary>
 internal abstract record LeaderMessage : Message;
 
 /// <summary>Answers <see cref="FollowerInfo"/>. All later messages belong to that session.</summary>

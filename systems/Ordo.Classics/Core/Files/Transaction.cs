@@ -18,7 +18,10 @@ internal readonly record struct Zxid(long Epoch, long Counter)
 /// <param name="RequestId">Lets that server recognize its request, even among identical commands.</param>
 internal sealed record Transaction(Zxid Zxid, FileCommand Command, int OriginServerNumber, long RequestId)
 {
-    /// <summary>The origin of a transaction that is replayed from a history.</summary>
+    /// <summary>
+    /// The value of <see cref="OriginServerNumber"/> for a transaction that is copied from the leader's history or from
+    /// a history file, instead of being newly proposed.
+    /// </summary>
     public const int ReplayedOriginSentinel = -1;
 
     /// <summary>Returns the transaction's line in a history file.</summary>

@@ -42,7 +42,10 @@ internal sealed class ZabLeader
     /// </summary>
     private const int BootstrapDelayHeartbeats = 15;
 
-    /// <summary>Further requests are dropped, and their clients get OUTCOME UNKNOWN.</summary>
+    /// <summary>
+    /// The maximum number of proposals that may await their commit. The leader drops further requests, so their clients
+    /// time out and get the error OUTCOME UNKNOWN.
+    /// </summary>
     private const int MaxUncommittedTransactions = 16 * 1024;
 
     /// <summary>The approximate size of a replayed transaction without its command.</summary>
@@ -211,7 +214,8 @@ internal sealed class ZabLeader
         }
         else if (info.AcceptedEpoch > _epoch)
         {
-            // That server may never follow this epoch. Accepting its epoch makes the next one high enough for it.
+            // The connecting server has accepted a later epoch, so it is not allowed to follow this leader. The leader
+            // stores that later epoch and resigns, so that its next attempt uses an epoch that is high enough.
             _ownHistory.AcceptEpoch(info.AcceptedEpoch);
             ResignationReason = $"server {server} has accepted the later epoch {info.AcceptedEpoch}";
         }
@@ -267,8 +271,8 @@ internal sealed class ZabLeader
     }
 
     /// <summary>
-    /// A server that has never accepted an epoch may have lost its disk, and with it transactions that it acknowledged.
-    /// It counts only in a new cluster.
+    /// Returns whether a follower counts toward the quorum. A follower with no stored epoch may have lost its disk,
+    /// including transactions that it acknowledged, so such a follower counts only in a new cluster.
     /// </summary>
     private bool CanFollowerCountInQuorum(FollowerSession session) => IsNewCluster || !session.HasNeverAcceptedEpoch;
 
@@ -390,7 +394,10 @@ internal sealed class ZabLeader
         }
     }
 
-    /// <summary>Sends what the follower has not committed. An imported history that differs is replaced.</summary>
+    /// <summary>
+    /// Starts sending the follower the transactions that it has not committed. If the follower imported a history file
+    /// that differs from the leader's history, the leader sends its whole history instead.
+    /// </summary>
     private void BeginReplay(FollowerSession session)
     {
         session.Stage = FollowerStage.Replaying;
@@ -533,7 +540,10 @@ internal sealed class ZabLeader
         public FollowerStage Stage { get; set; }
         public Instant LastSeenAt { get; set; }
 
-        /// <summary>How much of the history the follower has once the replay so far has arrived.</summary>
+        /// <summary>
+        /// The number of transactions that the follower will have once it receives all of the history that the leader
+        /// has sent so far.
+        /// </summary>
         public int ReplayedTransactionCount { get; set; }
 
         /// <summary>How much of the history is known to be durable on the follower.</summary>

@@ -52,7 +52,10 @@ internal sealed class ZabHistory
     /// <summary>The epoch of the last leader whose history this server has adopted (f.a in the paper), or 0.</summary>
     public long CurrentEpoch { get; private set; }
 
-    /// <summary>The highest epoch that this server knows. An imported file's epoch was never accepted.</summary>
+    /// <summary>
+    /// The higher of the accepted epoch and the epoch of the last transaction. The transaction's epoch can be higher
+    /// after a history file was imported, because an import does not set the accepted epoch.
+    /// </summary>
     public long HighestEpoch => Math.Max(AcceptedEpoch, _transactions is [.., var last] ? last.Zxid.Epoch : 0);
 
     /// <summary>All logged transactions. The first <see cref="CommittedCount"/> of them are committed.</summary>
@@ -91,7 +94,10 @@ internal sealed class ZabHistory
         }
     }
 
-    /// <summary>Returns the checksum of the first transactions, or null if there are fewer.</summary>
+    /// <summary>
+    /// Returns the checksum of the first <paramref name="count"/> transactions, or null if the history is shorter than
+    /// that.
+    /// </summary>
     public ulong? GetPrefixChecksum(int count) => count < _prefixChecksums.Count ? _prefixChecksums[count] : null;
 
     public void AcceptEpoch(long epoch) => PersistAndApplyRecord(RecordKind.AcceptEpoch, epoch);
@@ -107,7 +113,10 @@ internal sealed class ZabHistory
         }
     }
 
-    /// <summary>Starts to collect the transactions that will replace all but the first ones.</summary>
+    /// <summary>
+    /// Starts to collect a replacement history. When the replacement is adopted, the first
+    /// <paramref name="prefixLength"/> transactions are kept and the collected transactions follow them.
+    /// </summary>
     public void BeginReplay(int prefixLength) => PersistAndApplyRecord(RecordKind.BeginReplay, prefixLength);
 
     public void AppendToReplay(Transaction transaction) =>

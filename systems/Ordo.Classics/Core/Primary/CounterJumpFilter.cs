@@ -17,7 +17,10 @@ internal sealed class CounterJumpFilter(INode<Message> node, int self, Persisted
     /// <summary>The highest number in a valid message. It leaves room to add without 64-bit overflow.</summary>
     public const long MaxCounterValue = 4_000_000_000_000_000_000;
 
-    /// <summary>A working cluster needs hours to advance this far, so the limit does not slow it down.</summary>
+    /// <summary>
+    /// How much the highest accepted number may rise in one tick. A working cluster needs hours to advance its counters
+    /// this far, so the limit does not delay normal operation.
+    /// </summary>
     public const long MaxCounterJumpPerTick = 1_000_000_000;
 
     private static readonly TimeSpan WarningInterval = TimeSpan.FromSeconds(10);
@@ -32,7 +35,10 @@ internal sealed class CounterJumpFilter(INode<Message> node, int self, Persisted
     public Instant NextTickAt => node.NextTickAt;
 
     /// <summary>Returns the highest view, epoch, ID or logical time in a message.</summary>
-    /// <remarks>Request IDs, incarnations and sequence numbers do not count, because no receiver adopts them.</remarks>
+    /// <remarks>
+    /// Other numbers, such as request IDs and sequence numbers, are ignored, because a receiver never raises its own
+    /// counters to match them.
+    /// </remarks>
     public static long GetHighestCounter(Message message) =>
         message switch
         {

@@ -15,8 +15,11 @@ internal sealed record UnavailableResponse(string Reason) : Message;
 /// <summary>A backup forwards a client request to the primary.</summary>
 internal sealed record InsertIntoQueueMessage(long View, long RequestId) : Message;
 
-/// <summary>The primary broadcasts a new value. Without requests, the message is a heartbeat.</summary>
-/// <param name="View">The primary's view.</param>
+/// <summary>
+/// Carries the primary's new counter value, which is the last assigned ID, to a backup. A message that lists no
+/// requests is a heartbeat.
+/// </summary>
+/// <param name="View">The number of the primary's view. A view is a period with one primary, like a Raft term.</param>
 /// <param name="LastAssignedId">The new value, which is the ID of the last request.</param>
 /// <param name="RequestingServerNumber">The server at which the clients wait.</param>
 /// <param name="RequestIds">The requests that get the consecutive IDs up to <paramref name="LastAssignedId"/>.</param>
@@ -32,16 +35,28 @@ internal sealed record UpdateIdMessage(
     public long FirstIssuedId => LastAssignedId - RequestIds.Count + 1;
 }
 
-/// <summary>A backup has stored an update. With a newer view, the message rejects the update instead.</summary>
+/// <summary>
+/// Confirms that a backup has stored an update. If the backup's view is newer than the primary's view, the message
+/// rejects the update instead.
+/// </summary>
 /// <param name="View">The backup's view.</param>
 /// <param name="AcknowledgedId">The value of the update, or 0 for a rejection.</param>
-/// <param name="LastStoredId">The backup's own value, which an earlier view may have left higher.</param>
+/// <param name="LastStoredId">
+/// The highest ID that the backup has stored. It can exceed the ID of the update if an earlier primary was interrupted
+/// during a broadcast.
+/// </param>
 internal sealed record UpdateAck(long View, long AcknowledgedId, long LastStoredId) : Message;
 
-/// <summary>The owner of a view asks the others to reject all older views.</summary>
+/// <summary>
+/// Sent by a server that wants to become the primary of a view (like a Raft term). It asks the other servers to reject
+/// updates from all older views.
+/// </summary>
 internal sealed record Prepare(long View) : Message;
 
-/// <summary>A server rejects older views from now on, and reports its value.</summary>
+/// <summary>
+/// The response to <see cref="Prepare"/>. The sender will reject updates from older views from now on, and reports the
+/// highest ID that it has stored.
+/// </summary>
 internal sealed record Promise(long View, long LastStoredId) : Message;
 
 /// <summary>A server that has no primary asks for the status of another server.</summary>
@@ -57,13 +72,22 @@ internal sealed record StatusResponse(
     long LastStoredId
 ) : Message;
 
-/// <summary>The host has found that the sender supports only the two published methods.</summary>
+/// <summary>
+/// Notifies the node that a peer runs the original course project's code. Such a legacy server supports only
+/// <c>insert_into_queue</c> and <c>update_id</c> between servers.
+/// </summary>
 internal sealed record LegacyServerDetected : Message;
 
-/// <summary>The published <c>insert_into_queue</c>, which has no view and no request ID.</summary>
+/// <summary>
+/// Forwards a client request to the primary with the original project's <c>insert_into_queue</c> call, which carries no
+/// view number and no request ID.
+/// </summary>
 internal sealed record LegacyInsertIntoQueueMessage : Message;
 
-/// <summary>The published <c>update_id</c>, which has no view and no request ID.</summary>
+/// <summary>
+/// Announces a new ID with the original project's <c>update_id</c> call, which carries no view number and no request
+/// ID.
+/// </summary>
 internal sealed record LegacyUpdateIdMessage(long Id, int RequestingServerNumber) : Message;
 
 /// <summary>One uninterrupted run of the multicast algorithm.</summary>

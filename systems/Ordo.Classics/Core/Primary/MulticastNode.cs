@@ -197,7 +197,8 @@ internal sealed class MulticastNode(IdServerNodeSettings settings, PersistedServ
 
     private bool TryMulticastRequest(Instant now, Effects<Message> effects)
     {
-        // Requests wait until all servers have joined. Each attempt in an epoch that fails would skip an ID.
+        // Requests wait until all servers have joined the epoch. Multicasting a request reserves an ID, and that ID
+        // would be skipped if the epoch had to be abandoned.
         if (_expectedSequenceNumberByPeer.Count < settings.PeerNumbers.Count)
         {
             return false;
@@ -260,7 +261,8 @@ internal sealed class MulticastNode(IdServerNodeSettings settings, PersistedServ
 
         SkipIdsOfEarlierEpochs(effects);
 
-        // An empty directory stays empty until there is an ID to store, so that it is not mistaken for a valid copy.
+        // A server that started without data writes nothing until it has an ID to store. It may have lost its disk, and
+        // a record with ID 0 would later be mistaken for a valid copy of the cluster's state.
         if (storedState is not null || HighestReservedId > 0)
         {
             PersistState(effects);
@@ -277,7 +279,10 @@ internal sealed class MulticastNode(IdServerNodeSettings settings, PersistedServ
         }
     }
 
-    /// <summary>Names the servers that hold up this server's clients, once for each set of them in an epoch.</summary>
+    /// <summary>
+    /// Prints which servers have not joined the epoch while clients are waiting. Within an epoch, the line is repeated
+    /// only when the number of missing servers changes.
+    /// </summary>
     private void ReportMissingPeers(Effects<Message> effects)
     {
         var missing = PeersNotYetInEpoch.ToList();

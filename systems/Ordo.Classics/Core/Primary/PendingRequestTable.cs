@@ -4,8 +4,8 @@ namespace Ordo.Classics.Core.Primary;
 
 /// <summary>The client requests that wait at one server for their IDs, oldest first.</summary>
 /// <remarks>
-/// Each request has its own request ID, and it is answered only with the ID that was assigned to it. Request IDs start
-/// at the server's random incarnation, so that a late message for an earlier process matches no request of this one.
+/// Each request has a request ID, which matches the issued ID to the right client. Request IDs count up from a random
+/// number that is chosen at every start. A late message from before a restart therefore matches no current request.
 /// </remarks>
 internal sealed class PendingRequestTable(IdServerNodeSettings settings)
 {

@@ -2,11 +2,10 @@ using Ordo.Primitives;
 
 namespace Ordo.Classics.Core.Primary;
 
-/// <content>
-/// Mixed clusters. A legacy server has only the published methods: it knows no views, stores nothing, and always
-/// forwards to server 1. Only server 1 may therefore count it in a quorum, and no other server that knows of it takes
-/// over. The quorum of any other primary consists of Ordo servers, so quorums still overlap in an Ordo server.
-/// </content>
+/// <content>Supports clusters that include legacy servers, which run the original course project's code. A legacy
+/// server has no failover, stores nothing, and always forwards requests to server 1. Only server 1 may therefore count
+/// a legacy server in a quorum, and no other server takes over as primary once it has detected a legacy server. The
+/// quorum of any other primary consists of Ordo servers, so quorums still overlap in an Ordo server.</content>
 internal sealed partial class PrimaryBackupNode
 {
     /// <summary>The primary of a new cluster, and the only one that legacy servers know.</summary>
@@ -14,7 +13,10 @@ internal sealed partial class PrimaryBackupNode
 
     private readonly HashSet<int> _legacyServerNumbers = [];
 
-    /// <summary>The published request has no ID, so the primary numbers these requests itself.</summary>
+    /// <summary>
+    /// The number of requests that servers of the original project have forwarded. Their requests carry no request ID,
+    /// so the primary uses this count as the request ID.
+    /// </summary>
     private long _legacyRequestCount;
 
     /// <summary>The ID in the latest update of a legacy primary, whether or not it was applied.</summary>
@@ -55,7 +57,8 @@ internal sealed partial class PrimaryBackupNode
             return;
         }
 
-        // A legacy server cannot respond to a probe or promise a view. This takes the place of its response.
+        // A server of the original project does not understand status requests or Prepare messages. This server
+        // therefore makes up the response, so that choosing a primary does not wait for it forever.
         var status = new StatusResponse(
             settings.Incarnation,
             HasStoredState: true,
@@ -74,7 +77,11 @@ internal sealed partial class PrimaryBackupNode
         }
     }
 
-    /// <summary>Server 1 may have committed IDs with legacy servers alone, which cannot report their values.</summary>
+    /// <summary>
+    /// Returns whether a peer counts as a copy of the state after this server has lost its data. Server 1 must not
+    /// count servers of the original project. They may have been the only other servers to receive an ID, and they
+    /// cannot report their last ID.
+    /// </summary>
     private bool CanRestoreStateFrom(int server) =>
         OwnServerNumber != InitialPrimaryNumber || !_legacyServerNumbers.Contains(server);
 
@@ -88,7 +95,10 @@ internal sealed partial class PrimaryBackupNode
         }
     }
 
-    /// <summary>The update does not say which request it is for, so the oldest one gets the ID.</summary>
+    /// <summary>
+    /// Handles a new ID from a primary that runs the original project's code. The update names a server but no request,
+    /// so the oldest waiting request of that server gets the ID.
+    /// </summary>
     private void OnLegacyUpdateId(LegacyUpdateIdMessage update, Instant now, Effects<Message> effects)
     {
         var request = update.RequestingServerNumber == OwnServerNumber ? _pendingRequests.All.FirstOrDefault() : null;

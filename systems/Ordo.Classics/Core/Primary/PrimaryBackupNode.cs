@@ -35,7 +35,10 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
     /// <summary>The responses to the probes of a server that is recovering or searching.</summary>
     private readonly Dictionary<int, StatusResponse> _peerStatuses = [];
 
-    /// <summary>The servers that have promised the view of this candidate.</summary>
+    /// <summary>
+    /// The servers that have accepted this candidate as the next primary, and have agreed to reject updates from
+    /// earlier primaries.
+    /// </summary>
     private readonly HashSet<int> _serversThatPromisedView = [];
 
     /// <summary>The backups that have responded to this primary since they were last down.</summary>
@@ -50,7 +53,10 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
 
     private Role _role;
 
-    /// <summary>When this server entered its role. For a backup, it is when the primary was last seen.</summary>
+    /// <summary>
+    /// The time from which the failure timeout is measured. For a backup, this is the time of the last message from the
+    /// primary. Otherwise, it is the time at which the server entered its role.
+    /// </summary>
     private Instant _roleTimeoutStartedAt;
 
     private bool _hasPrintedReadyMessage;
@@ -65,7 +71,9 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
         /// <summary>The server knows no primary and probes the others.</summary>
         SearchingForPrimary,
 
-        /// <summary>The server collects promises for a view of its own.</summary>
+        /// <summary>
+        /// The server asks the other servers to accept it as the next primary, and waits for a quorum.
+        /// </summary>
         Candidate,
         Primary,
         Backup,
@@ -76,7 +84,10 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
 
     private int OwnServerNumber => settings.ServerNumber;
 
-    /// <summary>Views 1, 2, 3, ... belong to servers 1, 2, 3, ... in rotation.</summary>
+    /// <summary>
+    /// Returns the primary of a view. A view is like a Raft term, but its primary is fixed in advance. Views 1, 2, 3,
+    /// ... belong to servers 1, 2, 3, ... in rotation.
+    /// </summary>
     private int GetPrimaryNumberForView(long view) => (int)((view - 1) % settings.ServerCount) + 1;
 
     public void Start(Instant now, Effects<Message> effects)
@@ -112,11 +123,13 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
                 OnStatusResponse(sender, status, now, effects);
                 break;
             case var _ when !_hasStoredState:
-                // This server may have lost promises and values, so it must not be counted in any quorum.
+                // This server may have lost its disk, and so may have forgotten which primary and which IDs it
+                // accepted. It ignores the message, so that no quorum counts this server.
                 break;
             case var _ when _role == Role.Recovering:
-                // Only a status may show that the first view has started. If this server joined a forged view, the
-                // servers of a new cluster that are still empty would wait forever for copies of their data.
+                // A recovering server trusts only status responses to show that the cluster has had a primary. If it
+                // adopted a view number from a forged message, the empty servers of a new cluster would conclude that
+                // they had lost their data, and would wait forever to recover it.
                 break;
             case InsertIntoQueueMessage insert when insert.View == _viewNumber:
                 EnqueueRequestAndRunBroadcasts(sender, insert.RequestId, now, effects);
@@ -176,7 +189,8 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
                 StartPrimarySearch(now, effects);
                 break;
             case Role.Backup:
-                // Either the request or its update was lost. A second ID for the same request is harmless.
+                // Forward overdue requests again, because either the request or the primary's update was lost. If the
+                // primary assigns two IDs to one request, the client gets only one and the other is skipped.
                 ForwardRequests(
                     request => now - request.ForwardedOrMulticastAt >= settings.FailureTimeout,
                     now,
@@ -225,7 +239,8 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
 
     private void EnqueueRequestAndRunBroadcasts(int requester, long requestId, Instant now, Effects<Message> effects)
     {
-        // A candidate queues too, because its backups forward their requests as soon as they have promised.
+        // A candidate also queues requests. Backups forward their requests as soon as they accept the candidate, which
+        // can be before the candidate has a quorum.
         var acceptsRequests = _role is Role.Primary or Role.Candidate;
         var isInBroadcast =
             _pendingBroadcast?.Update is { } update
@@ -336,8 +351,9 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
 
         MarkBackupConnected(backup, effects);
 
-        // A backup can be ahead because of an interrupted broadcast in an earlier view. Values never decrease, so the
-        // primary skips ahead. That value is not an acknowledgment, because it may be older than the current request.
+        // A backup can have a higher ID if an earlier primary was interrupted during a broadcast. Stored IDs never
+        // decrease, so the primary skips ahead. The backup's stored ID does not count as an acknowledgment of the
+        // current update, because the backup may have stored that ID earlier.
         RaiseLastIssuedId(ack.LastStoredId, effects);
         if (_pendingBroadcast is not null && ack.AcknowledgedId == _pendingBroadcast.Update.LastAssignedId)
         {
@@ -357,13 +373,16 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
         var update = broadcast.Update;
         if (_legacyServerNumbers.Contains(update.RequestingServerNumber))
         {
-            broadcast.ServersThatStoredUpdate.Add(update.RequestingServerNumber); // It answers its client as soon as it gets the update.
+            // A server of the original project answers its client as soon as it gets an update, so it cannot be asked
+            // to store the update first. It is counted toward the quorum in advance.
+            broadcast.ServersThatStoredUpdate.Add(update.RequestingServerNumber);
         }
 
         if (broadcast.ServersThatStoredUpdate.Count < settings.QuorumSize)
         {
-            // The requesting server is needed for the quorum. It gets the update now, but must not answer yet. If it
-            // counted itself, it could rely on a copy that the primary has lost with its disk in the meantime.
+            // The requesting server is needed for the quorum, so it gets the update now. It must not answer its client
+            // until the primary confirms the commit. If the requesting server decided on its own that a quorum had the
+            // update, it could be counting a primary that has since lost its disk.
             if (update.RequestingServerNumber != OwnServerNumber && !broadcast.WasSentToRequester)
             {
                 broadcast.WasSentToRequester = true;
@@ -399,7 +418,10 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
         }
     }
 
-    /// <summary>A heartbeat carries the value, so it also repeats a lost update and reinstates a backup.</summary>
+    /// <summary>
+    /// Sends a heartbeat to every backup. A heartbeat carries the latest ID, so it also replaces a lost update. A
+    /// backup that was considered down counts as live again when it acknowledges the heartbeat.
+    /// </summary>
     private void SendHeartbeats(Effects<Message> effects)
     {
         foreach (var backup in settings.PeerNumbers)
@@ -483,16 +505,18 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
             return OwnServerNumber == InitialPrimaryNumber;
         }
 
-        // While the cluster starts, a server that refuses connections is probably just slower.
+        // Take over at once if all lower-numbered servers are down, but not during startup. At that time, a server that
+        // refuses connections has probably just not started listening yet.
         var lowerServersAreDown =
             _hasPrintedReadyMessage && Enumerable.Range(1, OwnServerNumber - 1).All(_downServers.Contains);
 
-        // A live server may be unable to reach a quorum. The others then take their turns, one after another.
+        // A lower-numbered server may be running but unable to reach a quorum. Every server therefore tries to take
+        // over after a delay. The delay grows with the server number, so that they do not all try at once.
         var takeoverDelay = settings.FailureTimeout + ((OwnServerNumber - 2) * IdServerNodeSettings.TickInterval);
         return lowerServersAreDown || now - _roleTimeoutStartedAt >= takeoverDelay;
     }
 
-    // Failover, step 2: the candidate collects promises and values from a quorum.
+    // Failover, step 2: the candidate asks a quorum to reject earlier primaries and to report their highest IDs.
 
     private void StartCandidacyForNewView(Instant now, Effects<Message> effects)
     {

@@ -17,14 +17,17 @@ internal sealed class SequencerNode : INode<SequencerMessage>
     /// <summary>How long a server may be silent before clients stop waiting for it.</summary>
     public static readonly TimeSpan AcknowledgmentTimeout = TimeSpan.FromSeconds(1);
 
-    /// <summary>How many positions of servers outside the configuration are kept. The highest ones remain.</summary>
+    /// <summary>
+    /// The maximum number of removed servers whose last acknowledged ID is remembered. If there are more, the servers
+    /// with the highest IDs are kept.
+    /// </summary>
     public const int MaxRememberedFormerServers = 1000;
 
     private readonly Dictionary<long, ServerDeliveryProgress> _progressByServerPort;
 
     /// <summary>
-    /// The positions of servers that are no longer configured, by port. Without its position, a server that returns
-    /// would get all IDs again.
+    /// The last acknowledged ID of each server that is no longer configured, by port. Without this record, a server
+    /// that is added back would get all IDs again.
     /// </summary>
     private readonly Dictionary<int, long> _formerServerAcknowledgedIds;
 
@@ -203,7 +206,7 @@ internal sealed class SequencerNode : INode<SequencerMessage>
 }
 
 /// <summary>A server. It delivers the IDs 1, 2, 3, ... in this order, even if they arrive in another.</summary>
-/// <remarks>To deliver an ID is to record it durably as the server's position, and then to acknowledge it.</remarks>
+/// <remarks>To deliver an ID, the server stores it durably as the last delivered ID and then acknowledges it.</remarks>
 /// <param name="records">The persisted records.</param>
 internal sealed class DeliveryServerNode(IReadOnlyList<byte[]> records) : INode<SequencerMessage>
 {

@@ -23,8 +23,9 @@ namespace Ordo.Classics.Core.Sequencer;
 internal sealed class ServerDeliveryProgress(int port, long lastAcknowledgedId, int window)
 {
     /// <summary>
-    /// The largest window. A window lets a server cover several IDs with one flush. This one fits in the listen
-    /// backlog of the original servers, because an overflow would delay a connection by a second.
+    /// The maximum number of unacknowledged IDs per server. Sending several IDs at once lets the server store them with
+    /// one flush. Each ID uses a connection, so the limit must fit in the listen backlog of the original project's
+    /// servers. An overflow would delay a connection by a second.
     /// </summary>
     public const int MaxInFlightIds = 10;
 
@@ -69,10 +70,13 @@ internal sealed class ServerDeliveryProgress(int port, long lastAcknowledgedId, 
     /// <summary>Whether clients wait for this server.</summary>
     public bool IsLive { get; set; }
 
-    /// <summary>Whether a failure has made the server's position uncertain.</summary>
+    /// <summary>Whether a failure has left the sequencer unsure which ID the server delivered last.</summary>
     public bool IsRecovering => _state != State.Streaming;
 
-    /// <summary>When the current wait began, or <see cref="Instant.DistantFuture"/> if nothing is outstanding.</summary>
+    /// <summary>
+    /// The time at which the sequencer began to wait for an acknowledgment or a reconnect, or
+    /// <see cref="Instant.DistantFuture"/> if it is not waiting.
+    /// </summary>
     public Instant WaitStartedAt { get; private set; } = Instant.DistantFuture;
 
     public Instant NextTickAt =>
@@ -93,8 +97,9 @@ internal sealed class ServerDeliveryProgress(int port, long lastAcknowledgedId, 
 
         var last = Math.Min(lastIssuedId, LastAcknowledgedId + window);
 
-        // A replay stops before the probe until the gap is filled. The server then acknowledges the probe and whatever
-        // it has queued behind it, so these IDs need not be sent twice.
+        // A server that lost its state may still have the ID that was sent as a probe in its queue. Resend only the IDs
+        // below that ID for now. Once the server has them, it acknowledges the queued IDs too, so those need not be
+        // sent twice.
         if (LastAcknowledgedId < _unacknowledgedProbeId - 1)
         {
             last = Math.Min(last, _unacknowledgedProbeId - 1);
@@ -148,7 +153,8 @@ internal sealed class ServerDeliveryProgress(int port, long lastAcknowledgedId, 
     /// <summary>Handles a connection that could not be opened.</summary>
     public void OnDisconnected(Instant now)
     {
-        // With nothing outstanding, the report is about an ID that has been acknowledged since.
+        // If no ID awaits acknowledgment, the failed connection was for an ID that has since been acknowledged, so the
+        // failure can be ignored.
         if (WaitStartedAt != Instant.DistantFuture)
         {
             TransitionTo(State.Paused, now);

@@ -5,7 +5,10 @@ namespace Ordo.Transfer.Core.Names;
 /// <summary>Validates untrusted file names, so that they cannot escape the target directory.</summary>
 internal static class FileNameValidator
 {
-    /// <summary>The file system limit (NAME_MAX), minus five bytes for a suffix such as <c>.9999</c>.</summary>
+    /// <summary>
+    /// The maximum length of a file name in bytes. It is the file system's limit (NAME_MAX) minus five bytes, which
+    /// leaves space for a suffix such as <c>.9999</c> if the name is already in use.
+    /// </summary>
     public const int MaxNameBytes = 255 - 5;
 
     /// <summary>The suffix that is reserved for incomplete files.</summary>

@@ -23,11 +23,15 @@ internal sealed record FileOffer(
     /// <summary>The maximum path length in UTF-8 bytes (PATH_MAX on Linux).</summary>
     public const int MaxPathBytes = 4096;
 
-    /// <summary>Limits memory use, because each file needs a few hundred bytes of state.</summary>
+    /// <summary>
+    /// The maximum number of files in one session. The limit bounds memory use, because each file needs a few hundred
+    /// bytes of state.
+    /// </summary>
     public const int MaxFilesPerSession = 1_000_000;
 
     /// <summary>
-    /// Smaller files are not resumable. They are sent without waiting for a reply, which saves a round trip.
+    /// The size of the smallest file whose transfer can resume after an interruption. A smaller file is sent without
+    /// waiting for the receiver to report a resume offset, which saves a round trip.
     /// </summary>
     public const long MinResumableSize = 1 << 20;
 

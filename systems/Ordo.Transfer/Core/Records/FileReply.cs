@@ -5,7 +5,8 @@ namespace Ordo.Transfer.Core.Records;
 internal enum FileReplyKind : byte
 {
     /// <summary>
-    /// Requests the content from an offset. Only resumable offers and offers with a digest get this reply.
+    /// Asks the sender to send the file's content from a given offset. The receiver sends this reply only if the file
+    /// is large enough to resume, or if the sender reports that it already sent the file in an earlier session.
     /// </summary>
     Proceed = 1,
 

@@ -34,7 +34,10 @@ internal readonly record struct RecordHeader(RecordKind Kind, int BodyLength)
     /// <summary>The maximum body size of a <see cref="RecordKind.Content"/> record, in bytes.</summary>
     public const int MaxContentSize = 64 * 1024;
 
-    /// <summary>The maximum body size of other records. An offer with the longest path must fit.</summary>
+    /// <summary>
+    /// The maximum body size of any record other than a content record, in bytes. A <see cref="FileOffer"/> with the
+    /// longest allowed path must fit.
+    /// </summary>
     public const int MaxControlBodySize = 8 * 1024;
 
     /// <summary>Parses a header. Returns false if the kind is unknown or the body is too long.</summary>

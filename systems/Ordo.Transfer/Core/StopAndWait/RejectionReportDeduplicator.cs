@@ -5,10 +5,16 @@ namespace Ordo.Transfer.Core.StopAndWait;
 /// <summary>Tracks recent rejections, so that a retransmitted start message is reported only once.</summary>
 internal sealed class RejectionReportDeduplicator
 {
-    /// <summary>Limits memory use during a flood. An evicted rejection may be reported again.</summary>
+    /// <summary>
+    /// The maximum number of remembered rejections, which limits memory use during a flood of start messages. A
+    /// rejection that was evicted may be reported again.
+    /// </summary>
     private const int MaxEntries = 256;
 
-    /// <summary>Longer than the 2.5 seconds for which a client retries a start message.</summary>
+    /// <summary>
+    /// How long a rejection is remembered. The time exceeds the 2.5 seconds for which a client retries a start message,
+    /// so the retries are not reported again.
+    /// </summary>
     private static readonly TimeSpan EntryLifetime = TimeSpan.FromSeconds(3);
 
     private readonly HashSet<(PeerEndPoint From, StopAndWaitStartMessage Start)> _entries = [];

@@ -11,10 +11,13 @@ namespace Ordo.Transfer.Core.StopAndWait;
 /// </remarks>
 internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IStopAndWaitReceiverEffects effects)
 {
-    /// <summary>How long an unfinished session may be silent.</summary>
+    /// <summary>How long an unfinished session may receive nothing from its client before it is discarded.</summary>
     public static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>How long a finished session still repeats its last acknowledgement.</summary>
+    /// <summary>
+    /// How long a session is kept after its file is stored, so that the receiver can repeat the final acknowledgment if
+    /// that acknowledgment was lost.
+    /// </summary>
     public static readonly TimeSpan FinishedSessionLingerTime = TimeSpan.FromSeconds(1);
 
     /// <summary>
@@ -72,7 +75,9 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
     {
         if (!_sessionsById.TryGetValue(id, out var session))
         {
-            return; // The session was replaced while its file was being stored.
+            // The client started another transfer while the file was being stored, so it no longer waits for this
+            // acknowledgment.
+            return;
         }
 
         session.State = StopAndWaitSessionState.Finished;
@@ -216,7 +221,9 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
         {
             if (canUpgrade)
             {
-                SendStartAck(session); // Let the client switch to fast mode, which can report the error.
+                // The transfer was rejected, but the stop-and-wait protocol has no error message. Acknowledge anyway,
+                // so that the client switches to fast mode, where the receiver can report the reason.
+                SendStartAck(session);
             }
 
             return null;

@@ -2,10 +2,15 @@ namespace Ordo.Transfer.Core.StopAndWait;
 
 internal sealed record StopAndWaitReceiverOptions
 {
-    /// <summary>The buffer size of the original lab's server.</summary>
+    /// <summary>
+    /// The default datagram size limit in bytes. It matches the buffer size of the university lab server whose protocol
+    /// this receiver implements.
+    /// </summary>
     public const int DefaultMaxDatagramSize = 1024;
 
-    /// <summary>Each session uses a few hundred bytes and one open file.</summary>
+    /// <summary>
+    /// The default limit on concurrent sessions. Each session uses a few hundred bytes of memory and one open file.
+    /// </summary>
     public const int DefaultMaxSessions = 256;
 
     /// <summary>The size of the largest accepted datagram, including its header.</summary>

@@ -76,7 +76,9 @@ internal sealed class StopAndWaitSender
         );
     }
 
-    /// <summary>When <see cref="Tick"/> is due.</summary>
+    /// <summary>
+    /// The time at which the wait for an acknowledgment ends and the host must call <see cref="Tick"/>.
+    /// </summary>
     public Instant AckDeadline { get; private set; } = Instant.DistantFuture;
 
     /// <summary>How many bytes of the file the server has acknowledged.</summary>

@@ -21,7 +21,10 @@ internal sealed class StopAndWaitSession(long id, PeerEndPoint peer, StopAndWait
 
     public Instant ExpiresAt { get; set; }
 
-    /// <summary>The time of the session's timer, which is never later than <see cref="ExpiresAt"/>.</summary>
+    /// <summary>
+    /// The time at which the receiver next checks whether this session has expired. It is never later than
+    /// <see cref="ExpiresAt"/>.
+    /// </summary>
     public Instant NextExpiryCheckAt { get; set; }
 
     /// <summary>

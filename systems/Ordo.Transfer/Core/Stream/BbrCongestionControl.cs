@@ -14,16 +14,25 @@ namespace Ordo.Transfer.Core.Stream;
 /// </remarks>
 internal sealed class BbrCongestionControl
 {
-    /// <summary>2/ln 2: the least gain that doubles the rate each round (BBRHighGain).</summary>
+    /// <summary>
+    /// The factor by which the sending rate exceeds the measured bandwidth during Startup. The value 2/ln 2 is the
+    /// smallest factor that doubles the rate in each round trip (BBRHighGain in the BBR draft).
+    /// </summary>
     private const double StartupGain = 2.885;
 
-    /// <summary>Allows for delayed and aggregated acknowledgments (BBRCwndGain).</summary>
+    /// <summary>
+    /// The size of the congestion window as a multiple of the bandwidth-delay product. The extra space lets sending
+    /// continue when acknowledgments arrive late or in bursts (BBRCwndGain in the BBR draft).
+    /// </summary>
     private const double CwndGain = 2;
 
     /// <summary>The number of rounds for which a bandwidth sample is kept (BBRBtlBwFilterLen).</summary>
     private const int BandwidthFilterRounds = 10;
 
-    /// <summary>The path is full when the rate has grown less than a quarter in this many rounds.</summary>
+    /// <summary>
+    /// The number of round trips after which Startup ends if the measured bandwidth has grown by less than 25%. Such
+    /// slow growth means that the network path is fully used.
+    /// </summary>
     private const int FullPipeRoundsWithoutGrowth = 3;
 
     /// <summary>The smallest window, in packets (BBRMinPipeCwnd).</summary>
@@ -38,7 +47,9 @@ internal sealed class BbrCongestionControl
     /// <summary>Paces slightly below the measured rate to keep queues short (BBRPacingMarginPercent).</summary>
     private const double PacingMarginFactor = 0.99;
 
-    /// <summary>The highest loss rate for which the probing phase compensates.</summary>
+    /// <summary>
+    /// The highest packet loss rate that the sender offsets by sending faster while it probes for more bandwidth.
+    /// </summary>
     private const double MaxLossCompensation = 0.3;
 
     private static readonly TimeSpan MinRttFilterLength = TimeSpan.FromSeconds(10);

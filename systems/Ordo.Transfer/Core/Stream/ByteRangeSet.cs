@@ -8,7 +8,7 @@ internal sealed class ByteRangeSet
     public int RangeCount => _ranges.Count;
 
     /// <summary>Adds a range.</summary>
-    /// <returns>Whether any of it is new.</returns>
+    /// <returns>Whether the range contains any byte that was not in the set yet.</returns>
     public bool Add(long start, long end)
     {
         var first = FindFirstEndingAtOrAfter(start);
@@ -56,7 +56,7 @@ internal sealed class ByteRangeSet
     {
         var (low, high) = (0, _ranges.Count);
 
-        // Most packets arrive in order and extend the last range.
+        // Most packets arrive in order and extend the last range, so check that range before the binary search.
         if (high > 0 && _ranges[high - 1].Start <= offset)
         {
             return _ranges[high - 1].End >= offset ? high - 1 : high;

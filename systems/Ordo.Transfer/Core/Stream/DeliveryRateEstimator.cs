@@ -7,7 +7,9 @@ namespace Ordo.Transfer.Core.Stream;
 /// The rate in bytes per microsecond since the newest acknowledged packet was sent, or 0 if unknown.
 /// </param>
 /// <param name="IsAppLimited">Whether the sender ran out of data, so that the rate may be an underestimate.</param>
-/// <param name="PriorDeliveredBytes">The bytes that had been delivered when that packet was sent.</param>
+/// <param name="PriorDeliveredBytes">
+/// The number of bytes that had been delivered when the newest acknowledged packet was sent.
+/// </param>
 /// <param name="LostBytes">The bytes declared lost since the previous sample.</param>
 /// <param name="RttUs">The minimum RTT of the acknowledged packets in microseconds, or 0 if unknown.</param>
 internal readonly record struct RateSample(
@@ -56,7 +58,8 @@ internal sealed class DeliveryRateEstimator
     }
 
     /// <summary>
-    /// Records that the sender ran out of data, so that the next samples may underestimate the bandwidth.
+    /// Records that the sender ran out of data. The next samples are flagged, because they may underestimate the
+    /// bandwidth.
     /// </summary>
     public void MarkAppLimited(long bytesInFlight) =>
         _appLimitedUntilDeliveredBytes = Math.Max(_deliveredBytes + bytesInFlight, 1);

@@ -6,23 +6,29 @@ namespace Ordo.Transfer.Core.Stream;
 
 /// <summary>The state machine that tracks the received ranges of a stream and schedules acknowledgments.</summary>
 /// <remarks>
-/// It stores only offsets, not stream data. It repeats each reply in its acknowledgments until the sender confirms the
-/// reply.
+/// This class stores only offsets, not stream data. Acknowledgments also carry the receiver's replies about files, such
+/// as "stored" or "rejected". Each reply is repeated until the sender confirms it.
 /// </remarks>
 internal sealed class StreamReceiver
 {
     private const int MaxPacketsPerAck = 16;
 
-    /// <summary>Each lost packet creates at most one gap, so the packet window limits the number of ranges.</summary>
+    /// <summary>
+    /// The maximum number of separate byte ranges that are tracked after a gap in the stream. Each lost packet creates
+    /// at most one gap, so the limit equals the size of the packet window.
+    /// </summary>
     private const int MaxOutOfOrderRanges = PacketNumberSet.Capacity;
 
     /// <summary>
-    /// The space for the bitmap and replies. The whole datagram must fit in 1,232 bytes, which every IPv6 link supports
-    /// (RFC 8200, §5).
+    /// The number of bytes in an acknowledgment that are available for the bitmap of received packets and for replies
+    /// about files. The whole datagram must fit in 1,232 bytes, which every IPv6 link supports (RFC 8200, §5).
     /// </summary>
     private const int MaxAckBodySize = 1_100;
 
-    /// <summary>Limits the replies to leave space for the bitmap.</summary>
+    /// <summary>
+    /// The maximum number of bytes that replies about files may use in one acknowledgment. The remaining space is for
+    /// the bitmap of received packets.
+    /// </summary>
     private const int MaxReplyBytesPerAck = 600;
 
     private static readonly TimeSpan MaxAckDelay = TimeSpan.FromMicroseconds(500);
@@ -60,7 +66,9 @@ internal sealed class StreamReceiver
 
     public bool AreAllRepliesAcked => _unackedReplies.Count == 0;
 
-    /// <summary>When an acknowledgement is due, if nothing else happens before.</summary>
+    /// <summary>
+    /// The time at which the next acknowledgment is due. A new packet or reply can make this time earlier.
+    /// </summary>
     public Instant NextAckAt => Instant.Min(_ackDueAt, _replyRetransmitAt);
 
     /// <summary>Records a received packet and schedules its acknowledgment.</summary>

@@ -40,7 +40,8 @@ internal readonly record struct OutgoingPacket(
 internal sealed class StreamSender
 {
     /// <summary>
-    /// Packets declared lost stay tracked, because a late acknowledgment shows how much the path reorders.
+    /// How many packets are still tracked after they were declared lost. If such a packet is acknowledged after all,
+    /// its delay shows how much the network reorders packets.
     /// </summary>
     private const int MaxTrackedLostPackets = 2048;
 
@@ -49,7 +50,10 @@ internal sealed class StreamSender
 
     private static readonly TimeSpan MaxProbeTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>The interval between pings while nothing is in flight. Pings recover lost window updates.</summary>
+    /// <summary>
+    /// The interval between pings while no data is in flight. The acknowledgment of a ping repeats the receiver's flow
+    /// control limit, so a lost update of that limit cannot block the sender forever.
+    /// </summary>
     private static readonly TimeSpan PingInterval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The delay that the sender may make up with a burst after its thread wakes up late.</summary>
@@ -109,7 +113,8 @@ internal sealed class StreamSender
     public BbrCongestionControl CongestionControl => _congestionControl;
 
     /// <summary>
-    /// When <see cref="Tick"/> or <see cref="TryGetNextPacket"/> has something to do, if nothing else happens before.
+    /// The time at which the caller must next call <see cref="Tick"/> and <see cref="TryGetNextPacket"/>. An
+    /// acknowledgment or new data can change this time.
     /// </summary>
     public Instant NextTimerOrSendAt
     {
@@ -135,7 +140,10 @@ internal sealed class StreamSender
 
     public void SetBufferedEndOffset(long end) => _bufferedEndOffset = end;
 
-    /// <summary>Requests a packet even if no data is pending, in order to acknowledge replies.</summary>
+    /// <summary>
+    /// Requests a packet even if no data is pending. Every packet tells the receiver how many of its replies have
+    /// arrived, so that the receiver can stop repeating them.
+    /// </summary>
     public void RequestPing() => _isPingPending = true;
 
     /// <summary>
@@ -408,7 +416,10 @@ internal sealed class StreamSender
         }
     }
 
-    /// <summary>Resets an exhausted packet window after a timeout. Otherwise, not even a probe could be sent.</summary>
+    /// <summary>
+    /// Declares all packets in flight lost, which frees the window of packet numbers. This is needed when a timeout
+    /// occurs while that window is full, because the sender could otherwise not even send a probe.
+    /// </summary>
     private void DeclareAllPacketsLost()
     {
         for (

@@ -9,7 +9,9 @@ internal ref struct AckFrame
     /// <summary>The highest packet number that has arrived.</summary>
     public long LargestAckedPacketNumber { get; set; }
 
-    /// <summary>The time in microseconds between receiving that packet and sending this acknowledgment.</summary>
+    /// <summary>
+    /// The time in microseconds between receiving the packet with the highest number and sending this acknowledgment.
+    /// </summary>
     public long AckDelayUs { get; set; }
 
     /// <summary>The offset before which every byte has arrived.</summary>

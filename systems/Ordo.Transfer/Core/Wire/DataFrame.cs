@@ -15,7 +15,10 @@ internal readonly record struct DataFrame(
     long StreamOffset
 )
 {
-    /// <summary>One flag byte plus three variable-length integers of up to 10 bytes.</summary>
+    /// <summary>
+    /// The maximum size of the frame header, which has one flag byte and three variable-length integers of up to 10
+    /// bytes each.
+    /// </summary>
     public const int MaxHeaderSize = 1 + (3 * 10);
 
     /// <summary>Splits a datagram body into the header and the stream data. Returns false if it is malformed.</summary>

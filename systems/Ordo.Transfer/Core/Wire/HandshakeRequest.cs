@@ -10,7 +10,10 @@ internal readonly record struct HandshakeRequest(Nonce Nonce, bool IsEncrypted)
 {
     public const byte ProtocolVersion = 3;
 
-    /// <summary>Shorter requests are ignored, so that a forged source address cannot amplify traffic.</summary>
+    /// <summary>
+    /// The minimum size of a handshake request in bytes. Shorter requests are ignored, so that an attacker with a
+    /// forged source address cannot make the receiver send more bytes than it received.
+    /// </summary>
     public const int MinDatagramSize = 512;
 
     public const int BodyOffset = DatagramHeader.EncodedSize + Nonce.Size + 1;

@@ -13,7 +13,10 @@ internal sealed class PacketNumberSet
 
     public const int BitsPerWord = 64;
 
-    /// <summary>One word stays unused, so that the two ends of the window never share a word.</summary>
+    /// <summary>
+    /// How many consecutive packet numbers may be in use at once. One 64-bit word of the circular bitmap stays unused,
+    /// so that the oldest and newest numbers cannot wrap around into the same word.
+    /// </summary>
     public const int UsableCapacity = Capacity - BitsPerWord;
 
     private const int WordCount = Capacity / BitsPerWord;

@@ -15,7 +15,10 @@ namespace Ordo.Transfer.Receiving.Fast;
 /// </remarks>
 internal sealed class FastReceiver : IDisposable
 {
-    /// <summary>A live sender pings four times per second, so this much silence suggests that it has exited.</summary>
+    /// <summary>
+    /// How long a session may be idle before it is closed in favor of a newer session from the same IP address. A
+    /// running sender pings four times per second, so a sender that is idle this long has probably exited.
+    /// </summary>
     private static readonly TimeSpan SupersededSessionTimeout = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan FinishedSessionLingerTime = TimeSpan.FromSeconds(5);
@@ -54,7 +57,7 @@ internal sealed class FastReceiver : IDisposable
     /// <summary>The buffer memory that is available for new sessions.</summary>
     public long UnreservedWindowBytes { get; private set; }
 
-    /// <summary>When <see cref="Tick"/> is due.</summary>
+    /// <summary>The time at which the event loop must next call <see cref="Tick"/>.</summary>
     public Instant NextTickAt
     {
         get
@@ -266,7 +269,10 @@ internal sealed class FastReceiver : IDisposable
         return session;
     }
 
-    /// <summary>Stop-and-wait sessions do not count, because forged datagrams can create them.</summary>
+    /// <summary>
+    /// Whether the number of established fast-mode sessions has reached the limit. Stop-and-wait sessions are not
+    /// counted, because an attacker could create them with forged datagrams and lock out real senders.
+    /// </summary>
     private bool IsSessionLimitReached => EstablishedSessionCount >= _options.MaxSessions;
 
     private int ComputeNewSessionReceiveWindow() => FastReceiverOptions.ComputeReceiveWindow(UnreservedWindowBytes);

@@ -18,7 +18,10 @@ internal sealed class FastReceiverSession : IDisposable
     /// <summary>Higher packet numbers are ignored to prevent arithmetic overflow.</summary>
     private const ulong MaxPacketNumber = 1UL << 62;
 
-    /// <summary>Bounds the reply queue. A sender offers 64 files ahead and gets one or two replies for each.</summary>
+    /// <summary>
+    /// The maximum number of replies about files that the sender has not confirmed yet. At this limit, the file worker
+    /// waits. A sender announces up to 64 files in advance and gets one or two replies for each.
+    /// </summary>
     private const int MaxUnackedReplies = 1024;
 
     private readonly UdpSocket _udpSocket;

@@ -6,7 +6,10 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Receiving.Fast;
 
-/// <summary>The state created by a handshake. It is small because handshakes can be forged.</summary>
+/// <summary>
+/// The state that the receiver keeps after accepting a handshake. It holds no buffers, so that a flood of forged
+/// handshakes cannot use much memory.
+/// </summary>
 internal sealed class FastSessionParameters
 {
     private ulong _nextPacketNumber;

@@ -11,18 +11,23 @@ namespace Ordo.Transfer.Receiving.Fast;
 internal sealed class HalfOpenSessions
 {
     /// <summary>
-    /// At 10,000 forged handshakes per second, an entry survives for 1.6 seconds, which exceeds a round trip. A full
+    /// The maximum number of entries, above which the oldest entry is evicted. Even at 10,000 forged handshakes per
+    /// second, a real sender's entry survives for 1.6 seconds, which is enough for its first data to arrive. A full
     /// table uses about 4 MB.
     /// </summary>
     public const int MaxEntries = 16_384;
 
-    /// <summary>A real sender needs only one round trip to send its first data.</summary>
+    /// <summary>
+    /// How long an accepted handshake waits for the sender's first data. The time can be short, because a real sender
+    /// needs only one round trip.
+    /// </summary>
     private static readonly TimeSpan EntryLifetime = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<ulong, FastSessionParameters> _byId = [];
     private readonly Dictionary<(PeerEndPoint From, Nonce SenderNonce), FastSessionParameters> _byNonce = [];
 
-    // Established sessions also stay in this queue until their entries expire.
+    // The entries from oldest to newest. A queue cannot remove an item from its middle, so the entry of a session that
+    // has been established stays here until it expires.
     private readonly Queue<FastSessionParameters> _expiryQueue = new();
 
     public int Count => _byId.Count;

@@ -11,7 +11,10 @@ namespace Ordo.Transfer.Receiving.Fast;
 /// </summary>
 internal sealed class IncomingFileWorker
 {
-    /// <summary>The limit for offers whose content has not started. Ordo's sender offers 64 files ahead.</summary>
+    /// <summary>
+    /// The maximum number of files that a sender may have announced without starting to send their content. Ordo's own
+    /// sender announces at most 64 files in advance.
+    /// </summary>
     private const int MaxPendingOffers = 256;
 
     /// <summary>Rejected names are untrusted, so reports truncate them to this length.</summary>

@@ -4,8 +4,9 @@ namespace Ordo.Transfer.Receiving.Fast;
 
 /// <summary>Ensures that only the latest session of each sender stores files.</summary>
 /// <remarks>
-/// A new session repeats all unconfirmed offers. If the old session could store a file after the new one checked for
-/// duplicates, the file would be stored twice.
+/// A sender that reconnects offers every file again for which it has no result. The new session checks whether each
+/// file is already stored. If the old session could still store a file after that check, the file would be stored
+/// twice.
 /// </remarks>
 internal sealed class LatestSessionRegistry
 {

@@ -4,7 +4,10 @@ namespace Ordo.Transfer.Receiving.Fast;
 /// <param name="timeout">How long to wait for another session to release a lock.</param>
 internal sealed class PartialFileLocks(TimeSpan timeout)
 {
-    /// <summary>Long enough for the old session of a restarted sender to be closed and release its files.</summary>
+    /// <summary>
+    /// How long a session waits for the lock on a partial file by default. If the sender has restarted, this time is
+    /// enough for the receiver to close the old session and release its locks.
+    /// </summary>
     private static readonly TimeSpan DefaultLockTimeout = TimeSpan.FromSeconds(4);
 
     private readonly object _lock = new(); // Monitor.Wait requires an object instead of a Lock.

@@ -5,7 +5,10 @@ namespace Ordo.Transfer.Receiving.Fast;
 /// <summary>Tracks recently stored files, so that a file is not stored twice if its confirmation was lost.</summary>
 internal sealed class RecentlyStoredFiles
 {
-    /// <summary>Larger than the number of unacknowledged replies that a session can have.</summary>
+    /// <summary>
+    /// How many stored files are remembered. The number exceeds the number of confirmations that one session can have
+    /// outstanding, all of which may be lost.
+    /// </summary>
     private const int MaxEntries = 16 * 1024;
 
     private readonly Lock _lock = new();

@@ -11,7 +11,7 @@ namespace Ordo.Transfer.Sending.Fast;
 
 /// <summary>The statistics of one session.</summary>
 /// <param name="RetransmittedBytes">How many bytes of the stream were sent more than once.</param>
-/// <param name="SmoothedRttUs">The smoothed round trip at its end, in microseconds.</param>
+/// <param name="SmoothedRttUs">The smoothed round-trip time at the end of the session, in microseconds.</param>
 internal sealed record FastSendStatistics(
     int DatagramSize,
     long SentPacketCount,
@@ -31,22 +31,26 @@ internal sealed class FastSendLoop
     private const int MaxSessionLossesWithoutProgress = 20;
 
     /// <summary>
-    /// A longer pause between steps means that this process was suspended. That time does not count toward the
-    /// receiver's timeout.
+    /// The longest normal time between two iterations of the loop. A longer pause means that this process was
+    /// suspended, so the pause does not count as time in which the receiver failed to respond.
     /// </summary>
     private static readonly TimeSpan LoopStallThreshold = TimeSpan.FromSeconds(2);
 
-    /// <summary>Higher than any data packet number, so that a Close datagram never reuses a GCM nonce.</summary>
+    /// <summary>
+    /// The packet number of the first Close datagram. Packet numbers serve as AES-GCM nonces and must never repeat, so
+    /// this number is higher than that of any data packet.
+    /// </summary>
     private const ulong ClosePacketNumber = 1UL << 61;
 
     /// <summary>
-    /// After this long without a response, the path MTU may have decreased. A new handshake probes it again.
+    /// How long the sender waits for a response before it suspects that its datagrams have become too large for the
+    /// network path. The sender then repeats the handshake, which finds the largest usable size again.
     /// </summary>
     private static readonly TimeSpan MtuBlackHoleTimeout = TimeSpan.FromSeconds(4);
 
     /// <summary>
-    /// UnknownSession datagrams are not authenticated. A sender with a key trusts them only after this long without a
-    /// valid acknowledgment.
+    /// How long an encrypted session must go without a valid acknowledgment before the sender believes an
+    /// UnknownSession datagram and reconnects. Such datagrams are not authenticated, so an attacker could forge them.
     /// </summary>
     private static readonly TimeSpan MinSilenceBeforeSessionReset = TimeSpan.FromSeconds(1);
 
@@ -222,7 +226,8 @@ internal sealed class FastSendLoop
     }
 
     /// <summary>
-    /// Acknowledges the final reply once. If the packet is lost, the receiver's session expires instead.
+    /// Acknowledges the receiver's reply that the session has ended, so that the receiver can close the session. The
+    /// packet is sent only once. If it is lost, the receiver closes the session after a timeout.
     /// </summary>
     private void AcknowledgeSessionEndedReply(FastSenderSession session, StreamSender sender, StreamRingBuffer buffer)
     {

@@ -9,7 +9,10 @@ internal sealed record FastSendOptions(string ReceiverDisplayName)
     /// <summary>The buffer size for unacknowledged data. It is enough for 160 MB/s at an RTT of 100 ms.</summary>
     public const int StreamBufferSize = 16 << 20;
 
-    /// <summary>By default, a transfer survives network outages shorter than this.</summary>
+    /// <summary>
+    /// How long the sender waits for an unresponsive receiver by default. A transfer survives any shorter network
+    /// outage.
+    /// </summary>
     public static readonly TimeSpan DefaultReceiverSilenceTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>The pre-shared key, or null to disable encryption.</summary>
@@ -23,7 +26,8 @@ internal sealed record FastSendOptions(string ReceiverDisplayName)
     /// 8200, §5).
     /// </summary>
     /// <remarks>
-    /// Datagrams of 64 KB are no faster on loopback, and the kernel may reject them when memory is low.
+    /// The list has no larger size, because datagrams of 64 KB are no faster on loopback, and the kernel may reject
+    /// them when memory is low.
     /// </remarks>
     public IReadOnlyList<int> CandidateDatagramSizes { get; init; } = [8_952, 1_452, 1_232];
 }

@@ -18,7 +18,8 @@ internal sealed class HandshakeInitiator(UdpSocket port, PeerEndPoint receiver, 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(300);
 
     /// <summary>
-    /// Rejections are not authenticated, so a sender with a key waits this long for a genuine Accept.
+    /// How long a sender with an encryption key keeps trying the handshake despite a rejection. Rejections are not
+    /// authenticated and could be forged, so the real receiver gets this much time to accept.
     /// </summary>
     private static readonly TimeSpan MinWaitBeforeAcceptingRejection = TimeSpan.FromSeconds(2);
 

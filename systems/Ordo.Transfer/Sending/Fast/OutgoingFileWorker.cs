@@ -14,7 +14,10 @@ internal sealed class OutgoingFileWorker(
     Action wake
 )
 {
-    /// <summary>Files are offered in advance, so that the sender does not wait one round trip for each file.</summary>
+    /// <summary>
+    /// How many files are announced to the receiver before their content is sent. Announcing files in advance avoids
+    /// waiting one round trip for the reply to each file.
+    /// </summary>
     private const int MaxFilesOfferedAhead = 64;
 
     private const int MaxAttemptsForChangingFile = 2;
@@ -119,7 +122,10 @@ internal sealed class OutgoingFileWorker(
         return true;
     }
 
-    /// <returns>Null when there is nothing to offer.</returns>
+    /// <summary>Announces a file to the receiver.</summary>
+    /// <returns>
+    /// The offer that was written, or null if the file is already stored, the file has failed, or the stream is closed.
+    /// </returns>
     private FileOffer? TryOfferFile(int fileIndex)
     {
         if (results.IsFileStoredOrFailed(fileIndex))
@@ -311,7 +317,8 @@ internal sealed class OutgoingFileWorker(
     }
 
     /// <summary>
-    /// Dequeues the end records that were transmitted. The receiver cannot have stored the remaining files.
+    /// Removes the end-of-file records that have been transmitted from the queue. The receiver cannot have stored a
+    /// file whose record is still queued, because it stores a file only after receiving that record.
     /// </summary>
     private void DequeueSentEndRecords()
     {

@@ -2,10 +2,14 @@ using System.Numerics;
 
 namespace Ordo.Workers.Core.Arithmetic;
 
-/// <summary>A strong test to base 2 and a strong Lucas test: no composite number is known to pass both.</summary>
+/// <summary>
+/// The Baillie-PSW primality test, which combines a Miller-Rabin test to base 2 with a strong Lucas test. No composite
+/// number is known to pass both tests.
+/// </summary>
 /// <remarks>
-/// The two fail for numbers of different kinds, and below 2⁶⁴ none passes both (Baillie and Wagstaff 1980, "Lucas
-/// pseudoprimes", with Pomerance and Selfridge).
+/// Each test wrongly accepts some composite numbers, but the two tests accept different ones. It has been verified that
+/// no composite below 2⁶⁴ passes both. See Baillie and Wagstaff 1980, "Lucas pseudoprimes", and the related work of
+/// Pomerance and Selfridge.
 /// </remarks>
 internal static class BailliePsw
 {

@@ -3,7 +3,8 @@ using System.Numerics;
 namespace Ordo.Workers.Core.Arithmetic;
 
 /// <summary>
-/// The terms U(k), V(k) and Qᵏ of the Lucas sequences for P = 1, Q = (1 − D) / 4, modulo an odd number, from k = 0.
+/// Computes the Lucas sequences U(k) and V(k) modulo an odd number n, with the parameters P = 1 and Q = (1 − D) / 4.
+/// The index k starts at 0, and can be doubled or incremented.
 /// </summary>
 /// <param name="modulus">Odd, at least 3.</param>
 /// <param name="discriminant">D, one more than a multiple of 4.</param>
@@ -12,13 +13,13 @@ internal sealed class LucasSequence(BigInteger modulus, int discriminant)
     private readonly int _q = (1 - discriminant) / 4;
     private BigInteger _powerOfQ = 1;
 
-    /// <summary>U(k), 0 to n − 1.</summary>
+    /// <summary>The term U(k) at the current index k, reduced to the range 0 to n − 1.</summary>
     public BigInteger U { get; private set; } = 0;
 
-    /// <summary>V(k), 0 to n − 1.</summary>
+    /// <summary>The term V(k) at the current index k, reduced to the range 0 to n − 1.</summary>
     public BigInteger V { get; private set; } = 2;
 
-    /// <summary>Goes from k to 2k.</summary>
+    /// <summary>Advances both sequences from the index k to the index 2k.</summary>
     public void DoubleIndex()
     {
         U = ReduceModulo(U * V);
@@ -26,7 +27,7 @@ internal sealed class LucasSequence(BigInteger modulus, int discriminant)
         _powerOfQ = ReduceModulo(_powerOfQ * _powerOfQ);
     }
 
-    /// <summary>Goes from k to k + 1.</summary>
+    /// <summary>Advances both sequences from the index k to the index k + 1.</summary>
     public void IncrementIndex()
     {
         (U, V) = (HalveModulo(U + V), HalveModulo((discriminant * U) + V));

@@ -23,7 +23,7 @@ internal static class MillerRabin
 
     /// <summary>Returns whether a number is a strong probable prime to all given bases.</summary>
     /// <param name="number">Odd, at least 3.</param>
-    /// <param name="bases">None of them a multiple of the number.</param>
+    /// <param name="bases">The bases to test. No base may be a multiple of <paramref name="number"/>.</param>
     public static bool PassesAllBases(ulong number, ReadOnlySpan<ulong> bases)
     {
         var montgomery = new MontgomeryArithmetic(number);

@@ -58,7 +58,8 @@ internal readonly struct MontgomeryArithmetic
         var high = Math.BigMul(left, right, out var low);
         var correction = Math.BigMul(unchecked(low * _modulusInverse), _modulus, out _);
 
-        // The borrow is unpredictable, so a mask is faster than a branch.
+        // If the subtraction underflows, add the modulus. The CPU cannot predict that condition, so a bit mask is
+        // faster than a branch.
         var borrow = high < correction ? 1UL : 0UL;
         return unchecked(high - correction + (_modulus & (0 - borrow)));
     }

@@ -6,8 +6,9 @@ namespace Ordo.Workers.Core.Arithmetic;
 /// The strong Lucas test with the parameters of Selfridge (Baillie and Wagstaff 1980, §2 and method A).
 /// </summary>
 /// <remarks>
-/// D is the first of 5, −7, 9, −11, … with (D/n) = −1, P = 1, Q = (1 − D) / 4. With n + 1 = d · 2ˢ, d odd, a prime n
-/// has U(d) = 0, or V = 0 among V(d), V(2d), V(4d), … before V(n + 1).
+/// The discriminant D is the first of 5, −7, 9, −11, … whose Jacobi symbol (D/n) is −1. The Lucas sequences U and V use
+/// P = 1 and Q = (1 − D) / 4. Let n + 1 = d · 2ˢ with d odd. If n is prime, then either U(d) or one of the first s
+/// terms of V(d), V(2d), V(4d), … is 0 modulo n.
 /// </remarks>
 internal static class StrongLucasPrimality
 {
@@ -15,7 +16,8 @@ internal static class StrongLucasPrimality
     /// <param name="number">Odd, at least 3.</param>
     public static bool? IsProbablePrime(BigInteger number, Func<bool> shouldStop)
     {
-        // A square has no such D: the search would not end.
+        // Rule out perfect squares first. For a square, no discriminant has the Jacobi symbol −1, so the search could
+        // run practically forever.
         if (SquareRoot.IsPerfectSquare(number) || FindDiscriminant(number) is not { } discriminant)
         {
             return false;

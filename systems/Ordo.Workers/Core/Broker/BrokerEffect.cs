@@ -15,6 +15,6 @@ internal abstract record BrokerEffect
     /// <summary>Publish a line to all workers (worker_inputs).</summary>
     public sealed record PublishToWorkers(byte[] Line) : BrokerEffect;
 
-    /// <summary>A line of the broker's console.</summary>
+    /// <summary>Print a line on the broker's console.</summary>
     public sealed record PrintLine(string Line) : BrokerEffect;
 }

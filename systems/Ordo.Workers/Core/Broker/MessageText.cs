@@ -6,7 +6,7 @@ namespace Ordo.Workers.Core.Broker;
 /// <summary>Encodes and decodes broker messages, and formats them for the console.</summary>
 internal static class MessageText
 {
-    /// <summary>The acknowledgement of a line.</summary>
+    /// <summary>The reply that the broker sends to a client for each line that it receives.</summary>
     public const string Acknowledgment = "ack";
 
     private const int MaxDisplayBytes = 4096;

@@ -9,7 +9,10 @@ namespace Ordo.Workers.Core.Broker;
 /// </remarks>
 internal sealed record ReplyEnvelope(byte[][] RoutingFrames)
 {
-    /// <summary>Allows for the connection ID, a request ID and a few proxies. RFC 28 specifies no limit.</summary>
+    /// <summary>
+    /// The maximum number of frames in an envelope. It is enough for the connection ID, a request ID and the IDs that a
+    /// few proxies add. RFC 28 itself specifies no limit.
+    /// </summary>
     private const int MaxFrames = 8;
 
     /// <summary>Splits a message from a ROUTER socket into its envelope and its body.</summary>

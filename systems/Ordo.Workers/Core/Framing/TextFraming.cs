@@ -6,15 +6,22 @@ namespace Ordo.Workers.Core.Framing;
 
 /// <summary>Reads requests as decimal text. This project's docs/PRIMES.md describes the protocol.</summary>
 /// <remarks>
-/// The original clients send no terminator. A request therefore ends at white space, at the end of the stream, or when
-/// no data has arrived for <see cref="EndOfRequestIdleTimeout"/>.
+/// The clients of the course project that this server reimplements send no terminator after a number. A request
+/// therefore ends at white space, at the end of the stream, or when no data has arrived for
+/// <see cref="EndOfRequestIdleTimeout"/>.
 /// </remarks>
 internal sealed class TextFraming : IRequestFraming
 {
-    /// <summary>This timeout is short, because it delays every request that has no terminator.</summary>
+    /// <summary>
+    /// The time without data after which the buffered bytes count as a complete request. It is short, because it delays
+    /// every request that has no terminator.
+    /// </summary>
     public static readonly TimeSpan EndOfRequestIdleTimeout = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>A signed 64-bit number needs at most 20 bytes. The rest allows for leading zeros.</summary>
+    /// <summary>
+    /// The maximum length of a request in bytes. A signed 64-bit number needs at most 20 bytes, and the additional
+    /// bytes allow for leading zeros.
+    /// </summary>
     public const int MaxTokenLength = 64;
 
     private readonly byte[] _pendingBytes = new byte[MaxTokenLength];

@@ -69,7 +69,8 @@ public sealed class KeyStoreTests
     public void Merge_order_does_not_affect_the_result() =>
         Prop.ForAll(RandomEntryGenerator.ListOf().ToArbitrary(), entries =>
             {
-                // Two different states with the same version do not exist.
+                // In a real ring, a key never has two different values with the same version, so remove such entries
+                // from the random input.
                 var unique = entries.DistinctBy(entry => (entry.Name, entry.Version)).ToList();
                 var (forwardStore, reverseStore) = (new KeyStore(TombstoneRetention), new KeyStore(TombstoneRetention));
                 unique.ForEach(entry => forwardStore.MergeEntry(entry, default));

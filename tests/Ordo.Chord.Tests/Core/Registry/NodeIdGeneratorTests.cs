@@ -26,7 +26,8 @@ public sealed class NodeIdGeneratorTests
     [Fact]
     public void Mersenne_Twister_matches_the_published_reference_output()
     {
-        // mt19937ar.out: init_by_array({0x123, 0x234, 0x345, 0x456}); the first five, and the thousandth.
+        // The seed and the expected values come from mt19937ar.out, the reference output of the Mersenne Twister. The
+        // test compares the first five numbers and the thousandth.
         var generator = new MersenneTwister(0x123, 0x234, 0x345, 0x456);
         var numbers = Enumerable.Range(0, 1000).Select(_ => generator.Next()).ToList();
         Assert.Equal([1067595299, 955945823, 477289528, 4107218783, 4228976476], numbers.Take(5));

@@ -222,7 +222,7 @@ public sealed class NodeDepartureTests
         ring.SaveKeysAndRunUntilStable(existingNodes[0], 20);
         var joiner = ring.World.AddNode();
 
-        // The joiner enters the ring, but its first Notify is lost, and so is everything after it.
+        // The joining node enters the ring, but the network drops its messages from its first Notify request onward.
         ring.World.Network.OnMessageSent = envelope =>
         {
             if (envelope.From == joiner.Self && envelope.Message is NotifyRequest)

@@ -24,7 +24,9 @@ internal sealed class SimulatedRingHarness(ChordOptions? options = null, ulong s
         }
     }
 
-    /// <summary>Grows a ring by joins.</summary>
+    /// <summary>
+    /// Creates a ring of the given size by letting nodes join, and returns the nodes once the ring is stable.
+    /// </summary>
     public List<SimulatedChordNode> CreateStableRing(int count)
     {
         var nodes = new List<SimulatedChordNode> { World.AddNode() };

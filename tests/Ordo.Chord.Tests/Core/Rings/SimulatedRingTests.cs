@@ -230,7 +230,10 @@ public sealed class SimulatedRingTests
         Assert.All(nodes, node => Assert.Equal(0, node.ChordNode.Store.LiveKeyCount));
     }
 
-    /// <summary>If the copy were deleted earlier, a crash of the owner would lose the key.</summary>
+    /// <summary>
+    /// A node that holds a key for which it is not responsible must keep its copy until the key's owner has replicated
+    /// the key. Otherwise, a crash of the owner would lose the key.
+    /// </summary>
     [Fact]
     public void A_stray_copy_is_deleted_only_after_its_owner_has_replicated_it()
     {
@@ -286,7 +289,7 @@ public sealed class SimulatedRingTests
 
         StableRingBuilder.InitializeRoutingTables(ring.World, [.. ids.Select((id, i) => ring.World.AddNode(id: id))]);
         Assert.Null(
-            ring.RingInvariantViolationMessage is { } error && !error.Contains("settled", StringComparison.Ordinal)
+            ring.RingInvariantViolationMessage is { } error && !error.Contains("synced", StringComparison.Ordinal)
                 ? error
                 : null
         );

@@ -63,7 +63,8 @@ internal sealed class CommitSafetyChecker : IStepObserver
     {
         var term = machine.TermAt(index)
             ?? throw new InvalidOperationException($"Entry {index} was compacted before its commit could be checked.");
-        // Use the committing member's configuration, because a leader counts by the latest one in its log.
+        // Count the replicas among the voters that the committing member knows, because a Raft leader computes its
+        // quorum from the latest configuration in its own log.
         var voters = machine.Membership.Voters.Select(id => cluster[id]).ToList();
         var replicaCount = voters.Count(m => m.Disk.HasEntryInLogOrSnapshot(index, term));
         Assert.True(

@@ -3,8 +3,8 @@ using Ordo.Raft.Tests.Cluster;
 namespace Ordo.Raft.Tests.Checks;
 
 /// <summary>
-/// Checks that a read barrier covers every entry that any member had committed when the barrier was requested (Raft
-/// paper, §8).
+/// Checks read barriers, which determine the log index that a linearizable read must wait for (Raft paper, §8). That
+/// index must include every entry that any member had committed when the barrier was requested.
 /// </summary>
 internal sealed class ReadBarrierChecker(CommitSafetyChecker commitChecker) : IStepObserver
 {

@@ -44,10 +44,12 @@ internal sealed class RaftTestMember(RaftOptions options)
     /// <summary>The last applied membership, or null if no change has been applied.</summary>
     public Membership? AppliedMembership { get; private set; }
 
-    /// <summary>The last entry that the state covers.</summary>
+    /// <summary>
+    /// The index of the last entry that the member has applied, either directly or by loading a snapshot.
+    /// </summary>
     public LogIndex AppliedIndex { get; private set; }
 
-    /// <summary>All commands that the state covers, in order.</summary>
+    /// <summary>All commands that the member has applied or loaded from a snapshot, in order.</summary>
     public IReadOnlyList<string> AppliedCommands => _appliedCommands;
 
     public void StartFromDisk(ulong seed)

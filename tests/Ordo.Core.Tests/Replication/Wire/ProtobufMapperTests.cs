@@ -6,7 +6,9 @@ using Ordo.Replication.Wire.Protobuf;
 
 namespace Ordo.Replication.Tests.Wire;
 
-/// <summary>A peer can send valid protobuf with any values in it.</summary>
+/// <summary>
+/// Tests the validation of peer messages, which can be well-formed protobuf and still contain invalid values.
+/// </summary>
 public sealed class ProtobufMapperTests
 {
     private static readonly Handshake SampleHandshake = new(

@@ -20,10 +20,16 @@ public sealed class WalCrashTests
     {
         private readonly MemoryDisk _disk = new();
 
-        /// <summary>The records that must be recovered, because they were flushed and have not been released.</summary>
+        /// <summary>
+        /// The records that recovery must return, because they were flushed and the test has not allowed the log to
+        /// discard them.
+        /// </summary>
         private readonly SortedDictionary<ulong, byte[]> _flushedPayloadsByRecordNumber = [];
 
-        /// <summary>The segment of each flushed record, which determines the records that a release removes.</summary>
+        /// <summary>
+        /// The number of the segment that holds each flushed record. The test uses it to determine which records
+        /// disappear when old segments are discarded.
+        /// </summary>
         private readonly Dictionary<ulong, ulong> _segmentGenerationByRecord = [];
 
         private ulong _lastFlushedRecordNumber;
@@ -42,7 +48,8 @@ public sealed class WalCrashTests
                 }
                 catch (IOException)
                 {
-                    // The injected disk failure interrupted an operation.
+                    // The injected disk failure interrupted an operation. This is expected, and the test continues with
+                    // a crash and recovery.
                 }
 
                 SimulateKillOrPowerLoss();

@@ -109,7 +109,8 @@ public sealed class WalDiskFaultTests
         }
         catch (IOException)
         {
-            // The injected disk failure occurred.
+            // The injected disk failure is expected and ends the writes. The caller checks the records that were
+            // flushed before the failure.
         }
 
         return flushed;

@@ -56,7 +56,7 @@ public sealed class HandshakeCodecTests
         var (handshake, error) = HandshakeCodec.Read(payload);
 
         Assert.Null(handshake);
-        Assert.Matches($"version {version} .* version {HandshakeCodec.PeerProtocolVersion}", error);
+        Assert.Matches($"version {version}, .* version {HandshakeCodec.PeerProtocolVersion}", error);
     }
 
     private static (Handshake? Handshake, string? Error) RoundTrip(Handshake handshake) =>
