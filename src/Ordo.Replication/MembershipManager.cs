@@ -351,8 +351,8 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
             return (
                 null,
                 existing.IsWaitingToJoin
-                    ? $"Member {number} is already expected, and joins automatically once it reaches its peers. "
-                        + "List them in its settings."
+                    ? $"Member {number} is already expected, and joins automatically once it reaches its "
+                        + "peers. List those peers in that member's settings."
                     : $"Member {number} already exists. Start the new member with another number. "
                         + $"If member {number} has lost its data directory, run 'ordo cluster replace {number}'."
             );

@@ -13,8 +13,11 @@ public sealed class RpcRouterTests
         var unavailable = await GetResponseMessageForExceptionAsync(new OrdoUnavailableException("Timed out."));
         var outcomeUnknown = await GetResponseMessageForExceptionAsync(new OrdoOutcomeUnknownException("Timed out."));
 
-        Assert.Matches("^No quorum .* the database and front ends 0 and 1.* Nothing was changed", unavailable);
-        Assert.Matches("^No quorum .* the database and front ends 0 and 1.* The outcome is unknown", outcomeUnknown);
+        Assert.Matches("^No quorum .* the database, front end 0 and front end 1.* Nothing was changed", unavailable);
+        Assert.Matches(
+            "^No quorum .* the database, front end 0 and front end 1.* The outcome is unknown",
+            outcomeUnknown
+        );
     }
 
     [Fact]

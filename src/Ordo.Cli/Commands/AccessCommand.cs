@@ -113,8 +113,8 @@ internal static partial class AccessCommand
             if (permissions is { Read: [], Write: [], Admin: [] })
             {
                 throw new CommandException(
-                    "No permission was given. List all that the user should have with --read, --write or --admin, "
-                        + "because they replace the current ones.",
+                    "No permission was given. List all permissions that the user should have with --read, "
+                        + "--write or --admin, because they replace the current ones.",
                     CommandException.UsageExitCode
                 );
             }

@@ -30,7 +30,9 @@ internal static partial class NumberRegisterCommands
         var archive = new Option<string>("--archive")
         {
             CustomParser = CreateNonEmptyParser("--archive"),
-            Description = "Move the numbers from the register to a new CSV file. The register holds a million numbers.",
+            Description =
+                "Move the numbers from the register to a new CSV file. This frees space in the register, which "
+                + "holds at most a million numbers.",
             HelpName = "FILE",
         };
         var servers = new ServerOption();

@@ -47,8 +47,8 @@ internal sealed class RestoreFenceReleaseOptions
     private readonly Option<string[]> _allowNewPeriodsOption = new("--allow-new-periods")
     {
         Description =
-            "Allow the periods of this sequence that the backup does not know. First use --above for every "
-            + "period that began after the backup. Can be repeated.",
+            "Let this sequence issue numbers in periods that are not in the backup. First use --above for "
+            + "every period that began after the backup. Can be repeated.",
         HelpName = "NAME",
         AllowMultipleArgumentsPerToken = false,
     };

@@ -252,8 +252,10 @@ internal static partial class TopicCommand
             if (topic.FirstOffset < offset)
             {
                 throw new CommandException(
-                    $"Offsets {topic.FirstOffset} to {offset - 1} were kept, because replicas may need them. "
-                        + "They can be trimmed once the topic's oldest stored checkpoint covers them."
+                    $"Offsets {topic.FirstOffset} to {offset - 1} were kept, because replicas may need them. A "
+                        + "replica loads a checkpoint (a saved state) and then replays the later messages. The topic "
+                        + "keeps every message after its oldest checkpoint. Retry after the replicas have saved "
+                        + "newer checkpoints."
                 );
             }
         });

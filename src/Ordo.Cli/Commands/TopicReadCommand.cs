@@ -43,7 +43,7 @@ internal static partial class TopicReadCommand
         };
         var follow = new Option<bool>("--follow")
         {
-            Description = "Wait for the topic and for new messages, until Ctrl-C.",
+            Description = "Keep printing new messages until Ctrl-C. If the topic does not exist, wait for it.",
         };
         var consumer = new Option<string>("--consumer")
         {

@@ -63,7 +63,8 @@ internal static class RegisterArchiver
         if (file == "-")
         {
             throw new CommandException(
-                "An archive needs a file, which is flushed before anything is removed. To print the numbers, use --csv."
+                "An archive needs a file, because the numbers must be on disk before they are removed from the "
+                    + "register. To print the numbers, use --csv."
             );
         }
 

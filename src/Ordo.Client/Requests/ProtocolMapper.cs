@@ -108,7 +108,7 @@ internal static class ProtocolMapper
         {
             return new OrdoRejectedException(
                 OrdoErrorCode.InvalidRequest,
-                $"This member is too old for the call: {detail}"
+                $"This member's version of Ordo is too old for the call: {detail}"
             );
         }
 

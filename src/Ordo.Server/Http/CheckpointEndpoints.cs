@@ -26,8 +26,8 @@ internal static class CheckpointEndpoints
             .WithName("loadCheckpoint")
             .WithSummary("Load the newest checkpoint")
             .WithDescription(
-                $"The header {OffsetHeader} has the last offset that it covers, and {CursorHeader} has the "
-                    + "cursor at which to continue reading."
+                $"The header {OffsetHeader} has the last offset that the checkpoint covers, and {CursorHeader} "
+                    + "has the cursor at which to continue reading."
             );
         routes
             .MapPut("/v1/topics/{name}/checkpoint", SaveAsync)

@@ -143,7 +143,7 @@ internal sealed record ChangeMembersBody(
 [Description("The member that was added or changed.")]
 internal sealed record ChangeMembersResponse(uint Member);
 
-[Description("The quotas of the cluster, followed by those that each user uses.")]
+[Description("The quotas of the cluster, followed by each user's usage of them.")]
 internal sealed record QuotaListResponse(IEnumerable<QuotaResponse> Quotas);
 
 [Description("The usage and limit of a quota. The user is null for the whole cluster.")]

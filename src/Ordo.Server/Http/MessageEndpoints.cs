@@ -29,7 +29,10 @@ internal static class MessageEndpoints
             .AcceptsRawBody()
             .WithName("publishMessage")
             .WithSummary("Publish the body as a message")
-            .WithDescription("The body can have any content type, which is stored with it, and up to 1,000,000 bytes.");
+            .WithDescription(
+                "The body can have up to 1,000,000 bytes and any content type. The content type is stored with "
+                    + "the message."
+            );
         routes
             .MapGet("/v1/topics/{name}/messages", ReadAsync)
             .Calls(MessageOperations.Read, MessageOperations.Subscribe)
@@ -112,7 +115,14 @@ internal static class MessageEndpoints
             string? from,
         [IntegerRange(1), Description("The maximum number of messages. A page has at most 1,000.")] long? limit,
         [Description("How long to wait for a message, such as 500ms or 30s, up to 5m.")] string? wait,
-        [NotEmpty, Description("A consumer. With from, everything before that is acknowledged.")] string? consumer,
+        [
+            NotEmpty,
+            Description(
+                "The name of a consumer. If `from` is also set, the consumer acknowledges all messages before that "
+                    + "position."
+            )
+        ]
+            string? consumer,
         [FromHeader(Name = LastEventIdHeader), Description("The ID of the last event. It overrides from.")]
             string? lastEventId,
         RestCall call
@@ -198,7 +208,10 @@ internal sealed record MessagePageResponse(IEnumerable<MessageResponse> Messages
         );
 }
 
-[Description("A message. It has data if it is UTF-8 text with a textual content type, and otherwise base64.")]
+[Description(
+    "A message. UTF-8 text with a textual content type is in the field `data`. Any other content is in the "
+        + "field `base64`."
+)]
 internal sealed record MessageResponse(
     long Offset,
     [property: Description("When the message was published, in UTC.")] string Time,

@@ -33,7 +33,7 @@ internal static class RegisterEndpoints
             .Calls(RegisterOperations.Void)
             .WithName("voidNumber")
             .WithSummary("Void a number that never became a document")
-            .WithDescription("The number is never issued again, not even to its idempotency key.");
+            .WithDescription("The number is never issued again, not even for a retry with the same idempotency key.");
         routes
             .MapPut("/v1/sequences/{name}/periods/{period}", ClosePeriodAsync)
             .Calls(RegisterOperations.ClosePeriod)

@@ -21,14 +21,17 @@ internal static class SequenceEndpoints
             .Calls(SequenceOperations.Next, RegisterOperations.Issue)
             .WithName("nextIds")
             .WithSummary("Issue the next IDs of a sequence")
-            .WithDescription("Issues all requested IDs or none. The body is an alternative to the parameters.");
+            .WithDescription("Issues all requested IDs or none. Options can be sent as parameters or in a JSON body.");
         routes
             .MapGet("/v1/sequences", ListAsync)
             .Calls(SequenceOperations.List)
             .Produces<SequenceListResponse>()
             .WithName("listSequences")
             .WithSummary("List the sequences in ordinal order of their names")
-            .WithDescription("A long list is read while it is sent, so it is not a snapshot.");
+            .WithDescription(
+                "A long list is read while it is sent, so it is not a snapshot. It may reflect changes made "
+                    + "during the request."
+            );
         routes
             .MapGet("/v1/sequences/{name}", GetAsync)
             .Calls(SequenceOperations.Get)
@@ -360,7 +363,7 @@ internal sealed record SequenceResponse(
     }
 }
 
-[Description("A format, and the first period to which it applies. That is null for the original format.")]
+[Description("A format, and the first period to which it applies. The period is null for the original format.")]
 internal sealed record FormatResponse(string? From, string Format);
 
 [Description("A period of a register.")]

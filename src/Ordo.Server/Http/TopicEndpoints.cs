@@ -21,7 +21,10 @@ internal static class TopicEndpoints
             .Produces<TopicListResponse>()
             .WithName("listTopics")
             .WithSummary("List the topics in ordinal order of their names")
-            .WithDescription("A long list is read while it is sent, so it is not a snapshot.");
+            .WithDescription(
+                "A long list is read while it is sent, so it is not a snapshot. It may reflect changes made "
+                    + "during the request."
+            );
         routes
             .MapGet("/v1/topics/{name}", GetAsync)
             .Calls(TopicOperations.Get)
@@ -45,7 +48,10 @@ internal static class TopicEndpoints
             .Calls(TopicOperations.Trim)
             .WithName("trimTopic")
             .WithSummary("Remove the messages before an offset")
-            .WithDescription("Messages that replicas still need are kept. The field first shows what remains.");
+            .WithDescription(
+                "Messages that replicas still need are kept. In the response, `first` is the oldest remaining "
+                    + "offset."
+            );
         routes
             .MapDelete("/v1/topics/{name}", RemoveAsync)
             .Calls(TopicOperations.Remove)

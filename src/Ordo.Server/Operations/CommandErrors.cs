@@ -148,8 +148,9 @@ internal static class CommandErrors
             // Sequences.
             CommandStatus.SequenceNotFound when command is ReleaseFenceCommand => new(
                 OrdoErrorCode.SequenceNotFound,
-                $"There is no sequence '{name}'. Create it with the settings that it had, and then state its last "
-                    + "number. Until then, the sequence cannot issue numbers."
+                $"There is no sequence '{name}'. If it was created after the backup, the restore did not bring "
+                    + "it back. Run 'ordo seq create' with its original settings, and then pass its last issued "
+                    + "number to 'ordo seq release'. Until then, the sequence cannot issue numbers."
             ),
             CommandStatus.SequenceNotFound => SequenceNotFound(name),
             CommandStatus.SequenceRemoved => SequenceRemoved(name, result.GetPayload<RemovedSequence>().NextId),
@@ -208,7 +209,8 @@ internal static class CommandErrors
             ),
             CommandStatus.NumberArchived => new(
                 OrdoErrorCode.NumberArchived,
-                $"{ClientInputText.QuoteAndTruncate(number)} is archived. Look it up or annotate it in the archive."
+                $"{ClientInputText.QuoteAndTruncate(number)} is archived. Look it up or annotate it in the "
+                    + "archive. The archive is the file that 'ordo seq register --archive' wrote."
             ),
             CommandStatus.RegisterNotEmpty => new(
                 OrdoErrorCode.RegisterNotEmpty,
@@ -225,8 +227,8 @@ internal static class CommandErrors
             ),
             CommandStatus.FormatConflict => new(
                 OrdoErrorCode.FormatConflict,
-                $"With this format, two numbers of '{name}' could have the same text. Choose a format that differs "
-                    + "more, for example in its letters."
+                $"With this format, two numbers of '{name}' could have the same text. Choose a format that "
+                    + "differs more from the earlier formats, for example in its letters."
             ),
             CommandStatus.FormatImmutable => new(
                 OrdoErrorCode.FormatImmutable,
@@ -381,8 +383,8 @@ internal static class CommandErrors
         if (period is { Template: var template })
         {
             return $"{cause} Find the last number in use in the period of {template.DocumentDateText}, and run "
-                + $"{release} with it as it is printed. If that period issued nothing after the backup, use "
-                + $"{template.Format(Math.Max(period.LastId, 0))}. For future periods, see "
+                + $"{release} with that number in its formatted form. If that period issued nothing after the "
+                + $"backup, use {template.Format(Math.Max(period.LastId, 0))}. For future periods, see "
                 + "--allow-new-periods.";
         }
 

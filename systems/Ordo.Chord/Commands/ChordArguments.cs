@@ -50,5 +50,5 @@ internal static class ChordArguments
         };
 
     public static Argument<int> CreateIdBitsArgument() =>
-        CliOptions.IntegerArgument("M", "The ID length in bits. The ring has 2^M IDs.", 1, IdSpace.MaxLegacyBits);
+        CliOptions.IntegerArgument("M", "The ID length M, in bits. The ring has 2^M IDs.", 1, IdSpace.MaxLegacyBits);
 }

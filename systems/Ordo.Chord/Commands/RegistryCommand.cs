@@ -21,7 +21,7 @@ internal static class RegistryCommand
         {
             Description =
                 "The directory that stores the node table across restarts. Without this option, the registry "
-                + "uses ./ordo-data/chord-registry-PORT and starts a new ring if no stored node responds.",
+                + "uses ./ordo-data/chord-registry-PORT and starts a new ring if no node in that table responds.",
             HelpName = "DIR",
         };
         var childOption = ParentWatcher.CreateExitOnStdinCloseOption();

@@ -98,7 +98,8 @@ internal sealed class FilesHost
         var identity =
             $"files server {options.OwnServerNumber} of the servers {string.Join(", ", options.ServerNumbers)}";
         var advice =
-            $"Move it away, and pass server_{options.OwnServerNumber}.history as the history file to keep the files.";
+            "Move the directory away. To keep the replicated files, "
+            + $"pass server_{options.OwnServerNumber}.history as the history file.";
         return NodeDirectory.OpenJournalAndRestoreState(directory, advice, Restore, out node);
 
         FilesNode Restore(Journal journal, IReadOnlyList<byte[]> records)

@@ -102,7 +102,8 @@ internal sealed class IdClusterDataDirectory(string path)
             throw new CommandException(
                 $"{path} has the data of only {copyCount} of the {serverCount} servers of the last run, but "
                     + $"{required} are "
-                    + "needed to know the last ID. Restore the missing directories, or delete all to start from ID 1."
+                    + "needed to know the last ID. Restore the missing directories. "
+                    + "To start from ID 1 instead, delete the data directories of all servers."
             );
         }
     }

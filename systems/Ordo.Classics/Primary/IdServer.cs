@@ -123,7 +123,7 @@ internal sealed class IdServer
             {
                 throw new XmlRpcFaultException(
                     $"Server {_settings.ServerNumber} accepts update_id only when it knows that "
-                        + "server 1 is a legacy server."
+                        + "server 1 is a legacy server. A legacy server supports only the original protocol."
                 );
             }
 

@@ -133,7 +133,8 @@ internal sealed class XmlRpcPeerMessageCodec(OrderingProtocol protocol, IdServer
         if (serverCount != settings.ServerCount)
         {
             throw CreateRejection(
-                $"NO_OF_SERVERS is {settings.ServerCount} here, not {serverCount}. Use one configuration for all."
+                $"NO_OF_SERVERS is {settings.ServerCount} on the receiving server, "
+                    + $"but {serverCount} on the sender. Start all servers with the same configuration."
             );
         }
 

@@ -208,7 +208,8 @@ internal sealed class RaftLabNode
             _hasWarnedOfLogConflict = true;
             _warn(
                 $"The log of leader {leaderId} conflicts with entries that are committed here, so this server rejects "
-                    + "it and keeps its own values. Restart this server to discard them."
+                    + "that log and keeps its own values. "
+                    + "Restart this server to discard its values and follow the leader."
             );
         }
     }

@@ -33,13 +33,14 @@ internal static class SequencerCliCommand
         var configFile = new Option<string?>("--config")
         {
             Description =
-                "Python-style lines: HOST, sequencer_port, start_port, process_count. "
-                + "Default 127.0.0.1, 6000, 7000, 48.",
+                "The configuration file, with one 'name = value' setting per line. "
+                + "The settings and their defaults are HOST (127.0.0.1), sequencer_port (6000), "
+                + "start_port (7000) and process_count (48).",
             HelpName = "FILE",
         };
         var servers = CliOptions.IntegerOption(
             "--servers",
-            "The number of servers. It overrides process_count.",
+            "The number of servers. It overrides process_count in the configuration file.",
             1,
             SequencerConfig.MaxServers
         );

@@ -98,7 +98,7 @@ internal sealed class ForeignMemberMulticastEndpoints(
             {
                 throw new RequestFailedException(
                     $"Timestamp {message.Time} is not after {_latestAcceptedLogicalTime}. "
-                        + "Send calls one at a time, in order."
+                        + "Each timestamp must be greater than the previous one. Send calls one at a time, in order."
                 );
             }
 

@@ -22,7 +22,8 @@ internal sealed class RpcRouter(IReadOnlyDictionary<(string Name, int ArgumentCo
     public const int AnyArgumentCount = -1;
 
     private const string NoQuorumMessage =
-        "No quorum of the cluster responded (by default, two of the database and front ends 0 and 1).";
+        "No quorum of the cluster responded. "
+        + "By default, two of these three servers must be running: the database, front end 0 and front end 1.";
 
     /// <summary>
     /// Leaves HTML characters unescaped. This is safe because the <c>nosniff</c> header prevents browsers from treating

@@ -107,7 +107,8 @@ internal sealed class OlympicsCliOptions
         {
             Description =
                 "The directory of the JSON score files. With --store files, the default is 'scores' below --data. "
-                + "With --store replicated, the database imports changed files and keeps a copy in them.",
+                + "With --store replicated, the database imports changes from these files. "
+                + "It also writes a copy of the replicated scores to them.",
             HelpName = "DIR",
         };
 

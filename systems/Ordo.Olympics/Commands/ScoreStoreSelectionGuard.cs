@@ -48,7 +48,9 @@ internal sealed class ScoreStoreSelectionGuard(ServerRegistry registry, string s
         }
 
         var current = registry.Read(state => state.Store);
-        throw new CommandException($"The system has switched to --store {current}. Restart this server with it.");
+        throw new CommandException(
+            $"The system has switched to --store {current}. Restart this server with that option."
+        );
     }
 
     private async Task SwitchStoreAsync(string? current, CancellationToken stop)

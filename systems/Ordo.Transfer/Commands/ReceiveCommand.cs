@@ -73,7 +73,8 @@ internal static class ReceiveCommand
         );
         var maxSessions = CliOptions.IntegerOption(
             "--max-sessions",
-            "The maximum number of concurrent senders. Fast-mode senders have priority, and memory limits them to "
+            "The maximum number of concurrent senders. Fast-mode senders have priority. "
+                + "To limit memory use, the number of fast-mode senders never exceeds "
                 + $"{new FastReceiverOptions().MaxSessionsByMemory}. "
                 + $"Default: {StopAndWaitReceiverOptions.DefaultMaxSessions}.",
             1,

@@ -154,7 +154,8 @@ internal sealed class Inbox
         }
 
         throw new IOException(
-            $"There are {MaxDuplicateNameSuffix} files named '{Path.GetFileName(requestedPath)}' already."
+            $"There are {MaxDuplicateNameSuffix} files named '{Path.GetFileName(requestedPath)}' already. "
+                + "Send the file under another name."
         );
     }
 

@@ -12,7 +12,8 @@ internal static class GrpcClientCommand
         var command = new CliCommand(
             "grpc-client",
             "Send commands from standard input to a gRPC text server: reverse <text>, split <text>, "
-                + "isprime <number> … or exit. The exit code is 1 if a command failed and the input ends without exit.",
+                + "isprime <number> … or exit. The exit code is 1 if a command failed, "
+                + "unless you end the session with the 'exit' command.",
             "ordo work grpc-client 127.0.0.1:7720",
             "echo 'isprime 2 10 5555 14567' | ordo work grpc-client 127.0.0.1:7720"
         )

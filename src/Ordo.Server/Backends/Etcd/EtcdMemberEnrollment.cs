@@ -229,9 +229,9 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
         if (version != FormatVersion && result.GetKeyValuesWithPrefix("members/").Any())
         {
             throw new MemberInvariantException(
-                $"The keys below '{keys.KeyPrefix}' in etcd have format {version}, which another version of Ordo "
-                    + $"wrote. This version reads only format {FormatVersion} and has changed nothing. "
-                    + "Run that version on this prefix, or use another prefix (etcd:prefix)."
+                $"The keys below '{keys.KeyPrefix}' in etcd have format {version}, which another version of "
+                    + $"Ordo wrote. This version reads only format {FormatVersion} and has changed nothing. Run the "
+                    + "version that wrote the keys, or use another prefix (etcd:prefix)."
             );
         }
 

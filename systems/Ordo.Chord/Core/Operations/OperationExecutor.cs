@@ -296,7 +296,8 @@ internal sealed class OperationExecutor(
             CompleteOperation(
                 operation,
                 OutcomeKind.Unknown,
-                "the key's new owner cannot deduplicate this retry. Check whether the write was applied"
+                "the key's new owner cannot tell whether an earlier attempt succeeded. "
+                    + "Check whether the write was applied"
             );
         }
         else if (operation.Kind == OperationKind.PutIfAbsent && current is { IsTombstone: false })

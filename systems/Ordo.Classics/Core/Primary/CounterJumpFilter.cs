@@ -58,7 +58,7 @@ internal sealed class CounterJumpFilter(INode<Message> node, int self, Persisted
             or StatusRequest
             or LegacyServerDetected
             or LegacyInsertIntoQueueMessage => 0,
-            _ => throw new ArgumentException($"The numbers in {message} are unknown.", nameof(message)),
+            _ => throw new ArgumentException($"The filter has no case for the type of {message}.", nameof(message)),
         };
 
     public void Start(Instant now, Effects<Message> effects) => node.Start(now, effects);
@@ -74,7 +74,8 @@ internal sealed class CounterJumpFilter(INode<Message> node, int self, Persisted
         {
             _nextWarningAt = now + WarningInterval;
             effects.Print(
-                $"Server {self} dropped a message from server {from.Number}, because its number {number} is "
+                $"Server {self} dropped a message from server {from.Number}, because the counter value "
+                    + $"{number} in the message is "
                     + $"too high. If server {from.Number} is really that far ahead, server {self} will catch up"
             );
         }

@@ -637,8 +637,8 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
             _hasPrintedRecoveryWaitMessage = true;
             effects.Print(
                 $"Server {OwnServerNumber} has no data. "
-                    + "It waits until all other servers respond, and until either all are new "
-                    + $"or {IdServerNodeSettings.GetMinSizeToOverlapEveryQuorum(settings.ServerCount)} of them "
+                    + "It waits until all other servers respond. Unless they are all new, it also waits "
+                    + $"until {IdServerNodeSettings.GetMinSizeToOverlapEveryQuorum(settings.ServerCount)} of them "
                     + "have their data"
             );
         }
