@@ -4,8 +4,8 @@ namespace Ordo.Cli;
 
 /// <summary>Finds environment variables that start with <c>ORDO_</c> and have no effect.</summary>
 /// <remarks>
-/// An unknown key in a file is an error. An unknown variable is only a warning, because the environment is shared with
-/// scripts and other programs. A warning never contains the value, which may be a secret.
+/// An unknown key in a configuration file is an error. An unknown variable causes only a warning, because scripts and
+/// other programs share the environment. A warning never contains the variable's value, which may be a secret.
 /// </remarks>
 internal static class EnvironmentVariableChecker
 {
@@ -14,7 +14,7 @@ internal static class EnvironmentVariableChecker
     /// <summary>The prefix of the section <c>Ordo</c> in the configuration of a .NET application.</summary>
     private const string DotNetConfigurationPrefix = "ORDO__";
 
-    /// <summary>The most inserted, deleted or replaced characters that still count as a misspelling.</summary>
+    /// <summary>The maximum number of character edits for a name to count as a misspelling of a known name.</summary>
     private const int MaxEditDistance = 2;
 
     /// <summary>The variables that commands read, as opposed to the settings of a member.</summary>
@@ -31,8 +31,8 @@ internal static class EnvironmentVariableChecker
     /// <summary>Returns one warning for each variable that is probably a mistake.</summary>
     /// <param name="variables">The names of all environment variables.</param>
     /// <param name="runsMembers">
-    /// Whether the command runs members. Other commands run often and in scripts, so they warn only about a name that
-    /// resembles a known one.
+    /// Whether the command runs members. Such a command warns about every unknown variable. Other commands are often
+    /// used in scripts, so they warn only about likely misspellings.
     /// </param>
     public static IEnumerable<string> GetWarnings(IEnumerable<string> variables, bool runsMembers)
     {

@@ -14,7 +14,9 @@ namespace Ordo.Cli;
 /// <remarks>Results go to standard output. Errors and all other messages go to standard error.</remarks>
 internal static class OrdoProgram
 {
-    /// <summary>The commands in the order of the help text. To start quickly, only the invoked one is built.</summary>
+    /// <summary>
+    /// The commands, in the order of the help text. Only the invoked command is constructed, which shortens startup.
+    /// </summary>
     private static readonly (string Name, Func<CliCommand> Create)[] CommandFactories =
     [
         ("up", UpCommand.Create),
@@ -75,7 +77,8 @@ internal static class OrdoProgram
 
     private static void WarnAboutUnknownEnvironmentVariables(string[] args)
     {
-        // The parent of a child process has warned already, and shell completion must stay silent.
+        // Print no warnings during shell completion. Also print none in a child process, because its parent has already
+        // printed them.
         if (
             args is not [var commandName, ..]
             || commandName.StartsWith('[')

@@ -41,7 +41,10 @@ internal sealed record ClientSettings(
     /// <summary>The call timeout in the units of <see cref="TimeProvider.GetTimestamp"/>.</summary>
     public long CallTimeoutInTimestampTicks { get; } = (long)(CallTimeout.TotalSeconds * Clock.TimestampFrequency);
 
-    /// <summary>The monotonic time that backoffs and the deadlines of unary calls are measured in.</summary>
+    /// <summary>
+    /// The time since these settings were created. It serves as the monotonic clock for backoffs and for the deadlines
+    /// of unary calls.
+    /// </summary>
     public TimeSpan ElapsedSinceCreation => Clock.GetElapsedTime(_createdAt);
 
     /// <summary>

@@ -2,7 +2,8 @@ namespace Ordo.Client;
 
 /// <summary>Starts background work without the caller's execution context.</summary>
 /// <remarks>
-/// Otherwise, work that outlives a call would keep that call's trace and <see cref="AsyncLocal{T}"/> values.
+/// Background work can outlive the call that started it. If the work inherited the execution context, it would keep
+/// that call's trace and <see cref="AsyncLocal{T}"/> values.
 /// </remarks>
 internal static class DetachedExecutionContext
 {

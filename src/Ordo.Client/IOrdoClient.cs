@@ -32,7 +32,7 @@ public interface IOrdoClient : IAsyncDisposable
     /// </remarks>
     /// <param name="readLevel">The consistency of the read.</param>
     /// <param name="cancellationToken">Cancels the read.</param>
-    /// <returns>The sequences in the ordinal order of their names.</returns>
+    /// <returns>The sequences, sorted by name with an ordinal string comparison.</returns>
     /// <exception cref="OrdoUnavailableException">No member completed the read before the timeout.</exception>
     IAsyncEnumerable<SequenceInfo> ListSequencesAsync(
         ReadLevel readLevel = ReadLevel.Linearizable,
@@ -54,7 +54,7 @@ public interface IOrdoClient : IAsyncDisposable
     /// </remarks>
     /// <param name="readLevel">The consistency of the read.</param>
     /// <param name="cancellationToken">Cancels the read.</param>
-    /// <returns>The topics in the ordinal order of their names.</returns>
+    /// <returns>The topics, sorted by name with an ordinal string comparison.</returns>
     /// <exception cref="OrdoUnavailableException">No member completed the read before the timeout.</exception>
     IAsyncEnumerable<TopicInfo> ListTopicsAsync(
         ReadLevel readLevel = ReadLevel.Linearizable,
@@ -100,7 +100,10 @@ public sealed record ClusterBackend(string Name, IReadOnlyList<string> Endpoints
 
 /// <summary>One member of a cluster.</summary>
 /// <param name="Id">The ID of the member.</param>
-/// <param name="Role"><c>leader</c>, <c>follower</c>, <c>candidate</c>, <c>joining</c> or <c>unreachable</c>.</param>
+/// <param name="Role">
+/// The member's role, such as <c>leader</c>, <c>follower</c>, <c>candidate</c>, <c>learner</c>, <c>joining</c> or
+/// <c>unreachable</c>.
+/// </param>
 /// <param name="IsVoter">True for a voter, which counts toward the quorum, and false for a learner.</param>
 /// <param name="AppliedIndex">The last log index that the member is known to have applied.</param>
 /// <param name="Address">The <c>host:port</c> of the member's API.</param>

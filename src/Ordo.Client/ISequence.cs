@@ -20,7 +20,7 @@ public partial interface ISequence
     /// <summary>Issues the next ID.</summary>
     /// <param name="idempotencyKey">
     /// A key of 1 to 200 visible ASCII characters, such as an order number, or null. A retry with the same key returns
-    /// the same ID in any process, for the sequence's key retention of 7 days by default.
+    /// the same ID, even from another process. By default, the sequence keeps a key for 7 days.
     /// </param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
     /// <returns>The ID.</returns>
@@ -55,8 +55,8 @@ public partial interface ISequence
 
     /// <summary>Issues formatted numbers from a register, which is a sequence with a format.</summary>
     /// <remarks>
-    /// The request is rejected if the sequence has no format, the period is closed, or a number of the idempotency key
-    /// has been voided.
+    /// The request is rejected if the sequence has no format or the period is closed. A retry is also rejected if a
+    /// number that was issued for its idempotency key has been voided.
     /// </remarks>
     /// <param name="date">
     /// The date of the documents in the time zone of your business, from 2001 to 2099. It selects the period.
@@ -80,10 +80,12 @@ public partial interface ISequence
     );
 
     /// <summary>
-    /// Voids a number that was never used for a document. It is not issued again, even for its idempotency key.
+    /// Voids a number that was never used for a document. The number is never returned again, even to a retry with the
+    /// original idempotency key.
     /// </summary>
     /// <remarks>
-    /// Do not void the number of an issued document. Reverse it with another document that has its own number.
+    /// Do not void a number if its document exists. Instead, cancel that document with a new one, such as a credit note
+    /// with its own number.
     /// </remarks>
     /// <param name="number">The formatted number.</param>
     /// <param name="reason">The reason for the audit trail: 1 to 500 characters on one line.</param>
@@ -97,7 +99,8 @@ public partial interface ISequence
     Task<VoidedNumberInfo> VoidNumberAsync(string number, string reason, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Creates the sequence as a register. It succeeds if the register exists with the same settings.
+    /// Creates the sequence as a register, which issues formatted numbers. The call also succeeds if the register
+    /// already exists with the same settings.
     /// </summary>
     /// <param name="format">The format and the other settings of the register.</param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
@@ -110,12 +113,14 @@ public partial interface ISequence
     /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
     Task<SequenceInfo> CreateAsync(NumberFormat format, CancellationToken cancellationToken = default);
 
-    /// <summary>Creates the sequence. It succeeds if the sequence exists with the same settings.</summary>
+    /// <summary>
+    /// Creates the sequence. The call also succeeds if the sequence already exists with the same settings.
+    /// </summary>
     /// <param name="start">The first ID, at least 0.</param>
     /// <param name="step">The difference between consecutive IDs, from 1 to 1,000,000,000.</param>
     /// <param name="keyRetention">
-    /// How long idempotency keys are kept, from 1 second to 30 days. Null means 7 days for a new sequence, and accepts
-    /// any value for an existing one.
+    /// How long idempotency keys are kept, from 1 second to 30 days. If null, a new sequence uses 7 days, and the
+    /// retention of an existing sequence is not checked.
     /// </param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
     /// <returns>The sequence.</returns>
@@ -161,7 +166,9 @@ public partial interface ISequence
     /// <param name="cancellationToken">Cancels the read.</param>
     /// <returns>The IDs, or null if the key was never used or has expired.</returns>
     /// <exception cref="ArgumentException">An argument is outside its limits.</exception>
-    /// <exception cref="OrdoRejectedException">A number of this key has been voided and must not be used.</exception>
+    /// <exception cref="OrdoRejectedException">
+    /// A number that was issued for this key has been voided and must not be used.
+    /// </exception>
     /// <exception cref="OrdoUnavailableException">No member completed the read before the timeout.</exception>
     Task<IdRange?> GetByIdempotencyKeyAsync(
         string idempotencyKey,
@@ -194,15 +201,21 @@ public partial interface ISequence
 /// <param name="KeyRetention">How long idempotency keys are kept.</param>
 public sealed record SequenceInfo(string Name, long Start, long Step, long LastId, TimeSpan KeyRetention)
 {
-    /// <summary>The formats and periods of a sequence that has a format. It is null otherwise, and in lists.</summary>
+    /// <summary>
+    /// The formats and periods of the sequence, or null if it has no format. It is always null in the results of
+    /// <see cref="IOrdoClient.ListSequencesAsync"/>.
+    /// </summary>
     public RegisterInfo? Register { get; init; }
 
-    /// <summary>In the result of <c>CreateAsync</c>: whether the sequence existed before the call.</summary>
+    /// <summary>
+    /// Whether <c>CreateAsync</c> found that the sequence already existed. Other methods do not set this property.
+    /// </summary>
     public bool AlreadyExisted { get; init; }
 
     /// <summary>
-    /// In the result of <c>CreateAsync</c>: the ID that a removed sequence with this name would have issued next, or
-    /// null. The new sequence repeats IDs if it starts below that.
+    /// If an earlier sequence with this name was removed, the ID that it would have issued next. A new sequence that
+    /// starts below this ID can repeat IDs. Only <c>CreateAsync</c> sets this property, and it is null if no sequence
+    /// was removed.
     /// </summary>
     public long? RemovedSequenceNextId { get; init; }
 }

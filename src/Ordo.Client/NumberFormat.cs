@@ -41,8 +41,8 @@ public sealed record NumberFormat(string Format, NumberPeriod Period = NumberPer
     public IReadOnlyDictionary<string, long> PeriodStartIds { get; init; } = new Dictionary<string, long>();
 
     /// <summary>
-    /// Gets how long idempotency keys are kept, from 1 second to 30 days. Null means 7 days for a new register, and
-    /// accepts any value for an existing one.
+    /// Gets how long idempotency keys are kept, from 1 second to 30 days. If null, a new register uses 7 days, and the
+    /// retention of an existing register is not checked.
     /// </summary>
     public TimeSpan? KeyRetention { get; init; }
 }

@@ -10,9 +10,9 @@ namespace Ordo.Client;
 
 /// <summary>The client of an Ordo cluster.</summary>
 /// <remarks>
-/// The client connects to one member with its first call, discovers the other members, and fails over when its member
-/// fails. It then repeats the pending requests in its client session, so each takes effect at most once. An embedded
-/// member and <c>Ordo.Testing</c> provide this same client, connected to the member in the process.
+/// On its first call, the client connects to one member and discovers the others. If that member fails, the client
+/// resends its pending requests to another member. The cluster deduplicates them, so each takes effect at most once.
+/// Embedded members and <c>Ordo.Testing</c> also use this class, with an in-process connection.
 /// </remarks>
 /// <example>
 /// <code>
@@ -78,8 +78,8 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
 
     /// <summary>Connects to a member now, and fails early if none is reachable.</summary>
     /// <remarks>
-    /// This is optional, because every call connects by itself. But other calls wait for the whole timeout in case the
-    /// cluster comes back, which is too long for an interactive tool.
+    /// Calling this method is optional, because the client connects on demand. Use it in an interactive tool to report
+    /// an unreachable cluster quickly. Other calls keep retrying until their timeout expires.
     /// </remarks>
     /// <param name="retryFor">
     /// How long to keep trying after the first failure, while no endpoint accepts a connection. Each endpoint is tried

@@ -63,9 +63,10 @@ public sealed class OrdoClientOptions
     /// <summary>Whether writes use a client session, which makes every retry safe. The default is true.</summary>
     /// <remarks>
     /// A session is a record in the cluster that deduplicates the client's retries. Turn sessions off in a short-lived
-    /// tool, so that it leaves no record behind and works even if the session quota is exhausted. Requests are then not
-    /// batched. If a response is lost, the client retries only a write that has an idempotency key or that only creates
-    /// or configures something. Other writes fail with <see cref="OrdoOutcomeUnknownException"/>.
+    /// tool. The tool then leaves no record behind, and works even if the session quota is exhausted. Without sessions,
+    /// requests are not batched, and only idempotent writes are retried after a lost response. Examples are writes with
+    /// an idempotency key, and creating or configuring a sequence. Other writes fail with
+    /// <see cref="OrdoOutcomeUnknownException"/>.
     /// </remarks>
     public bool UseSessions { get; set; } = true;
 }

@@ -17,7 +17,7 @@ public abstract class OrdoException(string message, Exception? innerException = 
 public sealed class OrdoUnavailableException(string message, Exception? innerException = null)
     : OrdoException(message, innerException);
 
-/// <summary>The call had no effect, and a retry fails in the same way until something else changes.</summary>
+/// <summary>The call was rejected and had no effect. A retry fails in the same way until the cause is fixed.</summary>
 /// <remarks>A handler for <see cref="OrdoUnavailableException"/> does not catch this exception.</remarks>
 /// <param name="errorCode">See <see cref="ErrorCode"/>.</param>
 /// <param name="message">The cause, and what to do.</param>
@@ -68,7 +68,9 @@ public sealed class OrdoOffsetOutOfRangeException(
     public TopicCursor ResumeCursor { get; } = resumeCursor;
 }
 
-/// <summary>The request was sent, but no result arrived. It may have taken effect, or may still.</summary>
+/// <summary>
+/// The request was sent, but no result arrived. The request may have taken effect, or may take effect later.
+/// </summary>
 /// <remarks>
 /// A retry with the same idempotency key returns the result. Without a key, an ID may have been issued that no caller
 /// receives.

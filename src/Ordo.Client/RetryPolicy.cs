@@ -2,15 +2,19 @@ namespace Ordo.Client;
 
 /// <summary>Decides whether and when the client repeats a failed request. All kinds of calls use it.</summary>
 /// <remarks>
-/// Repeating a write is safe, because its client session applies each request number at most once. For writes without a
-/// session, <see cref="Connections.SessionlessWriteInvoker"/> ends the call before an unsafe repetition.
+/// Retrying a write in a client session is safe, because the cluster executes each numbered request at most once. For a
+/// write without a session, <see cref="Connections.SessionlessWriteInvoker"/> fails the call if a retry could execute
+/// the write twice.
 /// </remarks>
 internal sealed record RetryPolicy(Random Random)
 {
     private static readonly TimeSpan InitialDelay = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>How many error replies of a call are retried. By default, only its deadline limits this.</summary>
+    /// <summary>
+    /// The maximum number of times that a call is retried after an error reply. By default, a call is retried until its
+    /// deadline.
+    /// </summary>
     public int MaxRetries { get; init; } = int.MaxValue;
 
     /// <summary>The minimum time that must remain before the call's deadline for the client to start a retry.</summary>

@@ -20,7 +20,9 @@ public ref struct ByteReader(ReadOnlySpan<byte> bytes)
     /// <summary>Whether all reads succeeded and no bytes remain.</summary>
     public readonly bool IsFullyConsumed => !HasFailed && RemainingBytes == 0;
 
-    /// <summary>Marks the input as malformed, for a codec that finds a value out of its range.</summary>
+    /// <summary>
+    /// Marks the input as malformed. A decoder calls this when it reads a value that is out of range.
+    /// </summary>
     public void MarkFailed() => HasFailed = true;
 
     /// <summary>Reads <paramref name="count"/> bytes. Fails and returns an empty span if too few remain.</summary>

@@ -5,8 +5,8 @@ using System.Numerics;
 namespace Ordo.Primitives;
 
 /// <summary>
-/// Computes CRC-32C (Castagnoli, RFC 3720, appendix B.4). The checksum of a followed by b is <c>Compute(b,
-/// Compute(a))</c>.
+/// Computes CRC-32C (Castagnoli, RFC 3720, appendix B.4). To checksum data in several pieces, pass the result for each
+/// piece as the seed for the next piece.
 /// </summary>
 public static class Crc32C
 {

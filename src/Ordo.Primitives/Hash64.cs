@@ -51,7 +51,7 @@ public static class Hash64
     {
         if (Bmi2.X64.IsSupported)
         {
-            // Math.BigMul returns the low half through memory on x64, which delays every following step.
+            // Avoid Math.BigMul on x64. It returns the low half through memory, which is slower than a register.
             return Bmi2.X64.MultiplyNoFlags(a, b) ^ (a * b);
         }
 

@@ -6,8 +6,9 @@ namespace Ordo.Primitives;
 /// Identifies a member by its number (1 to <see cref="MaxValue"/>) and its generation. Number 0 means no member.
 /// </summary>
 /// <remarks>
-/// The replacement for a member that lost its data directory has the same number and a higher generation. Raft treats
-/// it as a different member, so the earlier votes and acknowledgments do not apply to it. Users see only the number.
+/// When a member loses its data directory, its replacement gets the same number and a higher generation. Raft treats
+/// the replacement as a different member, which does not inherit the old member's votes and acknowledgments. Users see
+/// only the number.
 /// </remarks>
 public readonly record struct MemberId(int Value, int Generation = 0)
 {
@@ -20,8 +21,8 @@ public readonly record struct MemberId(int Value, int Generation = 0)
     public bool IsNone => Value == 0;
 
     /// <summary>
-    /// The ID with only the member number. Use it as the key for state that must survive when the member's data
-    /// directory is replaced, because a replacement changes the generation.
+    /// This ID with the generation set to 0. Replacing a member's data directory changes its generation. Use this value
+    /// as the key for state that must survive such a replacement.
     /// </summary>
     public MemberId WithoutGeneration => new(Value);
 

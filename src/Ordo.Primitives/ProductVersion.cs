@@ -5,7 +5,8 @@ namespace Ordo.Primitives;
 public static class ProductVersion
 {
     /// <summary>
-    /// What <c>ordo --version</c> prints: the version of <c>Directory.Build.props</c>, a plus sign, and the commit.
+    /// The text that <c>ordo --version</c> prints. It consists of the version number that is set in
+    /// <c>Directory.Build.props</c>, a plus sign, and the Git commit.
     /// </summary>
     public static string InformationalVersion { get; } =
         typeof(ProductVersion)

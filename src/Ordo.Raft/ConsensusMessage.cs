@@ -9,7 +9,7 @@ public enum ConsensusRole
     /// <summary>Replicates the leader's log.</summary>
     Follower,
 
-    /// <summary>Looks for a leader, or tries to become it.</summary>
+    /// <summary>Knows no leader, and tries to win an election.</summary>
     Candidate,
 
     /// <summary>Accepts proposals and appends them to the log.</summary>

@@ -3,7 +3,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Raft;
 
-/// <summary>How the leader sends to one follower.</summary>
+/// <summary>How the leader replicates its log to one follower.</summary>
 internal enum ReplicationMode
 {
     /// <summary>The leader sends one message at a time until it finds the index at which the logs match.</summary>
@@ -44,8 +44,9 @@ internal sealed class FollowerProgress(MemberId member)
     public bool IsRecentlyActive { get; set; }
 
     /// <summary>
-    /// Whether the follower has replied in this quorum check period or the previous one. Counting both keeps a snapshot
-    /// transfer from being abandoned right after a check resets the flag.
+    /// Whether the follower has replied in this quorum check period or the previous one. Each check resets
+    /// <see cref="IsRecentlyActive"/>. If only that flag counted, the leader would abandon a snapshot transfer right
+    /// after every check.
     /// </summary>
     public bool WasActiveInLastTwoQuorumChecks => IsRecentlyActive || _wasActiveInPreviousQuorumCheck;
 
@@ -84,14 +85,14 @@ internal sealed class FollowerProgress(MemberId member)
     public bool IsSnapshotReadPending { get; set; }
 
     /// <summary>
-    /// Whether only one chunk is sent until the follower reports progress. This is set when chunks were lost or
-    /// ignored.
+    /// Whether the leader waits for the follower to report progress after sending a single snapshot chunk. The leader
+    /// does so after chunks were lost or ignored.
     /// </summary>
     public bool IsSendingOneChunkAtATime { get; set; }
 
     /// <summary>
-    /// The heartbeat round in which the last probe or chunk was sent. If the follower replies to a later round first,
-    /// the leader assumes that the message was lost.
+    /// The heartbeat round in which the last probe or snapshot chunk was sent. If the follower answers a later
+    /// heartbeat before it answers that probe or chunk, the leader assumes that the probe or chunk was lost.
     /// </summary>
     public long HeartbeatRoundAtLastProbeOrChunk { get; set; }
 
@@ -124,11 +125,13 @@ internal sealed class FollowerProgress(MemberId member)
         IsRecentlyActive = false;
     }
 
-    /// <summary>Records how much was sent before a heartbeat, so that its reply can reveal lost messages.</summary>
+    /// <summary>
+    /// Records the last entry sent before a heartbeat, so that the heartbeat's reply can reveal lost entries.
+    /// </summary>
     public void OnHeartbeatSent(long round)
     {
-        // Keep waiting for the reply to the earlier heartbeat round. Reads can start rounds faster than a distant
-        // member replies, so always waiting for the newest round might never detect a loss.
+        // Track a new round only after the follower has answered the tracked round. Reads can start rounds faster than
+        // a distant member replies. A leader that always tracked the newest round might never detect a loss.
         if (AckedHeartbeatRound >= LossDetectionHeartbeatRound)
         {
             LossDetectionHeartbeatRound = round;

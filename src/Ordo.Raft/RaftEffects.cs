@@ -28,7 +28,7 @@ public sealed class RaftEffects
     /// <summary>Read barriers that failed, usually because the leader changed. They are safe to retry.</summary>
     public List<long> FailedReadBarriers { get; } = [];
 
-    /// <summary>Whether the newest snapshot has to be opened, for a member that is too far behind.</summary>
+    /// <summary>Whether the caller must open the newest snapshot, because a lagging follower needs a copy.</summary>
     public bool ShouldOpenOutgoingSnapshot { get; set; }
 
     /// <summary>The parts of the open snapshot to read, each with its recipient and byte offset.</summary>
@@ -66,7 +66,7 @@ public sealed class RaftEffects
 /// </remarks>
 /// <param name="PersistId">The consecutive batch number to pass to <see cref="RaftMachine.OnPersisted"/>.</param>
 /// <param name="CommitIndex">
-/// The known commit index. No leader may replace entries up to it, even after a restart.
+/// The known commit index. No leader may replace the entries up to this index, even after this member restarts.
 /// </param>
 public sealed record PersistBatch(
     long PersistId,

@@ -74,8 +74,8 @@ public sealed class RaftLog
     }
 
     /// <summary>
-    /// Removes all entries after <paramref name="lastIndex"/>. A flush in progress will not mark their replacements as
-    /// durable.
+    /// Removes all entries after <paramref name="lastIndex"/>. If the removed entries are being flushed, the end of
+    /// that flush does not mark new entries at the same indexes as durable.
     /// </summary>
     public void TruncateAfter(LogIndex lastIndex)
     {
@@ -97,7 +97,8 @@ public sealed class RaftLog
     }
 
     /// <summary>
-    /// Returns the index to compact to so that the entries retained up to <paramref name="from"/> fit both limits.
+    /// Counts backward from <paramref name="from"/> to find how many entries fit within both limits. Returns the index
+    /// before the oldest of those entries. The log can be compacted up to that index.
     /// </summary>
     public LogIndex FindCompactionIndex(LogIndex from, int maxEntries, long maxBytes)
     {
@@ -133,8 +134,8 @@ public sealed class RaftLog
     }
 
     /// <summary>
-    /// Returns entries from an index up to a size limit, which the first entry may exceed. The copy is cached, so
-    /// followers at the same index share it.
+    /// Returns a copy of the entries that start at <paramref name="from"/> and fit in <paramref name="maxBytes"/>. The
+    /// first entry is included even if it is larger. The copy is cached, so followers at the same index share it.
     /// </summary>
     public ReadOnlyMemory<RaftEntry> Slice(LogIndex from, int maxBytes)
     {
@@ -163,7 +164,9 @@ public sealed class RaftLog
         return _cachedSlice;
     }
 
-    /// <summary>Takes the entries to be written next; <see cref="MarkTakenEntriesFlushed"/> reports them flushed.</summary>
+    /// <summary>
+    /// Returns the next entries to write. After flushing them, call <see cref="MarkTakenEntriesFlushed"/>.
+    /// </summary>
     public ReadOnlyMemory<RaftEntry> TakeUnwrittenEntries(int maxBytes)
     {
         var entries = Slice(LastIndexTakenForWrite + 1, maxBytes);
@@ -175,8 +178,9 @@ public sealed class RaftLog
     public void MarkTakenEntriesFlushed() => FlushedIndex = LogIndex.Max(FlushedIndex, LastIndexTakenForWrite);
 
     /// <summary>
-    /// Searches backward from an index for an entry whose term is at most <paramref name="term"/>. The skipped entries
-    /// cannot match a log that has that term at that index.
+    /// Searches backward from an index for an entry whose term is at most <paramref name="term"/>. The arguments
+    /// describe an entry in another member's log. Terms never decrease along a log, so the skipped entries cannot be in
+    /// that member's log.
     /// </summary>
     public LogIndex FindLastIndexWithTermAtMost(LogIndex index, Term term)
     {

@@ -35,15 +35,16 @@ public sealed partial class RaftMachine
         _voters.GetRingDistance(_disconnectedLeaderId, member) - 1;
 
     /// <summary>
-    /// Sets the pre-vote deadline. Only this phase may be shortened, because real votes must wait for disk flushes.
+    /// Sets the deadline of the pre-vote phase. The deadline is shorter just after the leader has disconnected. A real
+    /// election always gets the full timeout, because votes must wait for disk flushes.
     /// </summary>
     private void ResetPreVoteTimer()
     {
         ResetElectionTimer();
         if (_now < _staggeredElectionPeriodEnd)
         {
-            // Retry as soon as every voter has had a chance to campaign. Otherwise a rejection from a member that had
-            // not yet noticed the disconnect would cost a full election timeout.
+            // A member that has not noticed the leader's disconnect yet rejects the pre-vote. Retry as soon as every
+            // voter has had a chance to campaign, instead of waiting for a full election timeout.
             _electionDeadline = _now + (_voters.Count * _options.LeaderDisconnectElectionStagger);
         }
     }
@@ -113,7 +114,10 @@ public sealed partial class RaftMachine
         Send(from, new PreVoteReply(granted ? request.Term : Term, granted));
     }
 
-    /// <summary>Breaks the tie between simultaneous pre-candidates with equal logs by their campaign order.</summary>
+    /// <summary>
+    /// Breaks the tie when two members with equal logs hold a pre-vote at the same time. The member that comes first in
+    /// the staggered election order has priority.
+    /// </summary>
     private bool HasCampaignPriorityOver(MemberId other, PreVoteRequest request) =>
         Role == RaftRole.PreCandidate
         && _now < _staggeredElectionPeriodEnd
@@ -246,8 +250,8 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>
-    /// Returns whether a quorum has flushed more than the leader, which means that a leadership transfer would help. If
-    /// all members share the slow disk, none is ahead.
+    /// Returns whether enough followers have flushed more entries than the leader for a leadership transfer to help. If
+    /// all members share one slow disk, no follower is ahead, and the leader stays.
     /// </summary>
     private bool AreFollowersAheadOfLeader()
     {

@@ -5,9 +5,9 @@ using Ordo.Primitives;
 
 namespace Ordo.Raft;
 
-// Membership changes add or remove one voter at a time (thesis §4.1 to §4.2.2). A leader must first commit an entry of
-// its own term (Ongaro's correction on raft-dev, July 2015). Otherwise its change and an uncommitted change of an
-// earlier leader could have disjoint quorums.
+// Membership changes add or remove one voter at a time (thesis §4.1 to §4.2.2). A leader must commit an entry of its
+// own term before it proposes a change (Ongaro's correction on raft-dev, July 2015). Without this rule, the new
+// membership and an uncommitted membership of an earlier leader could have quorums that do not overlap.
 public sealed partial class RaftMachine
 {
     // The membership of the snapshot, followed by that of each later configuration entry.

@@ -26,9 +26,9 @@ public sealed partial class RaftMachine
 
     /// <summary>Requests a log index that includes every write acknowledged before this call.</summary>
     /// <remarks>
-    /// The result appears in the effects with the same ID. If a message is lost, no result appears, so the caller must
-    /// time out and retry with a new ID. Never reuse an ID, even after a restart. A delayed reply could otherwise
-    /// complete a newer barrier with a stale index.
+    /// The result appears in the effects under <paramref name="barrierId"/>. If a message is lost, no result appears,
+    /// so the caller must time out and retry with a new ID. Never reuse an ID, even after a restart. With a reused ID,
+    /// a delayed reply could give a newer barrier a stale index.
     /// </remarks>
     public void RequestReadBarrier(long barrierId)
     {
@@ -82,9 +82,9 @@ public sealed partial class RaftMachine
     /// Completes the current read round if a quorum has confirmed it, and starts the next one if reads are waiting.
     /// </summary>
     /// <remarks>
-    /// A read may only join a round that starts after it arrived, because earlier replies do not prove that this member
-    /// is still the leader. No round starts until an entry of this term is committed, because the commit index may be
-    /// stale until then.
+    /// A read must wait for a heartbeat round that starts after the read arrived. Replies to earlier rounds do not
+    /// prove that this member is still the leader. No round starts until an entry of this term is committed, because
+    /// the commit index may be stale until then.
     /// </remarks>
     private void AdvanceReadIndexRounds()
     {

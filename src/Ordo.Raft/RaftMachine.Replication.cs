@@ -160,7 +160,8 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>
-    /// Sends a new commit index immediately to a follower with waiting clients, even if it has not flushed that far.
+    /// Sends a new commit index immediately to a follower whose clients are waiting for it. The follower need not have
+    /// flushed the committed entries yet.
     /// </summary>
     private void SendCommitNotice(FollowerProgress follower)
     {
@@ -183,7 +184,8 @@ public sealed partial class RaftMachine
         var entries = request.Entries.Span;
         if (previous <= CommitIndex)
         {
-            // Skip committed entries. They match by the Leader Completeness Property, and some may be compacted.
+            // Skip committed entries, some of which may already be compacted. The Leader Completeness Property
+            // guarantees that they match the leader's log.
             var committedCount = (int)Math.Min(CommitIndex - previous, entries.Length);
             AssertCommittedEntryMatches(from, previous, request.PrevLogTerm);
             if (committedCount > 0)
@@ -259,7 +261,8 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>
-    /// Acknowledges the entries that match the leader's log and are flushed. Other entries wait for their flush.
+    /// Acknowledges the entries that match the leader's log and are flushed. Unflushed entries are acknowledged in a
+    /// later step.
     /// </summary>
     private void AcknowledgeFlushedEntries()
     {

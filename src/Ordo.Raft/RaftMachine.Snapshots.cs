@@ -21,8 +21,8 @@ public sealed partial class RaftMachine
 
     /// <summary>Discards entries that a durable local snapshot includes.</summary>
     /// <remarks>
-    /// The last <paramref name="retainEntries"/> of them are kept, up to <paramref name="retainBytes"/>, so that a
-    /// follower that lags slightly can catch up without a snapshot.
+    /// The newest of those entries are kept, so that a follower that lags slightly can catch up without a snapshot.
+    /// <paramref name="retainEntries"/> limits their number, and <paramref name="retainBytes"/> limits their size.
     /// </remarks>
     public void CompactLog(LogIndex snapshotIndex, int retainEntries, long retainBytes)
     {
@@ -119,7 +119,8 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>
-    /// Reports to the leader that the snapshot is written up to <paramref name="endOffset"/>, so that it sends more.
+    /// Reports to the leader that the snapshot is written up to <paramref name="endOffset"/>. The leader then sends
+    /// more chunks.
     /// </summary>
     public void OnSnapshotPartWritten(LogIndex index, long endOffset)
     {
@@ -230,8 +231,8 @@ public sealed partial class RaftMachine
             && reply.NextOffset != progress.SnapshotAckedOffset
         )
         {
-            // Replies with an unchanged offset are duplicates and are excluded above. Sending a chunk for each of them
-            // would duplicate all later chunks too.
+            // The condition above ignores duplicate replies, which have an unchanged offset. Answering a duplicate
+            // reply with a chunk would cause another duplicate reply, and so on until the transfer ends.
             progress.SnapshotSentOffset =
                 reply.NextOffset < progress.SnapshotAckedOffset
                     ? reply.NextOffset
@@ -256,8 +257,8 @@ public sealed partial class RaftMachine
             return;
         }
 
-        // Do not start a transfer on a full disk. A running transfer continues until a write fails, which deletes its
-        // partial file.
+        // Do not start a transfer on a full disk. A running transfer continues until a write fails. The caller then
+        // deletes the partial snapshot file.
         if (
             chunk.TotalBytes < 0
             || (!_hasFreeSpace && chunk.LastIncludedIndex != _incomingSnapshotIndex)

@@ -21,7 +21,7 @@ public enum RaftRole
 }
 
 /// <summary>The Raft state that a member reads from disk at startup.</summary>
-/// <param name="SnapshotIndex">The last entry that the snapshot covers; 0 without one.</param>
+/// <param name="SnapshotIndex">The last entry that the snapshot covers, or 0 if there is no snapshot.</param>
 /// <param name="Membership">
 /// The membership in the snapshot, or null to use <see cref="RaftOptions.Voters"/>.
 /// </param>
@@ -205,7 +205,10 @@ public sealed partial class RaftMachine
         }
     }
 
-    /// <summary>Schedules an early election if the peer was the leader, whose process has probably exited.</summary>
+    /// <summary>
+    /// Schedules an early election if the disconnected peer was the leader. A closed connection usually means that the
+    /// peer's process has exited.
+    /// </summary>
     public void OnPeerDisconnected(MemberId peer, Instant now)
     {
         _now = now;
@@ -367,8 +370,8 @@ public sealed partial class RaftMachine
                 break;
             case Heartbeat:
                 // Reply with round 0 instead of the stale heartbeat's round number. Round numbers restart in each term,
-                // and the sender may lead the new term too. The sender could then mistake the old number for the
-                // confirmation of a new read.
+                // and the sender may lead the new term too. If the reply repeated the old number, the sender could
+                // mistake the reply for the confirmation of a new read.
                 Send(from, new HeartbeatReply(Term, Round: 0, default, default));
                 break;
             case SnapshotChunk chunk:
@@ -403,7 +406,7 @@ public sealed partial class RaftMachine
         }
     }
 
-    /// <summary>Makes the next batch to persist carry the commit index, even if nothing else has changed.</summary>
+    /// <summary>Requests a write that stores the commit index, even if nothing else has changed.</summary>
     public void RequestCommitIndexPersist() => _shouldPersistCommitIndex = true;
 
     private void SetHardState(Term term, MemberId vote)

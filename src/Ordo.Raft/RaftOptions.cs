@@ -28,8 +28,9 @@ public sealed record RaftOptions
     /// these early elections.
     /// </summary>
     /// <remarks>
-    /// The voter after the leader in ID order campaigns after one eighth of this delay. The rotation repeats until the
-    /// minimum election timeout has passed. The default of 30 ms allows for one election, including its flushes.
+    /// The voters take turns in ID order, starting after the leader's ID. The first voter waits only one eighth of this
+    /// delay. The turns repeat until the minimum election timeout has passed. The default of 30 ms allows for one
+    /// election, including its flushes.
     /// </remarks>
     public TimeSpan LeaderDisconnectElectionStagger { get; init; } = TimeSpan.FromMilliseconds(30);
 
@@ -57,7 +58,7 @@ public sealed record RaftOptions
     public bool AllowFollowerLogLoss { get; init; }
 
     /// <summary>
-    /// A new leader that knows its whole log to be committed appends no no-op entry. Default off.
+    /// Whether a new leader skips the no-op entry if it knows that its whole log is committed. The default is false.
     /// </summary>
     /// <remarks>
     /// The no-op commits the entries of earlier terms (paper §5.4.2 and §8), and such a leader has none to commit. Use
@@ -75,21 +76,23 @@ public sealed record RaftOptions
     public int MaxInflightAppends { get; init; } = 64;
 
     /// <summary>
-    /// The maximum size of the entries in one write-ahead log record. This value plus one entry must stay below the
-    /// record limit of 8 MiB.
+    /// The maximum size of the entries in one write-ahead log record. The sum of this value and the size of the largest
+    /// entry must stay below the record limit of 8 MiB.
     /// </summary>
     public int MaxPersistBatchBytes { get; init; } = 4 * 1024 * 1024;
 
     /// <summary>The total size of uncommitted entries above which the leader stops accepting proposals.</summary>
     public int MaxUncommittedBytes { get; init; } = 64 * 1024 * 1024;
 
-    /// <summary>The maximum number of entries to apply in one step. The default takes a few milliseconds.</summary>
+    /// <summary>
+    /// The maximum number of entries to apply in one step. Applying the default number takes a few milliseconds.
+    /// </summary>
     public int MaxAppliedEntriesPerStep { get; init; } = 4096;
 
     /// <summary>How long a follower ignores snapshot chunks after a transfer failed on a full disk.</summary>
     public TimeSpan SnapshotDiskFullRetryDelay { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>The size of one piece of a snapshot on the wire. Default 64 KiB, at most 1 MiB.</summary>
+    /// <summary>The size of a snapshot chunk in a message. The default is 64 KiB, and the maximum is 1 MiB.</summary>
     public int SnapshotChunkBytes { get; init; } = 64 * 1024;
 
     /// <summary>

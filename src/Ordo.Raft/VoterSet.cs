@@ -30,7 +30,7 @@ public sealed class VoterSet
 
     public int Count => _voterIds.Length;
 
-    /// <summary>The smallest number that is more than half.</summary>
+    /// <summary>The smallest number of voters that is a majority.</summary>
     public int QuorumSize => (_voterIds.Length / 2) + 1;
 
     public MemberId this[int index] => _voterIds[index];

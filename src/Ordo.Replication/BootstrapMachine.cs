@@ -37,8 +37,8 @@ public sealed record DirectoryIdentity(MemberId Member, Guid DirectoryId, Cluste
 /// <param name="To">The intended receiver, or none if the sender only wants to identify the listener.</param>
 /// <param name="MaxFeatureLevel">The highest feature level that the sender supports.</param>
 /// <param name="LastSeenReceiverIncarnation">
-/// The receiver's latest process start (incarnation) and flushed log record that the sender knows of. The receiver uses
-/// them to detect that its own directory is an outdated copy. Null until the sender has read its log.
+/// The last process start (incarnation) and flushed log record that the receiver has reported to the sender. If the
+/// receiver's directory lacks them, that directory is an outdated copy. Null until the sender has read its log.
 /// </param>
 /// <param name="PeerAddress">The address at which other members reach the sender.</param>
 /// <param name="ApiAddress">The address at which clients reach the sender.</param>
@@ -107,8 +107,8 @@ public enum BootstrapState
     NotBootstrapped,
 
     /// <summary>
-    /// The directory is new, but the cluster knows the member with another directory. The entries that the member
-    /// acknowledged are lost, so it must not vote.
+    /// The directory is new, but the cluster configuration lists a different directory for this member. The entries
+    /// that the member acknowledged are lost, so the member must not vote.
     /// </summary>
     DataLost,
 
@@ -154,8 +154,8 @@ public enum BootstrapState
 public sealed class BootstrapMachine
 {
     /// <summary>
-    /// The number of recent process starts that a data directory records. If a peer last saw this member before all
-    /// recorded starts, that peer's report cannot show whether the directory is an outdated copy.
+    /// The number of recent process starts that a data directory records. A peer may remember a start that is older
+    /// than all of these. Such a start cannot be checked, so it does not count as evidence of a rollback.
     /// </summary>
     private const int MaxStoredIncarnations = 1000;
 
@@ -170,7 +170,9 @@ public sealed class BootstrapMachine
     /// <param name="members">The configured members.</param>
     /// <param name="newClusterId">The cluster ID to use if this member creates the cluster.</param>
     /// <param name="isSecure">Whether a cluster that this member creates requires TLS between members.</param>
-    /// <param name="name">The name of a cluster that a quorum of its members may bootstrap, or an empty string.</param>
+    /// <param name="name">
+    /// The cluster name, or an empty string. With a name, the bootstrap needs only a quorum of the members.
+    /// </param>
     /// <param name="waitForDiscovery">Whether to wait for <see cref="EndDiscoveryAndTryBootstrap"/>.</param>
     public BootstrapMachine(
         IReadOnlyList<MemberId> members,
@@ -445,8 +447,8 @@ public sealed class BootstrapMachine
     }
 
     /// <summary>
-    /// Checks that this member may participate, and that its directory contains everything that the peer remembers of
-    /// it.
+    /// Checks that this member may participate in the cluster. Also checks that the data directory contains the last
+    /// log record that this member reported to the peer.
     /// </summary>
     private HandshakeRejection? CheckLocalStateAndDetectRollback(Handshake handshake)
     {
@@ -655,7 +657,8 @@ public sealed class BootstrapMachine
 
         if (configuration[handshake.From.Value] is not { } entry)
         {
-            // A removed member learns of its removal from this member's handshake, and reports that itself.
+            // The rejection of a removed peer is transient, because it needs no report here. The peer learns of its
+            // removal from this member's handshake, and logs the removal itself.
             return handshake.SenderConfiguration is null
                 ? new HandshakeRejection(
                     $"Member {handshake.From} does not belong to cluster {configuration.ClusterId}. "
@@ -682,7 +685,8 @@ public sealed class BootstrapMachine
             && handshake.DiscoveredClusterId == Guid.Empty
         )
         {
-            // The peer adopts the directory ID in its member entry when it joins.
+            // Do not compare directory IDs yet. When the peer joins a named cluster, it takes over the directory ID
+            // that the configuration lists for it.
             return CreateNotBootstrappedRejection(handshake.From);
         }
 

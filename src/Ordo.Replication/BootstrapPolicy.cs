@@ -5,8 +5,9 @@ namespace Ordo.Replication;
 /// <summary>Decides when a member with an empty data directory may participate in a bootstrap.</summary>
 /// <remarks>
 /// <para>
-/// A member is ready once it has listened for the discovery period without finding an existing cluster. Members report
-/// this in their handshakes, so a cluster that lists the address of any one of them prevents the bootstrap.
+/// A member is ready once its discovery period has ended without contact from an existing cluster. Members report their
+/// readiness in handshakes. An existing cluster dials every address that it lists. If it reaches one of the new
+/// members, that member never becomes ready, which prevents the bootstrap.
 /// </para>
 /// <para>
 /// A cluster without a name needs all configured members to be ready, and the member with the lowest number creates it.
@@ -52,7 +53,8 @@ internal sealed class BootstrapPolicy
             isSecure
         );
 
-        // A single member has no peers to wait for. A random ID distinguishes its cluster from every earlier one.
+        // A cluster of one member has no peers to wait for, so it needs no ID derived from the name. It gets a fully
+        // random ID, which distinguishes it from every earlier cluster.
         if (name.Length > 0 && members.Count > 1)
         {
             var namedIdentity = BootstrapMachine.CreateNamedClusterDirectoryIdentity(
@@ -79,11 +81,14 @@ internal sealed class BootstrapPolicy
             member != _emptyDirectoryIdentity.Member && !_readyPeerHandshakes.ContainsKey(member)
         );
 
-    /// <summary>Whether this member's named cluster has been in use, but no peer knows a leader now.</summary>
+    /// <summary>
+    /// Whether a peer in this member's named cluster already has log entries, but no peer knows a leader.
+    /// </summary>
     /// <remarks>
-    /// An empty directory must not join in this state. It could belong to a member that acknowledged commands and then
-    /// lost its data, while every peer that remembers this is down. Its vote would elect a peer that lacks those
-    /// commands. A leader that was elected without this member has all of them.
+    /// A member with an empty directory must not join in this state. The member may have acknowledged commands and then
+    /// lost its data, and all peers that remember the member may be down. Its vote could then elect a peer that lacks
+    /// those commands. Waiting is safe, because a leader that is elected without this member has all committed
+    /// commands.
     /// </remarks>
     public bool IsWaitingForLeader =>
         _readyPeerHandshakes.Values.Any(peer => peer is { SenderConfiguration: not null, IsLogEmpty: false })
@@ -91,9 +96,9 @@ internal sealed class BootstrapPolicy
 
     /// <summary>Whether the sender of a handshake belongs to an existing cluster that rules out a bootstrap.</summary>
     /// <remarks>
-    /// A member with an empty directory may join the cluster with its configured name after the bootstrap, but only if
-    /// the member has never run in that cluster. If the cluster remembers or has replaced the member, the empty
-    /// directory means that the member has lost its data.
+    /// A member with an empty directory may join its named cluster late, but only if the member has never run in that
+    /// cluster. If the cluster remembers or has replaced the member, the empty directory means that the member has lost
+    /// its data.
     /// </remarks>
     public bool IsFromExistingCluster(Handshake handshake)
     {

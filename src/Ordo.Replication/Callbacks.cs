@@ -18,15 +18,17 @@ public enum FailureKind
 public readonly record struct Failure(FailureKind Kind, string Reason);
 
 /// <summary>Receives the outcome of a command.</summary>
-/// <remarks>Exactly one method is called, once, on the member's event loop. It must not block.</remarks>
+/// <remarks>
+/// The member calls exactly one of these methods, once, on its event loop. The method must not block.
+/// </remarks>
 public interface ICommandCallback
 {
     /// <summary>The command has a result. This member's state already includes its effect.</summary>
     /// <param name="result">The result, which may be a rejection.</param>
     /// <param name="position">
-    /// The command's sequence number among all applied commands (see <see cref="IStateView.Position"/>). If the member
-    /// found the result in its state without applying the command, this is the position of that state. All events up to
-    /// this position have been delivered.
+    /// The command's number in the order of all applied commands (see <see cref="IStateView.Position"/>). Sometimes the
+    /// member answers without applying the command, for example from a snapshot. The value is then the current position
+    /// of the member's state. All events up to this position have been delivered.
     /// </param>
     void OnCompleted(in CommandResult result, ulong position);
 
@@ -34,7 +36,9 @@ public interface ICommandCallback
 }
 
 /// <summary>Performs a read.</summary>
-/// <remarks>Exactly one method is called, once, on the member's event loop. It must not block.</remarks>
+/// <remarks>
+/// The member calls exactly one of these methods, once, on its event loop. The method must not block.
+/// </remarks>
 public interface IStateReadCallback
 {
     /// <summary>Reads the state. All events up to <see cref="IStateView.Position"/> have been delivered.</summary>
@@ -48,8 +52,8 @@ public interface IStateReadCallback
 public interface IStateListener
 {
     /// <summary>
-    /// Receives the events of one step in log order, before any reply or read of that step. A step without events does
-    /// not call it.
+    /// Receives the events of one step in log order, before any reply or read of that step. The method is not called
+    /// for a step without events.
     /// </summary>
     /// <param name="events">The events. The list is valid only during the call.</param>
     /// <param name="state">The state after all of these events. It must not be kept.</param>

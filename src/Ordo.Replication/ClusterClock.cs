@@ -10,13 +10,15 @@ namespace Ordo.Replication;
 /// stamps commands with the time that a quorum has reached, so a single wrong clock has no effect.
 /// </para>
 /// <para>
-/// After a restart, the estimate is the last checkpoint plus the wall-clock time since then. The first confirmed report
-/// of each leader replaces the estimate, so starting with a wrong wall clock has no lasting effect.
+/// After a restart, the estimate is the last checkpoint plus the wall-clock time since then. Each new leader determines
+/// the time from a quorum and reports it as confirmed. The other members replace their estimates with that time, so
+/// starting with a wrong wall clock has no lasting effect.
 /// </para>
 /// <para>
-/// A new cluster starts at the current Unix time, only so that expiry times are readable. In a cluster with a
-/// configured name, a new member may join long after the bootstrap. A new member of such a cluster therefore reports no
-/// time, and the cluster starts from the clock of its first leader.
+/// A new cluster starts at the current Unix time. This is only a convenience that makes expiry times look like real
+/// dates. In a cluster with a configured name, a new member may join long after the bootstrap, when its wall clock no
+/// longer matches the cluster time. Such a member reports no time until a leader has confirmed one. A named cluster
+/// starts from the clock of its first leader.
 /// </para>
 /// </remarks>
 internal sealed class ClusterClock
@@ -39,7 +41,9 @@ internal sealed class ClusterClock
     private bool _isSyncedWithCurrentLeader;
     private bool _hasNewTimeReport;
 
-    /// <summary>Initializes the clock from the stored checkpoint, which is the default for a new member.</summary>
+    /// <summary>
+    /// Initializes the clock from the stored checkpoint. A new member has none, and passes <c>default</c>.
+    /// </summary>
     public ClusterClock(MemberId self, ClusterTimeCheckpoint checkpoint, StepTime start, bool isNamedCluster = false)
     {
         _selfId = self;
@@ -108,8 +112,9 @@ internal sealed class ClusterClock
         var isWaiting = time.Now - _leaderSince < TimeReportTimeout;
         if (_isNamedCluster && !_isSyncedWithCurrentLeader && quorumTimeMs == 0 && (appliedTimeMs == 0 || !isWaiting))
         {
-            // New members report no time. If the state has no time either, nothing can expire, so the local clock is
-            // safe. Otherwise the time continues from the state, which can only delay an expiry.
+            // No quorum has reported a time, because new members report none. If the state has no time either, nothing
+            // can expire, so the local clock is safe to use. If the state has a time, continue from it. At worst, keys
+            // and sessions then expire late.
             (quorumTimeMs, isWaiting) = (appliedTimeMs == 0 ? EstimateClusterTimeMs(time) : appliedTimeMs, false);
         }
 

@@ -19,7 +19,8 @@ public static class ClusterRestore
     /// <param name="firstMember">The member that starts with the restored data.</param>
     /// <param name="otherMembers">The numbers of the other members.</param>
     /// <param name="isSecure">
-    /// Whether peer connections must use TLS. Otherwise, anyone could join as a waiting member and receive all data.
+    /// Whether peer connections must use TLS. Without TLS, anyone could pose as a member that has yet to join, and
+    /// receive all data.
     /// </param>
     /// <param name="initialCommands">
     /// Commands to apply before the cluster starts, for example to unblock sequences that the restore has blocked from
@@ -73,8 +74,10 @@ public static class ClusterRestore
     /// <see cref="ResetStateAndCreateConfiguration"/>.
     /// </summary>
     /// <param name="state">The state of the backup.</param>
-    /// <param name="changes">The changes, which are applied in order and under the usual rules.</param>
-    /// <param name="now">The time of the revocations. Certificates from before it stay invalid.</param>
+    /// <param name="changes">The changes. They are applied in order, and validated as in a running cluster.</param>
+    /// <param name="now">
+    /// The time to record for revocations. A revoked user's earlier certificates stay invalid.
+    /// </param>
     /// <exception cref="MemberInvariantException">A change was rejected.</exception>
     public static void ApplyUserChanges(OrdoState state, IEnumerable<SetAccessCommand> changes, DateTimeOffset now)
     {

@@ -2,8 +2,8 @@ namespace Ordo.Replication;
 
 /// <summary>How and when a cluster was created. A member that joins later copies this from a peer.</summary>
 /// <param name="CreatedAtUnixMs">
-/// The wall-clock time of the cluster's first start in Unix milliseconds, or 0 before it. A restored cluster continues
-/// an older history, so it has the time of the last command in its backup instead.
+/// The wall-clock time of the cluster's first start in Unix milliseconds, or 0 if the cluster has not started yet. A
+/// restored cluster continues an older history, so it uses the time of the last command in its backup instead.
 /// </param>
 /// <param name="WasCreatedByBootstrap">
 /// True if the cluster started empty, false if it was restored or has a static configuration.
@@ -22,7 +22,7 @@ public readonly record struct ClusterOrigin(
 /// <summary>The current status of the local member, which is needed to create and evaluate handshakes.</summary>
 /// <param name="NowUnixMs">The wall-clock time in Unix milliseconds.</param>
 /// <param name="HasLeader">Whether the member knows a leader, which implies that its cluster has a quorum.</param>
-/// <param name="Metadata">What the member remembers of its peers, or null until it has read its log.</param>
+/// <param name="Metadata">The stored progress of the member's peers, or null until the member has read its log.</param>
 /// <param name="IsLogEmpty">Whether the member has read its log and no leader has ever added an entry to it.</param>
 public readonly record struct LocalHandshakeContext(
     long NowUnixMs,
@@ -32,13 +32,15 @@ public readonly record struct LocalHandshakeContext(
 );
 
 /// <summary>
-/// Decides whether this member's cluster was bootstrapped beside an existing one that was unreachable at the time.
+/// Decides whether this member's cluster is a duplicate. A duplicate is bootstrapped by mistake while the existing
+/// cluster is unreachable.
 /// </summary>
 /// <remarks>
 /// A duplicate cluster stops permanently, so several conditions must hold. This cluster must be the newer of the two,
-/// and must have been bootstrapped recently. The older cluster must list this member's address or have the same name.
-/// Finally, the older cluster must have a leader, or enough of its members must have sent handshakes. The required
-/// number of members is the quorum size of this cluster.
+/// must have been bootstrapped recently, and must have a leader. The older cluster must list this member's address or
+/// have the same name. If the older cluster has no leader, one of two further signs is required. The first sign is a
+/// sender whose member number this cluster lists but has never seen running. The second sign is handshakes from as many
+/// unlisted members as this cluster needs for a quorum.
 /// </remarks>
 /// <param name="nameHash">This member's <see cref="Handshake.ClusterNameHash"/>.</param>
 internal sealed class DuplicateClusterDetector(Guid nameHash)
@@ -101,16 +103,17 @@ internal sealed class DuplicateClusterDetector(Guid nameHash)
         if (configuration[handshake.From.Value] is { } entry)
         {
             // The peer's number is also in this cluster's configuration. That indicates a duplicate only if this
-            // cluster has never seen the member, which is possible only after a bootstrap by cluster name. Otherwise
-            // the member had an empty directory at the bootstrap, and the peer's directory was put there afterward.
+            // cluster has never seen a member with that number. Only a named cluster can have such a member. If this
+            // cluster has seen the member, the peer's directory was mounted in place of that member's directory later.
             var isUnseen =
                 configuration.IsNamedCluster
                 && entry.Id.Generation == 0
                 && status.Metadata?.GetPeerIncarnationRecord(entry.Id) is { Incarnation: 0 };
 
             // The peer may have created a named cluster that never had a quorum, and so issued no numbers. That is no
-            // reason to stop. If the peer's cluster did have a quorum, that quorum shares a member with this cluster's
-            // quorum. The peer remembers the shared member, which detects the duplicate and stops this cluster.
+            // reason to stop. If the peer's cluster did have a quorum, some member was part of the quorums of both
+            // clusters. The peer's handshake shows that member that it ran in the older cluster. That member then stops
+            // this cluster.
             var mayHaveServed =
                 handshake.SenderConfiguration is not { IsNamedCluster: true, Version: 0 }
                 || handshake.LastSeenReceiverIncarnation is { Incarnation: > 0 };

@@ -7,13 +7,14 @@ namespace Ordo.Replication;
 /// </summary>
 /// <remarks>
 /// <para>
-/// Callers that send a new request after each response tend to arrive together. The leader therefore holds a batch
-/// until most callers of the previous batch have returned. With 64 callers, this reduces the cost of a command by a
-/// quarter.
+/// Many callers send a new request as soon as they get a response, so their requests tend to arrive together. The
+/// leader holds a batch until most callers of the previous batch have sent their next request. With 64 callers, this
+/// reduces the cost of a command by a quarter.
 /// </para>
 /// <para>
-/// Waiting does not help if callers return late, or if they send without waiting for responses. Batching is then
-/// paused. The pause doubles each time, and it shrinks again after a series of full batches.
+/// Waiting does not help if callers are slow to send their next request, or if they send without waiting for responses.
+/// Batching is then paused. Each pause is twice as long as the previous one. Pauses become shorter again after a series
+/// of full batches.
 /// </para>
 /// </remarks>
 internal sealed class GroupCommitPolicy
@@ -104,7 +105,10 @@ internal sealed class GroupCommitPolicy
         return MarkBatchReleased(now, inFlight);
     }
 
-    /// <summary>Sets the next target size to the peak concurrency, and shortens the pause if that is due.</summary>
+    /// <summary>
+    /// Sets the target size of the next batch to the peak number of concurrent commands. After enough consecutive full
+    /// batches, also halves the next pause in batching.
+    /// </summary>
     private void OnBatchFilled(bool isFull)
     {
         (_targetBatchSize, _peakConcurrentCommands) = (_peakConcurrentCommands, 0);

@@ -10,8 +10,8 @@ namespace Ordo.Replication;
 public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions options)
 {
     /// <summary>
-    /// The maximum number of unconfirmed read barriers. Two keep the connection busy. With more, each barrier would
-    /// only serve fewer reads.
+    /// The maximum number of unconfirmed read barriers. Two are enough to keep the connection busy. A higher limit
+    /// would only spread the same reads over more barriers.
     /// </summary>
     private const int MaxInFlightBarriers = 2;
 

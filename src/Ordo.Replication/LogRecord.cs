@@ -14,7 +14,9 @@ namespace Ordo.Replication;
 /// </remarks>
 public sealed record LogRecord(PersistBatch PersistBatch, ulong Incarnation, MemberMetadata Metadata)
 {
-    /// <summary>Returns a record without entries that follows this one, for the start of a new segment.</summary>
+    /// <summary>
+    /// Returns a record that can follow this one at the start of a new segment. The returned record has no entries.
+    /// </summary>
     public LogRecord WithoutEntries() =>
         PersistBatch.Entries.IsEmpty
             ? this

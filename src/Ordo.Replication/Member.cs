@@ -191,7 +191,8 @@ public sealed class Member
     }
 
     /// <summary>
-    /// How far the member has come with <see cref="DrainInput"/> and <see cref="SaveFinalSnapshotInput"/>.
+    /// The member's progress in the shutdown stages that <see cref="DrainInput"/> and
+    /// <see cref="SaveFinalSnapshotInput"/> start.
     /// </summary>
     public ShutdownProgress ShutdownProgress
     {
@@ -207,7 +208,9 @@ public sealed class Member
         }
     }
 
-    /// <summary>Whether this member cannot follow the log at the moment, although other members may.</summary>
+    /// <summary>
+    /// Whether this member currently cannot receive or store new entries. Other members may still make progress.
+    /// </summary>
     public bool IsCutOffFromUpdates =>
         !_hasFreeDiskSpace || LogBackend.Health is { IsAvailable: false } or { IsStalled: true };
 
@@ -368,8 +371,9 @@ public sealed class Member
             _effects.CommandFailures.Add((submit.Callback, new Failure(FailureKind.Unavailable, reason)));
         }
         else if (
-            // Reject a session request that is certain to fail without adding it to the log. Requests of authenticated
-            // users skip this check, because the result could reveal the progress of another user's session.
+            // If a session request is certain to fail, reject it here so that it does not enter the log. Requests of
+            // authenticated users skip this check, because the result could reveal the progress of another user's
+            // session.
             submit is { SessionRequestId: { } session, Principal.IsUser: false }
             && State.Sessions.PrecheckRequest(session) is not CommandStatus.None and var status
         )

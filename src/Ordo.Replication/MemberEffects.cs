@@ -73,8 +73,8 @@ public sealed class MemberEffects
     /// Delivers the events to the listener, and then the results, failures and reads to their callbacks.
     /// </summary>
     /// <remarks>
-    /// The events come first, so that no client sees a change in a reply before it has been notified of that change. If
-    /// a callback throws, another call continues with the next callback.
+    /// The events come first, so that a client is notified of a change before it can see the change in a reply. If a
+    /// callback throws, call this method again to continue with the next callback.
     /// </remarks>
     public void InvokeCallbacks(IStateView state, IStateListener listener)
     {
@@ -166,8 +166,8 @@ public sealed record ForwardedCommands(
 /// True if earlier commands are missing and must be resent at once. False if the leader cannot accept the commands now.
 /// </param>
 /// <param name="Reason">
-/// The error with which the forwarding member rejects new commands until the leader accepts commands again. Null if new
-/// commands should wait instead.
+/// An error message for clients. The forwarding member rejects new commands with this message until the leader accepts
+/// commands again. Null if new commands should wait instead.
 /// </param>
 public sealed record ForwardRejected(
     ulong Incarnation,

@@ -7,7 +7,9 @@ namespace Ordo.Replication;
 /// <summary>An event or request that a member processes in its next step.</summary>
 public abstract record MemberInput
 {
-    /// <summary>Answers the caller, if there is one, of an input that the member will never process.</summary>
+    /// <summary>
+    /// Reports that the member will never process this input. If the input is a request, its callback gets the failure.
+    /// </summary>
     public virtual void Reject(in Failure failure) { }
 }
 
@@ -76,7 +78,9 @@ public sealed record SnapshotPartReadInput(MemberId To, SnapshotPart Part) : Mem
 /// <summary>The incoming snapshot has been written up to <paramref name="EndOffset"/>.</summary>
 public sealed record SnapshotPartWrittenInput(LogIndex Index, long EndOffset) : MemberInput;
 
-/// <summary>A snapshot from the leader is durable here, and this is its state.</summary>
+/// <summary>
+/// A snapshot from the leader is now durable on this member. The input carries the state loaded from the snapshot.
+/// </summary>
 public sealed record SnapshotInstalledInput(LogIndex Index, Term Term, OrdoState State) : MemberInput;
 
 /// <summary>The incoming snapshot did not fit on the disk. The leader sends it again later.</summary>
@@ -86,12 +90,13 @@ public sealed record SnapshotInstallFailedInput(LogIndex Index) : MemberInput;
 public sealed record TransferLeadershipInput(MemberId To = default) : MemberInput;
 
 /// <summary>
-/// The member is about to stop. It hands over leadership, and reports <see cref="ShutdownProgress.Drained"/> once no
-/// request and no peer waits for it.
+/// Tells the member to prepare to stop. The member transfers leadership. It reports
+/// <see cref="ShutdownProgress.Drained"/> once it has no pending requests and no longer leads other voters.
 /// </summary>
 public sealed record DrainInput : MemberInput;
 
 /// <summary>
-/// The member tries to save what it has applied, and then reports <see cref="ShutdownProgress.FinalSnapshotEnded"/>.
+/// Tells the member to save a snapshot of its state. The member then reports
+/// <see cref="ShutdownProgress.FinalSnapshotEnded"/>, even if the snapshot failed.
 /// </summary>
 public sealed record SaveFinalSnapshotInput : MemberInput;

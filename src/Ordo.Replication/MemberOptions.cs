@@ -52,10 +52,16 @@ public sealed record MemberOptions
     /// </summary>
     public Quotas QuotaCapacity { get; init; } = Quotas.Default;
 
-    /// <summary>How many entries a snapshot leaves in memory, for followers that lag slightly.</summary>
+    /// <summary>
+    /// How many entries stay in memory although a snapshot covers them. They let a slightly lagging follower catch up
+    /// without the snapshot.
+    /// </summary>
     public int MaxEntriesRetainedAfterSnapshot { get; init; } = 10_000;
 
-    /// <summary>The maximum total size of those entries. The default holds 16 commands of the largest size.</summary>
+    /// <summary>
+    /// The maximum total size of the entries that stay in memory after a snapshot. The default holds 16 commands of the
+    /// largest size.
+    /// </summary>
     public long MaxBytesRetainedAfterSnapshot { get; init; } = 16L * 1024 * 1024;
 
     /// <summary>How long to wait for progress before resending a forwarded command or a read barrier.</summary>

@@ -304,7 +304,9 @@ public sealed class MemberStorage : IDisposable
     }
 
     /// <summary>Writes the next part of an incoming snapshot. The last part makes the snapshot durable.</summary>
-    /// <param name="state">The state in the snapshot after the last part, and null otherwise.</param>
+    /// <param name="state">
+    /// The state loaded from the snapshot if this was the last part, or null for any other part.
+    /// </param>
     /// <returns>False if the part is out of order or its snapshot is obsolete.</returns>
     public bool TryWriteIncomingSnapshotPart(SnapshotPart part, out OrdoState? state, CancellationToken stop = default)
     {

@@ -7,7 +7,10 @@ namespace Ordo.Replication;
 /// <param name="MemberNumber">The number of the affected member.</param>
 public abstract record MembershipChange(int MemberNumber)
 {
-    /// <summary>Adds a running member. Unless it is to remain a learner, it votes once it has caught up.</summary>
+    /// <summary>
+    /// Adds a running member as a learner. Unless <paramref name="IsLearner"/> is true, the member becomes a voter once
+    /// it has caught up.
+    /// </summary>
     public sealed record AddMember(Handshake NewMemberHandshake, bool IsLearner)
         : MembershipChange(NewMemberHandshake.From.Value);
 
@@ -387,7 +390,9 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
         return ValidateQuorumIsReachable(next, now);
     }
 
-    /// <summary>Returns an error if too few voters of a configuration are alive for a quorum, or null.</summary>
+    /// <summary>
+    /// Returns an error if the live voters of a configuration do not form a quorum. Returns null if they do.
+    /// </summary>
     private string? ValidateQuorumIsReachable(ClusterConfiguration next, Instant now)
     {
         var voters = next.Membership.Voters;

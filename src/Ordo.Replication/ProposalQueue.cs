@@ -5,9 +5,9 @@ namespace Ordo.Replication;
 
 /// <summary>Holds the commands that were submitted to this member until it has applied them.</summary>
 /// <remarks>
-/// A command gets its number when it is first sent to the log. Until then, it can fail as unavailable. Afterward, it
-/// can fail only with an unknown outcome, and it must be resent until it is applied, because the state machine accepts
-/// no gaps in a member's command numbers.
+/// A command gets its number when it is first sent to the log. A command without a number can fail as unavailable. A
+/// numbered command can fail only with an unknown outcome. Even after such a failure, the command is resent until it is
+/// applied, because the state machine accepts no gaps in a member's command numbers.
 /// </remarks>
 public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOptions options)
 {

@@ -2,10 +2,10 @@ using Ordo.StateMachine;
 
 namespace Ordo.Replication;
 
-/// <summary>Keeps the replicated quotas equal to the capacity of the smallest member.</summary>
+/// <summary>Keeps the replicated quotas equal to the lowest memory capacity among the members.</summary>
 /// <remarks>
-/// Any member lowers the quotas to its own capacity as soon as they exceed it. A member raises them only when it knows
-/// the capacity of every member, so a member that is down never returns to a state that it cannot hold.
+/// A member lowers the quotas as soon as they exceed its own capacity. A member raises the quotas only when it knows
+/// the capacity of every member. This keeps the state from growing too large for a member that is currently down.
 /// </remarks>
 /// <param name="capacity">The largest quotas that this member can honor.</param>
 internal sealed class QuotaProposer(Quotas capacity) : ICommandCallback

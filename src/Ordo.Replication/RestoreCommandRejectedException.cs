@@ -2,7 +2,9 @@ using Ordo.StateMachine;
 
 namespace Ordo.Replication;
 
-/// <summary>A command that was to be applied to the state of a backup was rejected. The caller explains why.</summary>
+/// <summary>
+/// A command was rejected during a restore. The code that catches this exception explains the result to the user.
+/// </summary>
 public sealed class RestoreCommandRejectedException(Command command, CommandResult result)
     : Exception($"The restore could not apply {command}: {result.Status}.")
 {

@@ -5,8 +5,8 @@ using Ordo.StateMachine;
 namespace Ordo.Replication;
 
 /// <summary>
-/// Compares this member's state hash with those of its peers at the same log index. It stops a member that differs from
-/// a peer, unless a quorum is known to agree with the member.
+/// Compares this member's state hash with those of its peers at the same log index. If a peer's hash differs, this
+/// member stops, unless a quorum is known to have the same hash as this member.
 /// </summary>
 /// <remarks>
 /// Peers send their hash with their status. A hash for a later index is kept until that index is applied.

@@ -10,7 +10,9 @@ namespace Ordo.Server;
 /// </remarks>
 internal sealed partial class ConnectionLimits : IDisposable
 {
-    /// <summary>How much a connection receives ahead of its request handler. Kestrel's default is 1 MiB.</summary>
+    /// <summary>
+    /// The most bytes that a connection buffers before its request handler reads them. Kestrel's default is 1 MiB.
+    /// </summary>
     public const int ReadAheadBytes = 64 * 1024;
 
     /// <summary>
@@ -25,7 +27,10 @@ internal sealed partial class ConnectionLimits : IDisposable
     /// </summary>
     private const int MaxPeerConnections = 1024;
 
-    /// <summary>Lets even a port with a low limit accept a burst of connections that have sent no data yet.</summary>
+    /// <summary>
+    /// The lowest limit on connections that have sent no data yet. It lets a port accept a burst of new connections
+    /// even if its overall limit is low.
+    /// </summary>
     private const int MinPendingConnectionLimit = 64;
 
     private static readonly Lock MemberCountLock = new();

@@ -179,8 +179,8 @@ internal static class KestrelSetup
 
     private static async Task ServePeerAsync(ConnectionContext connection, MemberHost host)
     {
-        // Kestrel only requests that connections close when it stops. Without this, a peer connection would stay open
-        // until the shutdown timeout.
+        // Abort the connection when Kestrel stops. Kestrel merely signals that connections should close, so a peer
+        // connection would stay open until the shutdown timeout.
         var lifetime = connection.Features.Get<IConnectionLifetimeNotificationFeature>();
         await using var stopRegistration = lifetime?.ConnectionClosedRequested.Register(connection.Abort) ?? default;
         await host.ServePeerAsync(connection);

@@ -78,8 +78,8 @@ internal sealed class MemberWebHost(
             .ConfigureKestrel(kestrel =>
                 KestrelSetup.Configure(kestrel, options, address, host, apiPort, portLimits.PeerLimiter)
             );
-        // An idle connection keeps a 4 KiB buffer. Otherwise, each message would need an extra system call to wait for
-        // data before the buffer is allocated.
+        // Let each idle connection keep a 4 KiB read buffer. By default, Kestrel allocates the buffer only after data
+        // has arrived, which costs an extra system call for each message.
         builder.WebHost.UseSockets(sockets =>
         {
             sockets.WaitForDataBeforeAllocatingBuffer = false;

@@ -7,8 +7,8 @@ namespace Ordo.Server;
 /// <summary>Limits the memory used by large request bodies, gRPC messages and responses that are in progress.</summary>
 /// <remarks>
 /// Quotas limit only the replicated state. Buffers need their own limit, because a slow client can keep a request or
-/// response in memory for a long time. Each user's quota percentage also applies to this limit, so one user's slow
-/// transfers cannot block other users.
+/// response in memory for a long time. Each user's quota percentage also applies to this limit. A percentage below 100
+/// thus leaves memory for other users.
 /// </remarks>
 internal sealed class RequestMemoryLimiter(long maxBytes)
 {

@@ -11,7 +11,10 @@ internal sealed record ListenAddresses(int MemberId, string ApiAddress, string P
 /// <summary>Runs a standalone member until it receives a signal to stop, or until it fails.</summary>
 internal static class ServerProcess
 {
-    /// <summary>Delays the report of the addresses, so that a start that fails quickly prints only its error.</summary>
+    /// <summary>
+    /// The longest wait for startup before the listen addresses are reported. A member that fails within this time
+    /// prints only its error.
+    /// </summary>
     private static readonly TimeSpan MaxWaitBeforeReportingAddresses = TimeSpan.FromSeconds(1);
 
     /// <summary>Runs a member until SIGTERM, SIGHUP, Ctrl-C or <paramref name="stop"/>.</summary>
@@ -28,7 +31,7 @@ internal static class ServerProcess
         CancellationToken stop
     )
     {
-        // The loggers are flushed by now, so the reason is the last line that the process prints.
+        // ServeAsync flushes the loggers before it returns, so the failure is the last line that the process prints.
         var failure = await ServeAsync(options, onListening, stop);
         return failure is null ? 0 : ReportFailure(options, failure);
     }
@@ -105,7 +108,7 @@ internal static class ServerProcess
 
     private static int ReportFailure(OrdoMemberOptions options, string reason)
     {
-        // Do not repeat the member if the reason already starts with it.
+        // Add the prefix "member N" unless the reason already starts with it.
         var member = $"member {options.MemberId}";
         var line = reason.StartsWith(member + " ", StringComparison.OrdinalIgnoreCase) ? reason : $"{member}: {reason}";
         Console.Error.WriteLine($"ordo: {LineSanitizer.Sanitize(line)}");

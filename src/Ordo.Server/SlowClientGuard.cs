@@ -8,8 +8,9 @@ namespace Ordo.Server;
 /// <summary>Aborts responses that the client does not read.</summary>
 /// <remarks>
 /// HTTP/1 uses Kestrel's minimum data rate. That rate does not suit HTTP/2, where a client may pause one stream.
-/// Kestrel would count the pause and close the whole connection, including all other calls. HTTP/2 therefore uses a
-/// timeout for each flush, which aborts only the affected call. Keep-alive pings detect dead connections.
+/// Kestrel would treat the pause as a slow transfer and close the whole connection, including all other calls. HTTP/2
+/// therefore uses a timeout for each flush, which aborts only the affected call. Keep-alive pings detect dead
+/// connections.
 /// </remarks>
 internal static class SlowClientGuard
 {

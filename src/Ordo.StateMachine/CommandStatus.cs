@@ -2,8 +2,9 @@ namespace Ordo.StateMachine;
 
 /// <summary>How a command ended. Every status except <see cref="Ok"/> is a rejection.</summary>
 /// <remarks>
-/// All modules share this list, so that the server can map it with one exhaustive switch. The numbers are stored in
-/// snapshots and must never be reused. Where a status has a payload, its summary names the type.
+/// All modules share this enum, so that the server can translate statuses into errors with one exhaustive switch. The
+/// numeric values are stored in snapshots and must never be reused. If a status has a payload, the summary of that
+/// status names the payload type.
 /// </remarks>
 public enum CommandStatus
 {
@@ -34,8 +35,8 @@ public enum CommandStatus
     IdempotencyKeyReused = 6,
 
     /// <summary>
-    /// The resource that was to be created exists with other settings. For a sequence, the payload is
-    /// <see cref="SequenceSettings"/>.
+    /// The resource cannot be created, because it already exists with different settings. For a sequence, the payload
+    /// is <see cref="SequenceSettings"/>.
     /// </summary>
     ConfigurationMismatch = 7,
 
@@ -43,7 +44,8 @@ public enum CommandStatus
     SessionNotFound = 16,
 
     /// <summary>
-    /// The request number is at least <see cref="SessionRequestId.RequestWindowSize"/> above the lowest pending one.
+    /// The request number is too far ahead. It exceeds the session's lowest pending request number by
+    /// <see cref="SessionRequestId.RequestWindowSize"/> or more.
     /// </summary>
     SessionWindowExceeded = 17,
 
@@ -80,8 +82,8 @@ public enum CommandStatus
     FencedAfterRestore = 35,
 
     /// <summary>
-    /// The request to unblock a restored sequence must state the last number in use, because the latest backup does not
-    /// show where the sequence ended. See <see cref="RestoreFenceState.Inherited"/>.
+    /// The restored sequence can be unblocked only by a request that states its last used number. The latest backup
+    /// does not show where the sequence ended. See <see cref="RestoreFenceState.Inherited"/>.
     /// </summary>
     LastNumberRequired = 36,
 
@@ -97,14 +99,15 @@ public enum CommandStatus
     /// <summary>The sequence has a format, so the request must include a document date.</summary>
     DateRequired = 49,
 
-    /// <summary>The period of the date is closed. The payload is <see cref="ClosedPeriod"/>.</summary>
+    /// <summary>The document date falls in a closed period. The payload is <see cref="ClosedPeriod"/>.</summary>
     PeriodClosed = 50,
 
     /// <summary>The register has no such period.</summary>
     PeriodNotFound = 51,
 
     /// <summary>
-    /// The request is a retry, and one of its numbers has been voided since. The payload is <see cref="IssuedIds"/>.
+    /// The request is a retry, and a number that the first attempt received is now void. The payload is
+    /// <see cref="IssuedIds"/>.
     /// </summary>
     NumberVoided = 52,
 
@@ -131,19 +134,26 @@ public enum CommandStatus
     /// <summary>Numbers were voided or archived after the register was read.</summary>
     RegisterChanged = 59,
 
-    /// <summary>The format does not distinguish the periods of the register.</summary>
+    /// <summary>
+    /// The date fields of the format do not suit the register's periods. For example, a format for monthly periods
+    /// lacks the month.
+    /// </summary>
     InvalidFormat = 60,
 
     /// <summary>The new format could produce the text of a number that was already issued.</summary>
     FormatConflict = 61,
 
-    /// <summary>A register without periods cannot change its format once it has issued numbers.</summary>
+    /// <summary>
+    /// The format cannot change, because the register never restarts its numbering and has already issued numbers.
+    /// </summary>
     FormatImmutable = 62,
 
     /// <summary>The topic does not exist.</summary>
     TopicNotFound = 80,
 
-    /// <summary>The command has the ID of a topic that was since removed, recreated or restored.</summary>
+    /// <summary>
+    /// The topic ID in the command is outdated, because the topic was removed, recreated or restored.
+    /// </summary>
     TopicReplaced = 81,
 
     /// <summary>The message was trimmed, or has not been published yet.</summary>

@@ -9,12 +9,12 @@ public static class OrdoModules
     /// </summary>
     public const int MaxFeatureLevel = FeatureLevel.Initial;
 
-    /// <summary>The modules of the product.</summary>
+    /// <summary>The modules that Ordo uses in production.</summary>
     public static ModuleSet Default { get; } = new(MaxFeatureLevel, CreateModules);
 
     /// <remarks>
-    /// The order is the order of the snapshot sections, so it is part of the snapshot format. Add new modules at the
-    /// end. A module must come after the modules that its records refer to.
+    /// Snapshot sections are written in the order of this list, so reordering the list changes the snapshot format. Add
+    /// new modules at the end. A module must come after the modules that its records refer to.
     /// </remarks>
     private static StateModule[] CreateModules(ModuleServices services)
     {

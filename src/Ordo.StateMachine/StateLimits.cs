@@ -1,6 +1,9 @@
 namespace Ordo.StateMachine;
 
-/// <summary>The maximum number of records in each table. <see cref="Quotas"/> also limit their bytes.</summary>
+/// <summary>
+/// The maximum number of records in each table. <see cref="Quotas"/> additionally limits the size of the tables in
+/// bytes.
+/// </summary>
 /// <remarks>
 /// All members must use the same limits, so they are not configurable. Only tests use other values.
 /// </remarks>
@@ -29,7 +32,10 @@ public sealed record StateLimits
     /// <summary>The maximum number of topics, and also the maximum number of consumers of all topics.</summary>
     public int MaxTopics { get; init; } = 10_000;
 
-    /// <summary>The most expired messages that are trimmed before each command, which bounds its latency.</summary>
+    /// <summary>
+    /// The maximum number of expired messages that are trimmed before each command. The limit keeps the cleanup from
+    /// delaying the command for long.
+    /// </summary>
     public int MaxMessagesExpiredPerCommand { get; init; } = 64;
 
     /// <summary>
@@ -38,6 +44,9 @@ public sealed record StateLimits
     /// </summary>
     public int MaxIdempotencyKeysExpiredPerCommand { get; init; } = 64;
 
-    /// <summary>The most idle sessions that are removed before each command, which bounds its latency.</summary>
+    /// <summary>
+    /// The maximum number of expired sessions that are removed before each command. The limit keeps the cleanup from
+    /// delaying the command for long.
+    /// </summary>
     public int MaxSessionsExpiredPerCommand { get; init; } = 16;
 }

@@ -5,7 +5,9 @@ using Ordo.Protocol.V1;
 namespace Ordo.Testing;
 
 /// <summary>Assigns each pending fault to one call, and applies it to every attempt of that call.</summary>
-/// <remarks>All attempts of a call have the same session and request number, which therefore identify it.</remarks>
+/// <remarks>
+/// A call is identified by its session ID and request number, which are the same in all of its attempts.
+/// </remarks>
 internal sealed class FaultAssignments(OrdoFaults faults)
 {
     public static readonly InjectedError NoLeader = new(
@@ -27,14 +29,18 @@ internal sealed class FaultAssignments(OrdoFaults faults)
     private readonly Dictionary<ulong, SortedList<ulong, Fault>> _faultsBySession = [];
 
     /// <summary>
-    /// The faults of calls whose client session had expired. The client repeats such a call in a new session, where it
-    /// looks like a new call, so these faults are assigned first.
+    /// The faults of calls whose client session has expired. The client repeats such a call in a new session, where it
+    /// looks like a new call. New calls take their faults from this queue first, so that the repeated call keeps its
+    /// fault.
     /// </summary>
     private readonly Queue<Fault> _faultsToReassign = new();
 
     public bool IsLeaderLost => faults.IsLeaderLost;
 
-    /// <summary>Waits while the call is paused. Returns its error if the attempt must not reach the member.</summary>
+    /// <summary>
+    /// Waits while the call is paused. Then returns the error to inject, or null if the request should be forwarded to
+    /// the member.
+    /// </summary>
     public async Task<InjectedError?> OnRequestAsync(SessionRequest call, CancellationToken cancellationToken)
     {
         if (IsLeaderLost)

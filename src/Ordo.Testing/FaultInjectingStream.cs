@@ -4,7 +4,9 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Testing;
 
-/// <summary>Applies faults to the individual items of a request stream without affecting the others.</summary>
+/// <summary>
+/// Injects faults into a stream of batched requests. A fault affects one request, and not the rest of its batch.
+/// </summary>
 #pragma warning disable CA1001 // The semaphore has no wait handle, and a paused item can use it after the stream ends.
 internal sealed class FaultInjectingStream : IClientStreamWriter<NextFrame>, IAsyncStreamReader<NextReplyFrame>
 #pragma warning restore CA1001

@@ -21,7 +21,8 @@ internal sealed class FaultInterceptor(FaultAssignments faults) : Interceptor
         AsyncUnaryCallContinuation<TRequest, TResponse> continuation
     )
     {
-        // Replicas save checkpoints in the background, which must not use up a fault that is meant for the test's call.
+        // Replicas save checkpoints in the background. Those calls must not consume a fault that the test has injected
+        // for its own call.
         var reply =
             request is not SaveCheckpointRequest && GetField(request, "session") is SessionRequest call
                 ? CallWithFaultAsync(call, SendAsync, context.Options.CancellationToken)

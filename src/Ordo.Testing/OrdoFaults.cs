@@ -2,10 +2,10 @@ namespace Ordo.Testing;
 
 /// <summary>Injects faults between the client of a test and its member.</summary>
 /// <remarks>
-/// Each call that issues IDs, publishes, creates, changes or removes something uses up one fault, in the order in which
-/// the calls are sent. Reads and checkpoints use none. A fault applies to the whole call, including the client's
-/// retries. The call ends as it would in production after its timeout, but without waiting that long. All members of
-/// this class are thread-safe.
+/// Faults are queued, and each write consumes the next one when it is sent. A write is a call that issues IDs,
+/// publishes, or creates, changes or removes something. Reads and checkpoint uploads consume no fault. A fault applies
+/// to the whole call, including the client's retries. The call throws the same exception as in production, but without
+/// waiting for its timeout. This class is thread-safe.
 /// </remarks>
 /// <example>
 /// <code>
@@ -101,7 +101,7 @@ public sealed class OrdoFaults
             _pausedCalls.Clear();
         }
 
-        pausedCalls.ForEach(call => call.Resume()); // Outside the lock, because a resumed call may add a fault.
+        pausedCalls.ForEach(call => call.Resume()); // This runs outside the lock, as a resumed call may add a fault.
     }
 
     internal bool IsLeaderLost => _isLeaderLost;

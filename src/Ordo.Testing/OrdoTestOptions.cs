@@ -7,8 +7,8 @@ public sealed record OrdoTestOptions
     public static readonly DateTimeOffset DefaultStartTime = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     /// <summary>
-    /// Gets the clock that expires idempotency keys, or null for a built-in clock that only
-    /// <see cref="OrdoTestMember.AdvanceTime"/> moves.
+    /// Gets the clock that determines when idempotency keys expire. If null, the member uses a built-in clock that
+    /// stands still until you call <see cref="OrdoTestMember.AdvanceTime"/>.
     /// </summary>
     public TimeProvider? TimeProvider { get; init; }
 

@@ -19,8 +19,8 @@ public static class OrdoTestServiceCollectionExtensions
     /// port. It also registers <see cref="OrdoFaults"/> as a service.
     /// </remarks>
     /// <param name="services">
-    /// The services after the application has registered its own, for example in <c>ConfigureTestServices</c> of
-    /// <c>WebApplicationFactory</c>.
+    /// The application's services. Call this method after the application has registered them, for example in
+    /// <c>ConfigureTestServices</c> of <c>WebApplicationFactory</c>.
     /// </param>
     /// <param name="options">The options, or null for the defaults.</param>
     /// <returns>The same services, for chaining.</returns>

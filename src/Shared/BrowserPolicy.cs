@@ -9,14 +9,16 @@ namespace Ordo.Shared;
 /// <param name="Message">What failed and what to do.</param>
 internal sealed record BrowserRequestRejection(string Code, string Message);
 
-/// <summary>Keeps a foreign web page from using a server through the browser of someone who can reach it.</summary>
+/// <summary>
+/// Prevents web pages on other sites from sending requests to this server through a visitor's browser.
+/// </summary>
 /// <remarks>
 /// <para>
-/// A page has two ways in. It can send a cross-origin request, which <see cref="CheckOrigin"/> rejects. It can also
-/// point its own DNS name at the server (DNS rebinding). The browser then treats the server as the page's own origin,
-/// and only the <c>Host</c> header reveals the attack, which <see cref="CheckHost"/> rejects.
+/// A page can attack in two ways. It can send a cross-origin request, which <see cref="CheckOrigin"/> rejects. It can
+/// also point its own DNS name at the server (DNS rebinding), so that the browser treats the server as the page's own
+/// origin. <see cref="CheckHost"/> detects this second attack from the <c>Host</c> header.
 /// </para>
-/// <para>Both checks run for every request. They do not allocate for a request that no browser sent.</para>
+/// <para>Both checks run for every request. They allocate no memory for requests from non-browser clients.</para>
 /// </remarks>
 internal sealed class BrowserPolicy
 {
@@ -74,7 +76,9 @@ internal sealed class BrowserPolicy
         );
 
     /// <summary>Adds middleware that answers preflight requests and sets CORS headers for allowed origins.</summary>
-    /// <remarks>It belongs after the checks, and the application's services must include <c>AddCors</c>.</remarks>
+    /// <remarks>
+    /// Call this method after adding the host and origin checks. The application must have called <c>AddCors</c>.
+    /// </remarks>
     public void UseCors(IApplicationBuilder app)
     {
         if (_allowedOrigins.Length > 0)
@@ -107,7 +111,10 @@ internal sealed class BrowserPolicy
         );
     }
 
-    /// <summary>Checks which page a browser sent the request for, and returns null if it may proceed.</summary>
+    /// <summary>
+    /// Checks whether a request comes from a web page whose origin is not allowed. Returns null if the request may
+    /// proceed.
+    /// </summary>
     /// <param name="request">The request.</param>
     /// <param name="getChangesState">Returns whether this GET or HEAD request has a side effect.</param>
     public BrowserRequestRejection? CheckOrigin(HttpRequest request, Func<HttpRequest, bool> getChangesState)
@@ -203,9 +210,9 @@ internal sealed class BrowserPolicy
         && request.ContentType?.StartsWith("application/grpc", StringComparison.Ordinal) == true;
 
     /// <summary>
-    /// Returns whether a browser may have sent the request for another site. If <c>Referer</c> is present, it decides,
-    /// because a page cannot forge it. Otherwise every request from a browser is suspect. Browsers are recognized by
-    /// "Gecko" in the user agent, which a page cannot change without a preflight request.
+    /// Returns whether the request may come from a page on another site. A <c>Referer</c> header identifies the site,
+    /// and a page cannot forge it. Without that header, the result is true for every request from a browser. Browsers
+    /// are recognized by "Gecko" in the user agent, which a page cannot change without a preflight request.
     /// </summary>
     private static bool MayBeCrossSiteRequest(HttpRequest request)
     {

@@ -20,7 +20,10 @@ internal sealed class BrowserSecurityMiddleware
     /// <summary>Reads an environment variable. The default reads those of this process.</summary>
     public Func<string, string?> GetEnvironmentVariable { get; init; } = Environment.GetEnvironmentVariable;
 
-    /// <summary>Returns whether an origin is a server of the same system, whose pages may call this one.</summary>
+    /// <summary>
+    /// Returns whether an origin belongs to another server of the same distributed system. Pages from such an origin
+    /// may call this server.
+    /// </summary>
     public Func<Uri, bool> IsPeerOrigin { get; init; } = _ => false;
 
     /// <summary>Returns whether a GET request has a side effect. By default none has.</summary>

@@ -29,7 +29,9 @@ public sealed class BackingClusterCliOptions
             "Store the data in the running Ordo cluster at this address, instead of in an embedded cluster."
         );
 
-    /// <summary>Connects to the cluster at <c>--server</c>, or starts an embedded member without that option.</summary>
+    /// <summary>
+    /// Connects to the cluster at <c>--server</c>. If that option is not given, starts an embedded member instead.
+    /// </summary>
     /// <param name="directory">
     /// The member's subdirectory of <c>--data</c>. It is empty for a system with one member.
     /// </param>

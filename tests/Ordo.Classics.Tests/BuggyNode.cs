@@ -7,8 +7,8 @@ namespace Ordo.Classics.Tests;
 internal sealed class BuggyNode<TMessage>(INode<TMessage> node) : INode<TMessage>
 {
     /// <summary>
-    /// A function that receives an outgoing message and all original effects of the node's step, and returns the
-    /// messages to send instead.
+    /// Replaces each outgoing message. The function receives the message and the unmodified effects of the node's
+    /// current step. It returns the messages to send instead.
     /// </summary>
     public Func<TMessage, Effects<TMessage>, TMessage[]> MessageRewriter { get; init; } = (message, _) => [message];
 

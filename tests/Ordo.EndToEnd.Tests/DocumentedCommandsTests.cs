@@ -12,8 +12,9 @@ public sealed partial class DocumentedCommandsTests
     private const string InteractiveClientPrompt = "Type 'get' to trigger get_id() or 'quit' to exit: ";
 
     /// <summary>
-    /// The pages whose commands run in order against a new cluster. Pages that are joined by a space share one cluster,
-    /// which shows that the quick start does not conflict with the guides that a reader follows next.
+    /// The pages to test. Each test case runs their commands in order against a new cluster. A case can list several
+    /// pages, separated by spaces, which then share the cluster. This shows that the quick start does not conflict with
+    /// the guides that a reader follows next.
     /// </summary>
     public static TheoryData<string> MarkdownPagePaths =>
         [
@@ -202,7 +203,7 @@ public sealed partial class DocumentedCommandsTests
             new()
             {
                 ["ORDO_SERVER"] = $"127.0.0.1:{basePort + 10},{basePort + 20},{basePort + 30}",
-                ["HOME"] = folder, // Some commands write there.
+                ["HOME"] = folder, // Some commands write to the home directory.
             };
 
         /// <summary>

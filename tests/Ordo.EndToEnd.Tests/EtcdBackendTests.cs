@@ -179,7 +179,9 @@ public sealed class EtcdBackendTests
         var requests = await RequestReplayer.CreateWithNewSessionAsync(cluster.GetMemberClient(1), SequenceName);
         await requests.SendAndRecordNewRequestsAsync(cluster.MemberClients);
         UnixProcess.Suspend(cluster.GetMemberProcess(2).ProcessId);
-        await etcd.KillServerAsync(0); // Break the watch, or its events would be buffered in the member's socket.
+        // Kill etcd to break the suspended member's watch. An open watch would buffer the events in the member's
+        // socket, so the member would not miss them.
+        await etcd.KillServerAsync(0);
         etcd.StartServer(0);
         await cluster.WaitUntilReadyAsync(1);
         await requests.SendAndRecordNewRequestsAsync([cluster.GetMemberClient(1)]);
@@ -815,7 +817,8 @@ public sealed class EtcdBackendTests
         (await member.SendAsync(HttpMethod.Get, "v1/cluster")).BodyJson.GetProperty("backend");
 
     /// <summary>
-    /// Waits until the cluster status gives a reason, and checks that the readiness check gives it too.
+    /// Waits until the cluster status reports the given reason for an unhealthy backend. Then asserts that the
+    /// readiness check reports the same reason.
     /// </summary>
     private static async Task WaitUntilBackendIsUnhealthyAsync(MemberHttpClient member, string reason)
     {

@@ -107,7 +107,8 @@ public sealed class FullDiskTests
                 Array.Exists(responses, response =>
                     response.StatusCode != HttpStatusCode.OK
                     && response.Body.Contains("disk", StringComparison.Ordinal)
-                    && !response.Body.Contains("is not responding", StringComparison.Ordinal) // That is a slow flush.
+                    // This text means a slow disk.
+                    && !response.Body.Contains("is not responding", StringComparison.Ordinal)
                 )
             )
             {

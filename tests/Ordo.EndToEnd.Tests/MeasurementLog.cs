@@ -1,6 +1,6 @@
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>Keeps the measurements of a test that passed.</summary>
+/// <summary>Saves a test's measurements, so that they can be read even if the test passes.</summary>
 internal static class MeasurementLog
 {
     /// <summary>Writes lines to the output of the test and to a file in <c>artifacts</c>.</summary>

@@ -16,7 +16,8 @@ public sealed class MembershipTests
 {
     [Theory]
     [InlineData("", 3)]
-    [InlineData("orders", 1)] // In a named cluster, an empty directory initially assumes the lost directory's identity.
+    // If the cluster has a name, a new empty data directory at first gets the same ID as the lost directory.
+    [InlineData("orders", 1)]
     public async Task Replace_and_restart_recover_a_member_that_lost_its_disk(string name, int members)
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3, prepare: cluster =>

@@ -26,8 +26,8 @@ public sealed class MemoryLimitTests
 
         await using (await StartAsync())
         {
-            // The member must reject a message before 400 have been published. That many would exceed both the default
-            // topic quota of 256 MiB and the heap limit.
+            // The member must start rejecting messages before 400 have been published. The size of 400 messages would
+            // exceed both the default topic quota of 256 MiB and the heap limit.
             var attempts = 0;
             while (!await IsRejectedAsFullAsync())
             {

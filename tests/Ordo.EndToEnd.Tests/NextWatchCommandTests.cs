@@ -21,7 +21,8 @@ public sealed class NextWatchCommandTests
             StringComparison.Ordinal
         );
 
-        // The command waits one second for its last request. After that it reports the outcome as unknown.
+        // When the command is stopped, it waits one second for the request in flight. If no response arrives, it
+        // reports the outcome as unknown.
         var unknownOutcomes = watch.ErrorLines[0].Contains("1 unknown", StringComparison.Ordinal) ? 1 : 0;
         var next = (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId;
         Assert.InRange(next, watch.OutputLines.Count + 1, watch.OutputLines.Count + 1 + unknownOutcomes);

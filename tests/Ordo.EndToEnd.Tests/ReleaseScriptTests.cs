@@ -2,7 +2,7 @@ using System.IO.Compression;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>Runs <c>eng/release</c> and uses what it makes.</summary>
+/// <summary>Runs <c>eng/release</c> and tests the artifacts that it builds.</summary>
 [Tier(TestTier.All)]
 public sealed class ReleaseScriptTests : IDisposable
 {

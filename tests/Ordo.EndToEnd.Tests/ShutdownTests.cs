@@ -8,7 +8,8 @@ namespace Ordo.EndToEnd.Tests;
 public sealed class ShutdownTests
 {
     /// <summary>
-    /// This limit only detects hangs. The measured time is logged for comparison with the target of 5 seconds.
+    /// The longest shutdown that the test accepts. The limit is generous because it only detects hangs. The measured
+    /// time is logged for comparison with the target of 5 seconds.
     /// </summary>
     private static readonly TimeSpan MaxShutdownTime = TimeSpan.FromSeconds(30);
 

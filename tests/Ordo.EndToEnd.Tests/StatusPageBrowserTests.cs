@@ -5,7 +5,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>A member's pages and API as Chromium uses them.</summary>
+/// <summary>Tests a member's web pages and HTTP API from Chromium.</summary>
 public sealed class StatusPageBrowserTests(ChromiumFixture chromium) : IClassFixture<ChromiumFixture>
 {
     [Fact]

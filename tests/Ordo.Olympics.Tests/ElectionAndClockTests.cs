@@ -52,7 +52,8 @@ public sealed class ElectionAndClockTests
     {
         private const int DurationSeconds = 60;
 
-        // Leaves time to recover. A stalled election times out in ten seconds, and the next one starts within six.
+        // Faults stop early, so that the servers have time to recover. A stalled election times out after ten seconds,
+        // and the next election starts within six seconds.
         private const int FaultsEndAtSecond = 30;
 
         private readonly ulong _seed;
@@ -101,7 +102,10 @@ public sealed class ElectionAndClockTests
             AssertInvariants();
         }
 
-        /// <summary>Simulates one second of a server. Its heartbeat also brings its registry up to date.</summary>
+        /// <summary>
+        /// Simulates one second on a server. This includes a heartbeat, which updates the server's copy of the
+        /// registry.
+        /// </summary>
         private void TickServer(SimulatedServer server, int second)
         {
             AppendAndApplyRegistryChange(
@@ -136,8 +140,7 @@ public sealed class ElectionAndClockTests
                 var server = _servers.Single(server => server.Address == to);
                 if (!server.IsAlive || (second < FaultsEndAtSecond && _random.NextBool(0.1)))
                 {
-                    // The receiving server crashes and the message is lost. If it is the last live server, it stays
-                    // alive, but the message is still lost.
+                    // Drop the message. Also crash the receiving server, unless it is the last live server.
                     server.IsAlive &= _servers.Count(other => other.IsAlive) == 1;
                     continue;
                 }

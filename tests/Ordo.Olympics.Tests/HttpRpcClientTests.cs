@@ -6,7 +6,10 @@ namespace Ordo.Olympics.Tests;
 
 public sealed class HttpRpcClientTests
 {
-    /// <summary>What HttpClient throws depends on when the reset arrives, so the test sends many requests.</summary>
+    /// <summary>
+    /// HttpClient throws different exceptions depending on when a connection is reset. The test sends many requests to
+    /// cover the different timings.
+    /// </summary>
     [Fact]
     [Tier(TestTier.Integration)]
     public async Task Connection_reset_is_treated_as_no_response()

@@ -11,7 +11,10 @@ public class OlympicsClusterFixture : IAsyncLifetime
     // Covers each server's HTTP port, and the ports of its cluster member at offsets 100 and 200.
     public const int ReservedPortCount = 240;
 
-    /// <summary>As with the default ports, the database has the highest address and so loses a tied election.</summary>
+    /// <summary>
+    /// The offset of the database's port from the base port. It gives the database the highest address, as the default
+    /// ports do. The lowest address wins a tied election, so the database loses ties.
+    /// </summary>
     private const int DatabasePortOffset = 30;
 
     private const int ConcurrentClientCount = 4;
@@ -120,7 +123,7 @@ public class OlympicsClusterFixture : IAsyncLifetime
         await WaitForServerStartupLineAsync(_serverProcesses[name]);
     }
 
-    /// <summary>Runs a server with other options than the rest, and waits until it exits.</summary>
+    /// <summary>Runs one server with its own command-line options, and waits until it exits.</summary>
     public async Task<ProcessResult> RunServerToExitAsync(string name, params IReadOnlyList<string> options)
     {
         await using var server = StartServerProcess(name, options);
@@ -151,7 +154,9 @@ public class OlympicsClusterFixture : IAsyncLifetime
         );
     }
 
-    /// <summary>Returns the gold medals of Gaul at a server, or -1 if the request fails.</summary>
+    /// <summary>
+    /// Returns the number of gold medals that a server reports for the team Gaul, or -1 if the request fails.
+    /// </summary>
     private async Task<int> GetGaulGoldMedalCountAsync(string server)
     {
         var request = server == DatabaseAddress ? "query_medal_tally_by_team/Gaul" : "getMedalTally/Gaul";

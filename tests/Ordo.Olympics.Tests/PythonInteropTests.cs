@@ -1,6 +1,6 @@
 namespace Ordo.Olympics.Tests;
 
-/// <summary>Python programs that know only the HTTP protocol use a system of real processes.</summary>
+/// <summary>Tests real Olympics processes with independent Python programs that use only the HTTP API.</summary>
 [Tier(TestTier.Integration)]
 public sealed class PythonInteropTests
 {

@@ -170,7 +170,10 @@ public sealed class ScoreFileSynchronizerTests : IAsyncLifetime
         Assert.Contains($"{GaulMedalFileName} is invalid", error.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>All updates have the same time, because the comparison must not depend on clocks.</summary>
+    /// <summary>
+    /// Creates a change to the gold medal count. Every change has the same timestamp, because synchronization must not
+    /// rely on clocks to compare scores.
+    /// </summary>
     private static ScoreChange CreateGoldMedalChange(int count) =>
         new("Gaul", new Dictionary<string, ScoreCell> { ["Gold"] = new(count, "5.0") }, ScoreChangeKind.Add);
 

@@ -4,7 +4,8 @@ namespace Ordo.TestSupport;
 public sealed record ProcessResult(int ExitCode, IReadOnlyList<string> OutputLines, IReadOnlyList<string> ErrorLines)
 {
     /// <summary>
-    /// Asserts the exit code, that standard output is empty, and that standard error is one line with all fragments.
+    /// Asserts that the process exited with the given code and wrote nothing to standard output. Standard error must be
+    /// a single line that contains all the given fragments.
     /// </summary>
     public void AssertFailedWithOneErrorLine(int exitCode, params IReadOnlyList<string> fragments)
     {

@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace Ordo.TestSupport;
 
-/// <summary>Runs the Python scripts that act as foreign clients and servers.</summary>
+/// <summary>Runs Python scripts that act as independently implemented clients and servers.</summary>
 public static class Python
 {
     /// <summary>

@@ -10,7 +10,10 @@ public static class Repository
     public static string BuildConfiguration { get; } =
         Path.GetFileName(Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory));
 
-    /// <summary>The executable <c>ordo</c>: <c>ORDO_EXE</c>, or the one that was built with these tests.</summary>
+    /// <summary>
+    /// The path of the <c>ordo</c> executable that was built with these tests. The environment variable <c>ORDO_EXE</c>
+    /// overrides it.
+    /// </summary>
     public static string OrdoExecutablePath =>
         Environment.GetEnvironmentVariable("ORDO_EXE") is { Length: > 0 } overridePath
             ? Path.GetFullPath(overridePath)
@@ -33,7 +36,8 @@ public static class Repository
     public static string GetFullPath(string relative) => Path.Combine(Root, relative);
 
     /// <summary>
-    /// Returns the matching files in some directories and below. All paths are relative to <see cref="Root"/>.
+    /// Returns the matching files in the given directories and their subdirectories. All paths are relative to
+    /// <see cref="Root"/>.
     /// </summary>
     public static IEnumerable<string> EnumerateFiles(IEnumerable<string> folders, string pattern) =>
         folders

@@ -153,8 +153,9 @@ public sealed class TestChildProcess : IAsyncDisposable
     }
 
     /// <summary>
-    /// Throws a <see cref="TestSetupException"/> if the program has reported that its port is taken. Call this only
-    /// when the first start on newly chosen ports fails. After a restart, a port that is still taken can be a defect.
+    /// Throws a <see cref="TestSetupException"/> if the program has reported that its port is in use. Call this method
+    /// only if the program failed on its first start with newly allocated ports. After a restart, a port conflict can
+    /// indicate a bug and must fail the test.
     /// </summary>
     public void ThrowIfReportedPortInUse()
     {

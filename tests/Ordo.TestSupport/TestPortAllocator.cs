@@ -15,8 +15,8 @@ public static class TestPortAllocator
     private const int MinPort = 10_000;
 
     /// <summary>
-    /// The end of the range to allocate from. It is below 32768, where the ports that Linux assigns to outgoing
-    /// connections start (ip_local_port_range).
+    /// The exclusive upper limit of the ports to allocate. It avoids the ports from 32768 upward, which Linux assigns
+    /// to outgoing connections (ip_local_port_range).
     /// </summary>
     private const int MaxPortExclusive = 32_500;
 
@@ -118,7 +118,9 @@ public static class TestPortAllocator
                 && (pairDistance == 0 || TryClaimPortBlock(first - pairDistance))
             )
             {
-                return first; // Earlier blocks whose pair was unavailable stay reserved. There are enough blocks.
+                // An earlier iteration may have reserved one block and then failed to reserve the second. That block is
+                // not released, because there are enough blocks.
+                return first;
             }
         }
 

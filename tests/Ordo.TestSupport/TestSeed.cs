@@ -6,15 +6,15 @@ using FsCheck.Fluent;
 namespace Ordo.TestSupport;
 
 /// <summary>
-/// Provides the seed of all randomized tests. The seed is fixed in the default and integration tiers, so that the tests
-/// of a change do not fail by randomly finding an unrelated defect. <c>./test --all</c> picks a new random seed. Set
-/// <c>ORDO_TEST_SEED</c> to replay a specific seed.
+/// Provides the seed of all randomized tests. The seed is fixed in the default and integration tiers, so that a test
+/// run does not fail by chance on a bug that is unrelated to your change. <c>./test --all</c> picks a new random seed.
+/// Set <c>ORDO_TEST_SEED</c> to replay a specific seed.
 /// </summary>
 public static class TestSeed
 {
     /// <summary>
-    /// The seed of the default and integration tiers. Many tests run both the seeds 1, 2, 3, ... and consecutive seeds
-    /// from this value, so it is large enough that no seed runs twice.
+    /// The seed of the default and integration tiers. Many tests run two ranges of seeds, one starting at 1 and one
+    /// starting at this value. The value is large, so that the ranges do not overlap.
     /// </summary>
     private const int FixedSeed = 1_000_000;
 

@@ -1,8 +1,8 @@
 namespace Ordo.TestSupport;
 
 /// <summary>
-/// The machine kept a test from starting: another program took its port, or a child process could not be created. This
-/// says nothing about the code under test, so it is the only failure that is retried.
+/// Thrown when a test cannot start because another program took its port, or because a child process could not be
+/// created. Such a failure is unrelated to the code under test, so it is the only failure that is retried.
 /// </summary>
 public sealed class TestSetupException(string message, Exception? cause = null) : Exception(message, cause);
 

@@ -5,8 +5,9 @@ using Ordo.Primitives;
 namespace Ordo.Classics.Simulator;
 
 /// <summary>
-/// Wipes a quorum of the servers of the replicated file system. The others, the survivors, return either in time to
-/// prevent a new cluster, or after one has been bootstrapped.
+/// Erases the disks of a quorum of the file servers. The servers that keep their data are called survivors. In some
+/// runs, the survivors return in time to stop the empty servers from bootstrapping a new cluster. In the other runs,
+/// they return after the bootstrap.
 /// </summary>
 internal sealed class FilesBootstrapScenario
 {

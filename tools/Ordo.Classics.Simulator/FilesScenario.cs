@@ -5,8 +5,8 @@ using Ordo.Primitives;
 namespace Ordo.Classics.Simulator;
 
 /// <summary>
-/// Runs the replicated file system on three to five servers. Clients append unique words to one file, and servers lose
-/// their disks as long as a quorum keeps its history.
+/// Runs the replicated file system on three to five servers. Clients append unique words to one file. A server may lose
+/// its disk, but only if a quorum of other servers still has the history.
 /// </summary>
 internal sealed class FilesScenario
 {
@@ -63,7 +63,7 @@ internal sealed class FilesScenario
     /// <summary>Creates a server. Tests use it to inject bugs.</summary>
     public delegate INode<Message> NodeFactory(FilesNodeOptions options, IReadOnlyList<byte[]> records);
 
-    /// <summary>Runs this scenario and then <see cref="FilesBootstrapScenario"/>, both on the real server.</summary>
+    /// <summary>Runs this scenario and then <see cref="FilesBootstrapScenario"/>, without injected bugs.</summary>
     public static void Run(ulong seed, TextWriter? trace)
     {
         NodeFactory createNode = (options, records) => new FilesNode(options, records);
@@ -217,8 +217,8 @@ internal sealed class FilesScenario
     }
 
     /// <summary>
-    /// A leader commits only after it has proposed itself to a quorum. The check is thus stricter than the invariant:
-    /// no two servers may even start the synchronization phase of the same epoch.
+    /// Checks that no two servers start the synchronization phase of the same epoch. A leader must synchronize before
+    /// it can commit, so this also proves that at most one leader commits in the epoch.
     /// </summary>
     private void CheckOneLeaderPerEpoch(int server, long epoch)
     {

@@ -36,7 +36,9 @@ internal sealed class PrimaryBackupInvariantChecker(OrderingProtocol protocol, i
     public void OnServerStarted(int server) =>
         _startCountByServer[server] = _startCountByServer.GetValueOrDefault(server) + 1;
 
-    /// <summary>Allows a disk to be lost if the remaining ones include a server of every quorum.</summary>
+    /// <summary>
+    /// Allows a server to lose its disk only if every possible quorum would still include a server with data.
+    /// </summary>
     public bool TryApproveDiskLoss(int server)
     {
         if (

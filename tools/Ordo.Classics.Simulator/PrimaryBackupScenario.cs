@@ -4,7 +4,9 @@ using Ordo.Primitives;
 
 namespace Ordo.Classics.Simulator;
 
-/// <summary>Clients take IDs from the primary-based sequencer, under either of its protocols.</summary>
+/// <summary>
+/// Simulates clients that request IDs from servers that run the primary-backup or the multicast protocol.
+/// </summary>
 /// <remarks>
 /// Some runs include forged messages with high counters. A message with the maximum value must have no effect. A
 /// moderately high value is accepted and moves the cluster far ahead. Servers that were down or have lost their disks
@@ -29,7 +31,9 @@ internal sealed class PrimaryBackupScenario
     /// <param name="seed">Determines the size of the cluster, the workload and the faults.</param>
     /// <param name="protocol">The protocol under test.</param>
     /// <param name="trace">Receives a line for each event, if it is not null.</param>
-    /// <param name="injectBug">Creates each node instead, so that a test can show what the checkers catch.</param>
+    /// <param name="injectBug">
+    /// Replaces the normal node factory. Tests use it to create faulty nodes and verify that the checkers detect them.
+    /// </param>
     public PrimaryBackupScenario(
         ulong seed,
         OrderingProtocol protocol,

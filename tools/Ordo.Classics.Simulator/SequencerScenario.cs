@@ -208,8 +208,9 @@ internal sealed class SequencerScenario
     }
 
     /// <summary>
-    /// A server that mishandles reordering as the original does. It closes the connection of an early ID, and later
-    /// acknowledges that ID together with the one that fills the gap. Unlike the original, it tolerates duplicates.
+    /// Imitates a server of the original course project. If an ID arrives early, the server closes the connection
+    /// without responding. It acknowledges that ID later, when the missing IDs have arrived. Unlike the original
+    /// server, it tolerates duplicates.
     /// </summary>
     private sealed class FakeLegacyServer : INode<SequencerMessage>
     {

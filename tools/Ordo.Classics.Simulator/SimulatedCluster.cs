@@ -55,8 +55,8 @@ internal sealed class SimulatedCluster<TMessage>(
     public Instant Now { get; private set; }
 
     /// <summary>
-    /// Is called with a node's number and its effects once these are durable, before the messages are sent. Checkers
-    /// observe the run through it.
+    /// A callback through which checkers observe the run. It receives a node's number and the effects of one step. It
+    /// is called after the records are stored and before the messages are sent.
     /// </summary>
     public Action<int, Effects<TMessage>>? OnStep { get; set; }
 
@@ -132,7 +132,7 @@ internal sealed class SimulatedCluster<TMessage>(
         ScheduleAfter(downtime, () => StartNode(number));
     }
 
-    /// <summary>Lets time pass.</summary>
+    /// <summary>Advances simulated time, and runs the events that become due.</summary>
     public void RunFor(TimeSpan duration)
     {
         var end = Now + duration;
@@ -400,7 +400,8 @@ internal sealed class SimulatedCluster<TMessage>(
 
         foreach (var (number, peer) in (ReadOnlySpan<(int, int)>)[(first, second), (second, first)])
         {
-            // A node that starts in the meantime is notified too, because what it sends until then is lost.
+            // Look up the node only when the failure is detected. A node that has restarted by then must be notified
+            // too, because its messages on the broken connection were also lost.
             ScheduleAt(detectedAt, () =>
             {
                 var node = _hosts[number].Node;

@@ -3,7 +3,7 @@ using Ordo.CommandLine;
 namespace Ordo.Cli.Bench;
 
 /// <summary>The settings of a load benchmark.</summary>
-/// <param name="RoundsPerPlan">How often each plan runs. The fastest round is reported.</param>
+/// <param name="RoundsPerPlan">How many times each <see cref="LoadPlan"/> runs. The fastest round is reported.</param>
 /// <param name="DataDirectory">Where the temporary cluster stores its data, or null for the default.</param>
 internal sealed record BenchOptions(
     IReadOnlyList<int> CallerCounts,
@@ -14,7 +14,8 @@ internal sealed record BenchOptions(
 )
 {
     /// <summary>
-    /// Creates the plans to run. A single caller is measured at the leader and, if there is one, at a follower.
+    /// Creates a plan for each caller count. A count of 1 gets a plan that targets the leader. If the cluster has
+    /// followers, it also gets a plan that targets a follower.
     /// </summary>
     public IEnumerable<LoadPlan> CreateLoadPlans(int memberCount)
     {

@@ -5,7 +5,8 @@ namespace Ordo.Cli.Bench;
 /// <param name="callers">The maximum number of callers. Each may add one sample beyond the capacity.</param>
 internal sealed class IdAndLatencyRecorder(int capacity, int callers)
 {
-    // No benchmark reaches this many requests per second, so a recorder that is sized for this rate does not fill up.
+    // The request rate for which a recorder is sized. A long run can still fill the recorder, because MaxSamples limits
+    // its size.
     private const int CapacityPerSecondOfRun = 600_000;
     private const int MaxSamples = 24_000_000; // A sample takes 12 bytes, so a recorder uses up to 288 MB.
 
@@ -46,8 +47,8 @@ internal sealed class IdAndLatencyRecorder(int capacity, int callers)
     }
 
     /// <summary>
-    /// Describes the first missing or duplicate ID. Returns null if 1, 1 + step, 1 + 2·step and so on each occur once.
-    /// The IDs are sorted in place.
+    /// Sorts the recorded IDs in place, and checks that they start at 1 and increase by <paramref name="step"/>.
+    /// Returns a description of the first missing or duplicate ID, or null if there is none.
     /// </summary>
     public string? FindMissingOrDuplicateId(int step)
     {

@@ -19,7 +19,10 @@ internal sealed record NextIdBenchmarkResult(
     IReadOnlyList<BenchMemberStatistics> MemberStatistics
 );
 
-/// <summary>Measures the throughput and latency of IDs, each acknowledged after a quorum has flushed it.</summary>
+/// <summary>
+/// Measures the throughput and latency of requests for IDs. The cluster responds to a request only after a quorum has
+/// flushed it to disk.
+/// </summary>
 internal static class NextIdBenchmark
 {
     /// <summary>Measures a temporary cluster, and removes it afterward.</summary>

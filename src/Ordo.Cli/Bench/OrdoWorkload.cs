@@ -34,8 +34,8 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
     private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan LeaderPollInterval = TimeSpan.FromMilliseconds(50);
 
-    // The name has a typical length, because every request contains it. The random part avoids collisions with the
-    // sequences of an existing cluster.
+    // Every request contains the sequence name, so the name has a typical length to keep the request size realistic.
+    // The random part avoids collisions with the sequences of an existing cluster.
     private readonly string _sequenceNamePrefix = $"bench-{Random.Shared.Next(0x1000000):x6}";
 
     private readonly OrdoClient[] _clients =

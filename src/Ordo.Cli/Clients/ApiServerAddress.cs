@@ -12,7 +12,8 @@ internal sealed record ApiServerAddress(string Host, int Port, bool UsesTls = fa
     public string Url => $"{(UsesTls ? HttpsPrefix : HttpPrefix)}{this}";
 
     /// <summary>
-    /// Parses a comma-separated list. An item is <c>host:port</c>, a URL, or just a port of the previous host.
+    /// Parses a comma-separated list. Each item is <c>host:port</c>, a URL, or only a port. An item that is only a port
+    /// uses the host of the previous item, or 127.0.0.1 if it comes first.
     /// </summary>
     public static bool TryParseList(string text, [NotNullWhen(true)] out IReadOnlyList<ApiServerAddress>? servers)
     {

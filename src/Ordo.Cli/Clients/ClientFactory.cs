@@ -6,7 +6,9 @@ using Ordo.Shared;
 namespace Ordo.Cli.Clients;
 
 /// <summary>Creates the clients of all commands.</summary>
-/// <remarks>Credentials come from the environment, because other users can see a command line.</remarks>
+/// <remarks>
+/// Credentials come from environment variables, because other users of the machine can see command-line arguments.
+/// </remarks>
 internal static class ClientFactory
 {
     private const string TokenVariable = "ORDO_TOKEN";
@@ -73,7 +75,10 @@ internal static class ClientFactory
         }
     }
 
-    /// <summary>Creates the client that <see cref="ConnectAsync(IReadOnlyList{ApiServerAddress})"/> connects.</summary>
+    /// <summary>
+    /// Creates a client for a command that makes a few calls, but does not connect it. See
+    /// <see cref="ConnectAsync(IReadOnlyList{ApiServerAddress})"/>.
+    /// </summary>
     public static OrdoClient CreateForCommand(IReadOnlyList<ApiServerAddress> servers) =>
         Create(
             servers,

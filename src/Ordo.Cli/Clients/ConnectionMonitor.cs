@@ -27,7 +27,7 @@ internal sealed class ConnectionMonitor : IDisposable
     /// <summary>The host and port of the latest connection, or null before the first one.</summary>
     public string? CurrentMemberAddress => _currentMemberAddress;
 
-    /// <summary>How often a connection was made after the first one.</summary>
+    /// <summary>The number of connections that were opened after the first one.</summary>
     public int ReconnectCount => Math.Max(0, Volatile.Read(ref _connectionCount) - 1);
 
     public void Dispose() => _listener.Dispose();

@@ -28,7 +28,10 @@ internal sealed class ServerOption : Option<IReadOnlyList<ApiServerAddress>?>
         };
     }
 
-    /// <summary>Returns the servers from the option, from the environment, or those of <c>ordo up</c>.</summary>
+    /// <summary>
+    /// Returns the servers from <c>--server</c>, or from <c>ORDO_SERVER</c> if the option is omitted. If neither is
+    /// set, returns the default addresses of <c>ordo up</c>.
+    /// </summary>
     public IReadOnlyList<ApiServerAddress> GetServers(ParseResult parsed)
     {
         if (parsed.GetValue(this) is { } specified)

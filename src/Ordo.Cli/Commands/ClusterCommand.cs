@@ -43,12 +43,16 @@ internal static partial class ClusterCommand
         return command;
     }
 
-    /// <summary>Returns the status from the member that knows the most, and waits briefly for an election.</summary>
+    /// <summary>
+    /// Returns the most complete cluster status that any member reports. If no member can reach a quorum, this method
+    /// retries until the timeout, because an election may be in progress.
+    /// </summary>
     /// <remarks>
-    /// A member that has just started or has just lost its leader can consider healthy members unreachable. So the
-    /// members are asked in turn, until one of them reaches a quorum and all other members.
+    /// A member that has just started or has just lost its leader may report healthy members as unreachable. This
+    /// method therefore queries the members in turn. It stops at the first status that shows a quorum and no
+    /// unreachable or joining member.
     /// </remarks>
-    /// <param name="members">Each function asks one member.</param>
+    /// <param name="members">One function for each member, which fetches the status from that member.</param>
     /// <param name="timeout">How long to keep asking while no member reaches a quorum.</param>
     /// <exception cref="OrdoUnavailableException">No member answered.</exception>
     internal static async Task<ClusterInfo> FetchMostCompleteStatusAsync(
@@ -93,7 +97,7 @@ internal static partial class ClusterCommand
         TimeSpan timeout
     )
     {
-        // This fails with one error for all servers if none of them listens.
+        // If no server is listening, this call reports a single error that lists all of them.
         (await ClientFactory.ConnectAsync(servers)).Dispose();
         return await FetchMostCompleteStatusAsync(
             [.. servers.Select<ApiServerAddress, Func<Task<ClusterInfo>>>(server => () => DescribeAsync(server))],

@@ -121,15 +121,15 @@ internal static class NextIdsCliCommand
         bool json
     )
     {
-        // Scripts run this command in loops, so its start-up time matters. The HTTP stack's own metrics and tracing
-        // would have to be compiled, and nothing in this process listens to them.
+        // Turn off the HTTP stack's metrics and tracing, which nothing in this process listens to. That saves JIT
+        // compilation at startup, which matters because scripts run this command in loops.
         AppContext.SetSwitch("System.Diagnostics.Metrics.Meter.IsSupported", false);
         AppContext.SetSwitch("System.Net.Http.EnableActivityPropagation", false);
         var client = await ClientFactory.ConnectAsync(servers);
 
-        // Dispose of the client only on Windows, where that deletes the temporary key file of a client certificate.
-        // Elsewhere it would only waste time: the process is about to exit, and .NET captures a stack trace when it
-        // closes an HTTP/2 connection.
+        // On Windows, disposing of the client deletes the temporary key file of its certificate. On other systems, skip
+        // the disposal, because the process is about to exit. Closing an HTTP/2 connection is slow, since .NET captures
+        // a stack trace when it does so.
         using var disposal = OperatingSystem.IsWindows() ? client : null;
         var sequence = client.GetSequence(name);
         var key = userKey ?? ClientErrors.NewIdempotencyKey();

@@ -293,7 +293,10 @@ internal static partial class NumberRegisterCommands
         }
     }
 
-    /// <summary>Prints one JSON object entry by entry, because a register can have a million entries.</summary>
+    /// <summary>
+    /// Prints the register as one JSON object. Entries are written as they arrive, because there can be a million of
+    /// them.
+    /// </summary>
     private static async Task PrintJsonAsync(IAsyncEnumerable<RegisterEntryPage> pages, TextWriter output)
     {
         const string opening = "{\"numbers\":[";

@@ -322,9 +322,9 @@ internal static class RestoreCommand
 
         /// <summary>Writes the new cluster.</summary>
         /// <param name="prepare">
-        /// Reads the backup or the surviving member's data, and builds the new state. That can take long, so the target
-        /// directory is first marked as an unfinished restore, which keeps a member from starting in it. If this
-        /// callback fails, the directory is left as it was before.
+        /// Reads the backup or the surviving member's data, and builds the new state. This can take a long time. To
+        /// keep a member from starting in the meantime, the target directory is first marked as an unfinished restore.
+        /// If this callback fails, the directory is left as it was before.
         /// </param>
         public (Guid SourceClusterId, OrdoState State, ClusterConfiguration Configuration) WriteRestoredCluster(
             Func<(Guid SourceClusterId, OrdoState State, ClusterConfiguration Configuration)> prepare

@@ -8,8 +8,7 @@ using Ordo.StateMachine;
 namespace Ordo.Cli.Commands;
 
 /// <summary>
-/// The options <c>--drop-user</c> and <c>--drop-all-users</c>, which exclude users in a backup from the restored
-/// cluster.
+/// The options <c>--drop-user</c> and <c>--drop-all-users</c>, which prevent users from being restored from a backup.
 /// </summary>
 internal sealed class RestoreDropUserOptions
 {
@@ -83,7 +82,7 @@ internal sealed class RestoreDropUserOptions
         /// A revocation is recorded even for a name that is not in the backup. That user may have been created after
         /// the backup and still hold certificates, which must not authenticate a future user with the same name.
         /// </remarks>
-        /// <returns>The dropped names that the backup does not know.</returns>
+        /// <returns>The names that were passed to <c>--drop-user</c> but are not users in the backup.</returns>
         public IReadOnlyList<string> ApplyTo(OrdoState backup, DateTimeOffset now)
         {
             var users = backup.AccessControl.Users;

@@ -3,8 +3,8 @@ using Ordo.StateMachine;
 namespace Ordo.Cli.Commands;
 
 /// <summary>
-/// Formats the error for a restore option, such as <c>--above</c>, that failed to let a restored sequence issue IDs
-/// again.
+/// Formats the error for a rejected restore option such as <c>--above</c>. These options specify where a restored
+/// sequence continues.
 /// </summary>
 internal static class RestoreFenceReleaseError
 {

@@ -6,9 +6,9 @@ using Ordo.StateMachine;
 namespace Ordo.Cli.Commands;
 
 /// <summary>
-/// The options that say where sequences continue after a restore. A restored sequence is fenced, which means that it
-/// issues no IDs, because it could repeat IDs that were issued after the backup. These options release (remove) the
-/// fence.
+/// The options that specify where sequences continue after a restore. A restored sequence could repeat IDs that were
+/// issued after the backup. To prevent that, it is fenced, which means that it issues no IDs. These options release
+/// (remove) the fence.
 /// </summary>
 internal sealed class RestoreFenceReleaseOptions
 {
@@ -122,9 +122,7 @@ internal sealed class RestoreFenceReleaseOptions
         return releases;
     }
 
-    /// <summary>
-    /// Returns the line to print after a command that lets restored sequences issue IDs again has succeeded.
-    /// </summary>
+    /// <summary>Returns the line to print after a <see cref="ReleaseFenceCommand"/> has succeeded.</summary>
     /// <param name="release">The command that succeeded.</param>
     /// <param name="existed">
     /// Whether the sequence existed before the command. Used only if the command has a last ID from <c>--above</c>.
@@ -191,8 +189,8 @@ internal sealed class RestoreFenceReleaseOptions
     /// formatted number for each period.
     /// </summary>
     /// <remarks>
-    /// A plain integer could be either, because a format may consist only of digits. It is sent as an ID, and the
-    /// cluster, which knows the format, interprets it.
+    /// A plain integer can be an ID or a formatted number, because a format may produce only digits. This method sends
+    /// the integer as an ID. The cluster knows the format, and decides what the integer means.
     /// </remarks>
     private static ReleaseFenceCommand CreateReleaseFenceCommand(IGrouping<string, string> lastNumbers)
     {

@@ -5,8 +5,8 @@ using Ordo.StateMachine;
 namespace Ordo.Cli.Commands;
 
 /// <summary>
-/// Warns if the last used number that the operator passed to <c>--above</c> is lower than a number that the restored
-/// sequence has already issued.
+/// Warns about an <c>--above</c> value that seems too low. The value should be the last number in use, but the restored
+/// sequence has already issued a higher number.
 /// </summary>
 /// <remarks>
 /// A low number is harmless if the application never used the later numbers. But it may also come from outdated records

@@ -27,7 +27,10 @@ internal static class ShellCompletionCommand
         complete -o default -F _ordo ordo
         """;
 
-    /// <summary>Behaves like the bash script. It also loads the completion system, which is off by default.</summary>
+    /// <summary>
+    /// The completion script for zsh, which behaves like the bash script. It also loads zsh's completion system, which
+    /// is off by default.
+    /// </summary>
     private const string ZshScript = """
         # Completes ordo in zsh:  source <(ordo completion zsh)
         (( $+functions[compdef] )) || { autoload -Uz compinit && compinit; }

@@ -114,7 +114,7 @@ internal static class TopicPublishCommand
             var output = StandardOutput.OpenBuffered();
             for (long line = 1; batches.ReadBatch(out var lineCount) is var text && lineCount > 0; line += lineCount)
             {
-                // Only the first line of a batch can be too long, because a long line ends the batch.
+                // Checking the first line is enough, because a line that is too long always gets a batch of its own.
                 var messages = SplitLines(text);
                 if (TopicRules.ValidateMessageSize(messages[0].Length) is { } error)
                 {

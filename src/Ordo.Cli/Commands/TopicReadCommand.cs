@@ -85,7 +85,10 @@ internal static partial class TopicReadCommand
         return command;
     }
 
-    /// <summary>Reads page by page. Each request has a cursor, so it does not matter which member answers.</summary>
+    /// <summary>
+    /// Reads and prints the topic page by page. Each request says where to continue, so any member can serve the next
+    /// page.
+    /// </summary>
     private static async Task PrintMessagesAsync(ITopic topic, ReadOptions options)
     {
         var waitsForTopic = options is { Follow: true, From: { TopicId: 0, Offset: <= 1 } };

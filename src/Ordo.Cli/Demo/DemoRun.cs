@@ -30,8 +30,8 @@ internal sealed class DemoRun(
     private static readonly TimeSpan KilledMemberRestartDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// How long the demo waits for a leader, and a caller for an ID. On an overloaded machine a failover can exceed the
-    /// client's default timeout, and the demo should report that time instead of failing.
+    /// The timeout for electing a leader, and for each request for an ID. It is longer than the client's default, so
+    /// that the demo measures a slow failover on an overloaded machine instead of failing.
     /// </summary>
     private static readonly TimeSpan FailoverTimeout = TimeSpan.FromSeconds(60);
 
@@ -117,7 +117,8 @@ internal sealed class DemoRun(
 
     private async Task KillLeaderMeasureAndRestartAsync(CancellationToken stop)
     {
-        // On a slow machine the callers may still be connecting. A kill before that would not measure a failover.
+        // Wait until every caller has received an ID before killing the leader. On a slow machine, the time that
+        // callers need to connect would otherwise count as failover time.
         await WaitUntilAllCallersAreServedAsync(since: Stopwatch.GetTimestamp(), stop);
         var victim = await WaitForLeaderAsync(excludedId: 0, stop);
         _statistics.ResetWaitTimes();

@@ -54,8 +54,8 @@ internal sealed class DemoStatistics(IdAndLatencyRecorder recorder, int callers)
     }
 
     /// <summary>
-    /// Returns whether every caller has completed a request that started after the timestamp. All earlier requests have
-    /// then completed, too.
+    /// Returns whether every caller has completed a request that started after the timestamp. A caller sends one
+    /// request at a time, so its earlier requests have then completed too.
     /// </summary>
     public bool AllCallersWereServedSince(long timestamp)
     {
@@ -73,7 +73,10 @@ internal sealed class DemoStatistics(IdAndLatencyRecorder recorder, int callers)
         }
     }
 
-    /// <summary>Returns the longest time without an ID since <see cref="ResetWaitTimes"/>, up to now.</summary>
+    /// <summary>
+    /// Returns the longest interval in which no ID arrived since <see cref="ResetWaitTimes"/>. The time since the last
+    /// ID also counts as an interval.
+    /// </summary>
     public TimeSpan GetLongestGapBetweenIds()
     {
         lock (_lock)

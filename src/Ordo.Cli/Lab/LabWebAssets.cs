@@ -184,7 +184,10 @@ internal sealed class LabWebAssets : IDisposable
         }
     }
 
-    /// <summary>Returns the latest write time. It includes folders, to detect added and removed files.</summary>
+    /// <summary>
+    /// Returns when the sources last changed. The write times of folders are included, so that adding or removing a
+    /// file counts as a change.
+    /// </summary>
     private static DateTime GetLastSourceChangeTime(string root) =>
         SourceFolders
             .Select(folder => Path.Combine(root, folder))

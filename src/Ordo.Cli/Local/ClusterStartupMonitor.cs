@@ -9,8 +9,8 @@ namespace Ordo.Cli.Local;
 /// seconds to become ready.
 /// </summary>
 /// <remarks>
-/// A member is ready only after a quorum has confirmed a read, so one ready member is proof of a quorum. Counting
-/// members would be wrong, because learners and members on etcd do not vote.
+/// A member is ready only after a quorum has confirmed a read, so one ready member proves that a quorum exists. Waiting
+/// for a majority of the members would be wrong. Learners do not vote, and with the etcd backend no member votes.
 /// </remarks>
 internal sealed class ClusterStartupMonitor(
     IReadOnlyList<ClusterFileMember> members,
@@ -30,7 +30,10 @@ internal sealed class ClusterStartupMonitor(
     /// <summary>Stops waiting for a member that has exited.</summary>
     public void OnMemberExited(ClusterFileMember member) => _exitSignalsByMemberId[member.Id].TrySetResult();
 
-    /// <summary>Runs until all members are ready or it is canceled. Late members are reported individually.</summary>
+    /// <summary>
+    /// Monitors the members until all are ready or the token is canceled. A member that becomes ready after the startup
+    /// report gets a report of its own.
+    /// </summary>
     public async Task RunAsync(CancellationToken stop)
     {
         var readyTasks = members.ToDictionary(member => member, member => waitUntilReady(member, stop));

@@ -1,12 +1,13 @@
 namespace Ordo.Cli.Local;
 
-/// <summary>One run of one member, from its start to its end.</summary>
+/// <summary>A running member. Each restart of the member creates a new instance.</summary>
 internal interface IRunningMember : IAsyncDisposable
 {
     int ProcessId { get; }
 
     /// <summary>
-    /// Completes when the member exits, with a short reason, or with null after a requested shutdown.
+    /// Completes when the member exits. The result is a short reason for the exit, or null if the member was asked to
+    /// shut down.
     /// </summary>
     Task<string?> ExitReasonTask { get; }
 

@@ -36,11 +36,19 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         );
 
     /// <summary>
-    /// Opens the directory of a cluster. It bootstraps a cluster only if the directory contains none.
+    /// Opens the directory of a cluster, and bootstraps a cluster if the directory contains none. An existing cluster
+    /// is replaced only if it never started and has a different size or different ports.
     /// </summary>
-    /// <param name="members">The number of members, or null for the existing number or the default of 3.</param>
-    /// <param name="basePort">The base port, or null for the existing ports or the default of 7400.</param>
-    /// <param name="voters">The number of voters in a new cluster, starting with member 1, or null for all.</param>
+    /// <param name="members">
+    /// The number of members. If null, an existing cluster keeps its size and a new one gets 3 members.
+    /// </param>
+    /// <param name="basePort">
+    /// The base port. If null, an existing cluster keeps its ports and a new one uses 7400.
+    /// </param>
+    /// <param name="voters">
+    /// The number of voters in a new cluster, or null if all members vote. The members with the lowest IDs become the
+    /// voters.
+    /// </param>
     /// <param name="etcd">The etcd endpoints of a new cluster, or null for the Raft backend.</param>
     /// <param name="etcdPrefix">The etcd key prefix of a new cluster, or null for the default.</param>
     /// <exception cref="CommandException">The directory is unusable, or its cluster has other settings.</exception>
@@ -173,7 +181,9 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
     private static bool HasDifferentPorts(ClusterFile cluster, int? basePort) =>
         basePort is { } port && !cluster.Members.SequenceEqual(ClusterFile.Create(cluster.Members.Count, port).Members);
 
-    /// <summary>Returns whether no member has ever started, as after a failed first attempt.</summary>
+    /// <summary>
+    /// Returns true if no member has ever started, for example because the first <c>ordo up</c> failed.
+    /// </summary>
     private static bool WasNeverStarted(string path, ClusterFile cluster) =>
         cluster.Members.All(member =>
         {

@@ -35,8 +35,8 @@ internal sealed class MemberCommandLine(
         ChildRuntimeSettings.ApplyToEnvironment(environment, memberCount);
         if (usesEtcd)
         {
-            // Profile-guided optimization speeds up the gRPC call for each batch. It slows down the first seconds,
-            // which is harmless because these members hold no elections.
+            // Profile-guided optimization speeds up the gRPC calls to etcd, but slows the process down for its first
+            // few seconds. That cannot disturb an election, because members that use etcd hold no elections.
             environment.TryAdd("DOTNET_TieredPGO", "1");
         }
     }

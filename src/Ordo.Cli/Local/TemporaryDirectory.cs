@@ -6,15 +6,18 @@ namespace Ordo.Cli.Local;
 /// <summary>A new directory that is deleted on disposal.</summary>
 internal sealed class TemporaryDirectory : IDisposable
 {
-    // Unlike /tmp, which is often in memory, /var/tmp is on a disk, because its files must survive a reboot (Filesystem
-    // Hierarchy Standard 3.0, §5.15).
+    // /tmp is often in memory. /var/tmp is on a disk, because its files must survive a reboot (Filesystem Hierarchy
+    // Standard 3.0, §5.15).
     private const string DiskBackedTempPath = "/var/tmp";
 
     private TemporaryDirectory(string path) => Path = path;
 
     public string Path { get; }
 
-    /// <param name="parent">The parent directory, or null for the system's temporary directory.</param>
+    /// <param name="parent">
+    /// The parent directory, or null for /var/tmp. If /var/tmp does not exist, null selects the system's temporary
+    /// directory.
+    /// </param>
     /// <param name="requireDisk">Whether to reject an in-memory file system, where flushes cannot be measured.</param>
     /// <exception cref="CommandException">The directory cannot be created, or would be in memory.</exception>
     public static TemporaryDirectory Create(string? parent, bool requireDisk)
@@ -58,7 +61,8 @@ internal sealed class TemporaryDirectory : IDisposable
     public void Dispose() => Directory.Delete(Path, recursive: true);
 
     /// <summary>
-    /// Returns the path or its nearest existing ancestor, so that it can be checked before it is created.
+    /// Returns the path if it exists, or else its nearest existing ancestor. This lets the caller check the file system
+    /// before creating the directory.
     /// </summary>
     private static string FindExistingAncestor(string path)
     {

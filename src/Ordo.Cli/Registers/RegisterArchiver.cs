@@ -5,7 +5,9 @@ using Ordo.Storage;
 
 namespace Ordo.Cli.Registers;
 
-/// <summary>Writes the entries of a register to a new file, and removes them once the file is durable.</summary>
+/// <summary>
+/// Writes the entries of a register to a new file. Once the file is durable, the entries are removed from the register.
+/// </summary>
 internal static class RegisterArchiver
 {
     private const int MaxAttempts = 3;
@@ -36,7 +38,8 @@ internal static class RegisterArchiver
             }
             catch (OrdoRejectedException rejection)
             {
-                // A rejection guarantees that nothing was removed. After any other failure, the file must stay.
+                // A rejection guarantees that no entry was removed, so the file can be deleted. After any other
+                // failure, the file may be the only copy of the entries.
                 File.Delete(file);
                 if (rejection.ErrorCode != OrdoErrorCode.RegisterChanged)
                 {

@@ -27,7 +27,10 @@ internal sealed class RegisterReconciliation
     /// <summary>The number of documents that are older than the register.</summary>
     public int OlderThanRegisterCount { get; private set; }
 
-    /// <summary>Reads the first column of the user's table. A line without a digit is a header.</summary>
+    /// <summary>
+    /// Reads document numbers from the first column of the user's file. A value without a digit is treated as a header
+    /// and skipped.
+    /// </summary>
     /// <remarks>
     /// A CSV export of the register escapes values that look like spreadsheet formulas. The user's table may come from
     /// such an export, so this method removes that escaping.

@@ -30,7 +30,7 @@ internal abstract partial class WalPrinter
                 WriteLogEnd(end);
                 break;
             case LogErrorItem { Error: FormatTooOldException or FormatTooNewException }:
-                break; // Another format version is not corruption. The command reports the error itself.
+                break; // An unsupported format version is not corruption. WalCommand reports this error.
             case LogErrorItem problem:
                 WriteCorruption(problem);
                 break;

@@ -30,7 +30,9 @@ internal sealed class IdRequestStatistics(TimeProvider clock)
     public TimeSpan MeanLatency => _responseCount == 0 ? TimeSpan.Zero : _totalLatency / _responseCount;
     public TimeSpan Elapsed => clock.GetElapsedTime(_startedAt);
 
-    /// <summary>The rate over the last second, or since the start if that is shorter.</summary>
+    /// <summary>
+    /// The IDs per second during the last second. In the first second, the rate is measured from the start.
+    /// </summary>
     public double RecentIdsPerSecond
     {
         get

@@ -6,12 +6,16 @@ public sealed record UserPermissions
     /// <summary>The name prefixes of the sequences and topics that the user may read.</summary>
     public IReadOnlyList<string> Read { get; init; } = [];
 
-    /// <summary>The name prefixes for which the user may request IDs and publish messages, as well as read.</summary>
+    /// <summary>
+    /// The name prefixes for which the user may request IDs and publish messages. This permission includes
+    /// <see cref="Read"/>.
+    /// </summary>
     public IReadOnlyList<string> Write { get; init; } = [];
 
     /// <summary>
-    /// The name prefixes of the sequences and topics that the user may change and remove, as well as read and write.
-    /// The empty prefix also allows managing the cluster's members and users.
+    /// The name prefixes of the sequences and topics that the user may change and remove. This permission includes
+    /// <see cref="Read"/> and <see cref="Write"/>. The empty prefix also allows managing the cluster's members and
+    /// users.
     /// </summary>
     public IReadOnlyList<string> Admin { get; init; } = [];
 }
@@ -33,8 +37,8 @@ public sealed record UserInfo(string Name, bool HasToken, UserPermissions Permis
 public sealed record QuotaInfo(string? User, string Resource, long Count, long MaxCount, long Bytes, long MaxBytes);
 
 /// <summary>
-/// A fence, which blocks a sequence or one of its periods after a restore so that it cannot repeat numbers that were
-/// issued after the backup. An admin removes a fence with a <see cref="FenceRelease"/>.
+/// A fence that blocks a sequence, or one of its periods, after a restore. The fence keeps the sequence from repeating
+/// numbers that were issued after the backup. An admin removes it with a <see cref="FenceRelease"/>.
 /// </summary>
 /// <param name="Sequence">
 /// The blocked sequence, or null if the fence blocks every sequence name that is not in the backup.

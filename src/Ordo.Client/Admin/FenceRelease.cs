@@ -26,7 +26,7 @@ public sealed class FenceRelease
     /// <summary>States that a sequence has never issued a number.</summary>
     public static FenceRelease NeverUsed { get; } = new(new ReleaseFenceRequest { NeverUsed = true });
 
-    /// <summary>States the last ID in use. The sequence continues above it.</summary>
+    /// <summary>Specifies the highest ID that is already in use. The sequence continues after that ID.</summary>
     /// <param name="lastId">The highest ID in use, at least 1.</param>
     /// <returns>A value to pass to <see cref="OrdoAdmin.ReleaseFenceAsync"/>.</returns>
     /// <exception cref="ArgumentOutOfRangeException">The ID is not positive.</exception>
@@ -41,7 +41,7 @@ public sealed class FenceRelease
     /// continues after that number.
     /// </summary>
     /// <param name="lastNumbers">
-    /// The highest formatted number in use in each period that should issue numbers again.
+    /// For each period that you want to unblock, the highest formatted number that is already in use.
     /// </param>
     /// <returns>A value to pass to <see cref="OrdoAdmin.ReleaseFenceAsync"/>.</returns>
     /// <exception cref="ArgumentException">The list is empty.</exception>

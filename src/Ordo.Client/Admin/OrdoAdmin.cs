@@ -42,7 +42,9 @@ public sealed class OrdoAdmin
 
     /// <summary>Lists the users and their permissions.</summary>
     /// <param name="cancellationToken">Cancels the call.</param>
-    /// <returns>The users, ordered by name. While there are none, every client may do everything.</returns>
+    /// <returns>
+    /// The users, ordered by name. If the list is empty, access control is off and every client has all permissions.
+    /// </returns>
     /// <exception cref="OrdoRejectedException">The caller lacks the permission.</exception>
     /// <exception cref="OrdoUnavailableException">No member answered in time.</exception>
     public async Task<IReadOnlyList<UserInfo>> ListUsersAsync(CancellationToken cancellationToken = default)
@@ -59,14 +61,14 @@ public sealed class OrdoAdmin
 
     /// <summary>Creates a user, or replaces the permissions of an existing one.</summary>
     /// <remarks>
-    /// The first user must be an admin on all names. From then on the cluster rejects clients without credentials,
-    /// including this one.
+    /// The first user must have the admin permission with the empty prefix, which matches all names. Once a user
+    /// exists, the cluster rejects every client that has no credentials, even the client that created the user.
     /// </remarks>
     /// <param name="user">The name of the user: 1 to 200 letters, digits, '.', '_', ':' or '-'.</param>
     /// <param name="permissions">All permissions that the user will have, with 1 to 100 prefixes in total.</param>
     /// <param name="token">
-    /// A new token from <see cref="GenerateToken"/>, or null to keep the current one. Only its SHA-256 hash is sent, so
-    /// it cannot be retrieved later. It must have at least 20 characters. A user without a token needs a client
+    /// A new token from <see cref="GenerateToken"/>, or null to keep the current token. A token must have at least 20
+    /// characters. Store it, because the cluster receives only its SHA-256 hash. A user without a token needs a client
     /// certificate.
     /// </param>
     /// <param name="quotaPercent">
@@ -146,8 +148,8 @@ public sealed class OrdoAdmin
     /// <summary>Lists the usage and the limit of each quota.</summary>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <returns>
-    /// One entry for each cluster-wide quota, followed by one entry for each user and each resource that this user
-    /// currently uses.
+    /// The cluster-wide quotas, followed by the quotas of individual users. A user has one entry for each resource that
+    /// the user currently consumes.
     /// </returns>
     /// <inheritdoc cref="ListUsersAsync" path="/exception"/>
     public async Task<IReadOnlyList<QuotaInfo>> ListQuotasAsync(CancellationToken cancellationToken = default)
@@ -164,16 +166,20 @@ public sealed class OrdoAdmin
 
     /// <summary>Adds a running member to the cluster.</summary>
     /// <remarks>
-    /// Only the leader changes the membership, so the client moves its connection to the leader. It can do that only
-    /// over the network; an embedded client succeeds only while its own member is the leader.
+    /// Only the leader can change the membership, so the client reconnects until it finds the leader. The client of an
+    /// embedded member cannot connect to other members. Its call succeeds only if its own member is the leader.
     /// </remarks>
     /// <param name="peerAddress">The <c>host:port</c> of the new member's peer port.</param>
-    /// <param name="asLearner">Whether the member stays a learner. Otherwise it votes once it has caught up.</param>
+    /// <param name="asLearner">
+    /// True to keep the member a learner, or false to make it a voter once it has caught up.
+    /// </param>
     /// <param name="cancellationToken">Ends the wait. The change may still take effect.</param>
     /// <returns>The ID of the new member. It may still be catching up.</returns>
     /// <exception cref="ArgumentException">An argument is outside its limits.</exception>
     /// <exception cref="OrdoRejectedException">The change is not possible in the current configuration.</exception>
-    /// <exception cref="OrdoUnavailableException">Nothing was changed, for example without a leader.</exception>
+    /// <exception cref="OrdoUnavailableException">
+    /// Nothing was changed, for example because there is no leader.
+    /// </exception>
     /// <exception cref="OrdoOutcomeUnknownException">
     /// The change may have taken effect. Check <see cref="IOrdoClient.DescribeClusterAsync"/> before you repeat it.
     /// </exception>
@@ -336,7 +342,8 @@ public sealed class OrdoAdmin
     }
 
     /// <summary>
-    /// Lets the sequences that the latest restore blocked issue numbers again, using the same rule for all.
+    /// Unblocks the sequences that were blocked by the latest restore. The same <see cref="FenceRelease"/> applies to
+    /// all of them.
     /// </summary>
     /// <param name="release">
     /// <see cref="FenceRelease.Advance"/>, <see cref="FenceRelease.AssumeComplete"/> or

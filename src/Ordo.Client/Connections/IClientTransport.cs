@@ -2,7 +2,9 @@ using Grpc.Core;
 
 namespace Ordo.Client.Connections;
 
-/// <summary>Carries the calls of an <see cref="OrdoClient"/> to a member, over the network or in the process.</summary>
+/// <summary>
+/// Carries the calls of an <see cref="OrdoClient"/> to a remote member or to a member in the same process.
+/// </summary>
 /// <remarks>
 /// A transport only delivers gRPC calls. Sessions, batching, retries, deadlines and exceptions are implemented above
 /// it, so they are the same for every transport.
@@ -22,7 +24,9 @@ internal interface IClientTransport
     /// </summary>
     string? ShutdownReason { get; }
 
-    /// <summary>Creates a connection to a member. It does not block, and it may connect with its first call.</summary>
+    /// <summary>
+    /// Creates a connection to a member without blocking. The transport may delay connecting until the first gRPC call.
+    /// </summary>
     /// <exception cref="MemberCallException">The member cannot be reached at the moment.</exception>
     ITransportConnection Connect(Uri address);
 }
@@ -32,7 +36,7 @@ internal interface ITransportConnection : IDisposable
 {
     CallInvoker Invoker { get; }
 
-    /// <summary>Tracks whether the request of the caller's next unary call is sent.</summary>
+    /// <summary>Returns a tracker that reports whether the caller's next unary request was actually sent.</summary>
     /// <returns>Null if the connection cannot tell, in which case the request counts as sent.</returns>
     SendTrackingHandler.SendTracker? TrackNextCall();
 }

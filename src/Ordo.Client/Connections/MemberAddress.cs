@@ -20,7 +20,8 @@ internal static class MemberAddress
     }
 
     /// <summary>
-    /// Parses a discovered address. It has no scheme, so it inherits the scheme of the member that reported it.
+    /// Parses an address from a member's description of the cluster. Such an address has no scheme, so this method uses
+    /// the scheme of <paramref name="sourceAddress"/>.
     /// </summary>
     public static bool TryParse(string text, Uri sourceAddress, out Uri address) =>
         TryParse($"{sourceAddress.Scheme}://{text}", out address);

@@ -21,11 +21,14 @@ internal sealed class MemberCallException(StatusCode statusCode, string detail, 
         StatusCode == StatusCode.Unauthenticated
         || ReasonCode == ErrorTable.Get(OrdoErrorCode.TooManyAuthenticationFailures).WireCode;
 
-    /// <summary>Whether any of the request may have been sent. If not, no member can have executed it.</summary>
+    /// <summary>
+    /// Whether any part of the request may have been sent. If false, this attempt was certainly not executed.
+    /// </summary>
     public bool WasRequestSent { get; init; } = true;
 
     /// <summary>
-    /// Whether TLS negotiation failed. An interrupted handshake does not count, because the member may have crashed.
+    /// Whether TLS negotiation failed. This is false for an interrupted handshake, which may be caused by a crashed
+    /// member rather than by a TLS problem.
     /// </summary>
     public bool IsTlsFailure => GetInnerExceptions().Any(cause => cause is AuthenticationException);
 

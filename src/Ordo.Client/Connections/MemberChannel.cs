@@ -32,7 +32,7 @@ internal sealed class MemberChannel : IDisposable
     /// <summary>Makes one attempt of a unary call.</summary>
     /// <exception cref="MemberCallException">The attempt failed, or the channel was already closed.</exception>
     /// <exception cref="OperationCanceledException">
-    /// Its inner <see cref="MemberCallException"/> says whether the request was sent.
+    /// The call was canceled. The inner <see cref="MemberCallException"/> says whether the request was sent.
     /// </exception>
     public async Task<TReply> CallUnaryAsync<TRequest, TReply>(
         UnaryRpc<TRequest, TReply> method,

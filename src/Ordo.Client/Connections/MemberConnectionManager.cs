@@ -7,8 +7,8 @@ namespace Ordo.Client.Connections;
 /// <remarks>It connects only on demand, so an idle client does not poll a cluster that is down.</remarks>
 internal sealed partial class MemberConnectionManager : IAsyncDisposable
 {
-    // A call that must fail fast, such as a health check, still waits this long for the next connection attempt. The
-    // value exceeds the jitter plus the first backoff, so that a single lost connection does not fail such a call.
+    // How long a fail-fast call, such as a health check, may wait for the next connection attempt. This is longer than
+    // the delay before the first reconnection, so a single lost connection does not fail the call.
     private static readonly TimeSpan MaxConnectDelayBeforeFailFast = TimeSpan.FromMilliseconds(50);
 
     private readonly ClientSettings _settings;
@@ -43,7 +43,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
     }
 
-    /// <summary>Why the last connection failed, for the message of a call that times out.</summary>
+    /// <summary>Why the last connection failed. This text is included in timeout errors.</summary>
     public string LastFailureMessage { get; private set; } = "No member has been contacted yet.";
 
     /// <summary>The members whose latest connection attempt failed, and why.</summary>
@@ -70,8 +70,9 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     }
 
     /// <summary>
-    /// The Describe reply from the latest connection attempt, if that member's cluster is not bootstrapped yet.
-    /// Otherwise, null. The client keeps no connection to such a member, so Describe calls return this reply.
+    /// The reply to the Describe call of the latest connection attempt. It is null unless the member reported that its
+    /// cluster is not bootstrapped yet. The client keeps no connection to such a member, so it answers the
+    /// application's Describe calls with this reply.
     /// </summary>
     public DescribeReply? BootstrappingDescribeReply { get; private set; }
 
@@ -86,11 +87,16 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     /// </summary>
     public OrdoException? CertificateTrustError { get; private set; }
 
-    /// <summary>Why no member can ever be used again, or null while a retry can succeed.</summary>
+    /// <summary>
+    /// The error that permanently keeps this client from using any member, or null if a retry can still succeed.
+    /// </summary>
     public OrdoException? PermanentError =>
         _transport.ShutdownReason is { } reason ? new OrdoUnavailableException(reason) : ClusterMismatchError;
 
-    /// <summary>False if there is no connection and all known members have just failed.</summary>
+    /// <summary>
+    /// Whether the client is connected, or may soon try to connect. It is false while every known member is excluded or
+    /// has a long backoff.
+    /// </summary>
     public bool IsConnectedOrCanTrySoon
     {
         get
@@ -171,7 +177,8 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     }
 
     /// <summary>
-    /// Records an error reply that can be retried. The client fails over if the member sends only such replies.
+    /// Records an error reply that allows a retry. After several such replies in a row, the client fails over to
+    /// another member.
     /// </summary>
     public void ReportUnavailableResponse(MemberConnection connection)
     {
@@ -262,7 +269,9 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
     }
 
-    /// <summary>Connects without a handshake, because the transport can reach no other member.</summary>
+    /// <summary>
+    /// Connects without checking the cluster ID, because this transport always reaches the same member.
+    /// </summary>
     private MemberConnection? ConnectToOnlyMember(Uri address)
     {
         try
@@ -380,8 +389,8 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     }
 
     /// <summary>
-    /// Checks before the first request that all endpoints belong to one cluster. Otherwise, the intended cluster is
-    /// ambiguous.
+    /// Checks that all configured endpoints belong to one cluster, before the first request is sent. If they belong to
+    /// several, the client cannot know which cluster the application means.
     /// </summary>
     private async Task CheckEndpointClusterIdsAsync(Uri address, Guid clusterId, DescribeReply description)
     {

@@ -19,8 +19,8 @@ internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
     private TimeSpan _reconnectNotBefore;
 
     /// <summary>
-    /// If every known member was excluded because it belongs to another cluster, the error message for the first
-    /// member. Otherwise, null.
+    /// Why the first member was excluded, or null if any member is still usable. A member is excluded when it belongs
+    /// to another cluster.
     /// </summary>
     public string? AllMembersExcludedReason =>
         _healthByAddress.Count > 0 && _healthByAddress.Values.All(entry => entry.ExclusionReason is not null)

@@ -5,8 +5,8 @@ using Ordo.Protocol.V1;
 namespace Ordo.Client.Connections;
 
 /// <summary>
-/// Sends writes without a client session, which the cluster would otherwise use to deduplicate retries. It handles
-/// operations that do not support sessions, such as membership changes, and all writes if
+/// Sends writes without a client session, so the cluster cannot use a session to deduplicate retries. This class
+/// handles operations that do not support sessions, such as membership changes. It handles all writes if
 /// <see cref="OrdoClientOptions.UseSessions"/> is off.
 /// </summary>
 /// <remarks>
@@ -44,8 +44,8 @@ internal sealed class SessionlessWriteInvoker(
     /// </summary>
     public async Task CompleteAsync(PendingRequest request)
     {
-        // Cancellation ends only the caller's wait and not the request, as in a client with sessions. The caller can
-        // still get the result from OrdoCanceledException.Outcome.
+        // Cancellation ends the caller's wait, but the request continues. A client with sessions behaves the same way.
+        // The caller can still get the result from OrdoCanceledException.Outcome.
         var outcome = SendAsync(request);
         try
         {
@@ -162,7 +162,8 @@ internal sealed class SessionlessWriteInvoker(
         var isIdempotent = IsIdempotent(request);
         var isOutcomeUnknown = false;
 
-        // Giving up on a slow member helps only if the request may then be sent to another one.
+        // Only an idempotent request can be resent to another member after a stall. Any other request waits for the
+        // full call timeout, because giving up earlier would gain nothing.
         var attemptTimeout = isIdempotent ? settings.StallTimeout : settings.CallTimeout;
         try
         {

@@ -37,7 +37,9 @@ internal sealed class UnaryCallInvoker(
             .ConfigureAwait(false);
     }
 
-    /// <summary>Describes the cluster, but fails as soon as all known members have failed.</summary>
+    /// <summary>
+    /// Describes the cluster. If no known member is reachable, the call fails without waiting for its deadline.
+    /// </summary>
     public async Task<DescribeReply> DescribeClusterFailFastAsync(CancellationToken cancellationToken)
     {
         ThrowIfClosed();
@@ -224,7 +226,8 @@ internal sealed class UnaryCallInvoker(
             catch (OrdoUnavailableException failure)
                 when (lastMemberError is not null && connections.PermanentError is null)
             {
-                // A member's explanation, such as a lost quorum, helps more than a later connection error.
+                // Report the last error from a member, such as a lost quorum. It is more useful than the connection
+                // error that followed.
                 throw new OrdoUnavailableException(
                     $"No member completed the call {WithinTimeoutPhrase}. Last error: {lastMemberError}",
                     failure
@@ -278,7 +281,8 @@ internal sealed class UnaryCallInvoker(
 
                 ReportCallFailure(connection, failure, isCallerDeadline: attemptTimeout == remaining);
 
-                // After a connection has failed, the connection manager applies its own backoff.
+                // Delay only after an error reply. After a connection failure, the connection manager applies its own
+                // backoff.
                 if (failure.ReasonCode.Length > 0)
                 {
                     await DelayBeforeRetryAsync(failure, retryCount++, deadline, cancellationToken)
@@ -373,7 +377,10 @@ internal sealed class UnaryCallInvoker(
         }
     }
 
-    /// <summary>Closes a connection that has failed, and keeps one on which the member replied with an error.</summary>
+    /// <summary>
+    /// Reports a failed attempt to the connection manager. A transport failure closes the connection. An error reply
+    /// only counts toward the threshold for failing over.
+    /// </summary>
     public void ReportCallFailure(MemberConnection connection, MemberCallException failure, bool isCallerDeadline)
     {
         if (failure.ReasonCode.Length > 0)

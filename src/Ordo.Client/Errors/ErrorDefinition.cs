@@ -8,9 +8,8 @@ namespace Ordo.Client;
 /// <param name="GrpcStatus">The gRPC status code.</param>
 /// <param name="Kind">What the error says about the outcome, which selects the .NET exception.</param>
 /// <param name="IsStoredInSession">
-/// Whether the cluster saves this rejection in the client session, which it uses to deduplicate retries. If so, every
-/// attempt of the request gets the same rejection. Otherwise, the error means only that this attempt was not executed,
-/// and another attempt may have been.
+/// Whether the cluster saves this rejection in the client session. If true, every attempt of the request gets the same
+/// rejection. If false, the error means only that this attempt was not executed. Another attempt may have succeeded.
 /// </param>
 internal readonly record struct ErrorDefinition(
     string WireCode,
@@ -23,7 +22,7 @@ internal readonly record struct ErrorDefinition(
 /// <summary>What an error says about the outcome of a request.</summary>
 internal enum ErrorKind
 {
-    /// <summary>Nothing happened, and a retry fails until something else changes.</summary>
+    /// <summary>The request had no effect. A retry fails in the same way until the cause is fixed.</summary>
     Rejected,
 
     /// <summary>Nothing happened, and a retry may succeed.</summary>
@@ -54,9 +53,9 @@ internal enum ErrorVariant
     ClosingSession,
 
     /// <summary>
-    /// After a restore, an admin specified a last used number so high that recording the missing numbers would exceed
-    /// the register quota. The status is 409 instead of 503, because the number is probably mistyped, which a retry
-    /// does not fix.
+    /// After a restore, an admin specified the last number in use. Recording all numbers up to that one would exceed
+    /// the register quota. The number is probably mistyped and a retry would not help, so the status is 409 instead of
+    /// 503.
     /// </summary>
     ReleasingFence,
 }

@@ -1,21 +1,24 @@
 namespace Ordo.Client;
 
-/// <summary>Why a request failed. Each member corresponds to one error code of the HTTP and gRPC APIs.</summary>
+/// <summary>Why a request failed. Each value corresponds to one error code of the HTTP and gRPC APIs.</summary>
 public enum OrdoErrorCode
 {
     /// <summary>A field of the request is outside its limits. The message says what is allowed.</summary>
     InvalidRequest = 0,
 
-    /// <summary>The member could not process the request, for example without a quorum. Nothing happened.</summary>
+    /// <summary>
+    /// The member could not process the request, for example because it cannot reach a quorum. The request had no
+    /// effect.
+    /// </summary>
     Unavailable = 1,
 
-    /// <summary>The deadline passed. The request may have taken effect, or may still.</summary>
+    /// <summary>The deadline passed. The request may have taken effect, or may take effect later.</summary>
     OutcomeUnknown = 2,
 
     /// <summary>The request is not possible in the current state of the cluster. The message says why.</summary>
     Rejected = 3,
 
-    /// <summary>The client has no valid token or certificate, or it does not trust the member's certificate.</summary>
+    /// <summary>The client has no valid token or certificate.</summary>
     Unauthenticated = 4,
 
     /// <summary>Too many failed authentication attempts from the client's address.</summary>
@@ -46,8 +49,8 @@ public enum OrdoErrorCode
     RequestNumberReused = 12,
 
     /// <summary>
-    /// The client repeated a request after reporting that it no longer needs the response, so the cluster has deleted
-    /// that response.
+    /// The client repeated a request whose response the cluster has deleted. The cluster deletes a response once the
+    /// client reports that it no longer needs it.
     /// </summary>
     ResponseDiscarded = 13,
 
@@ -135,8 +138,8 @@ public enum OrdoErrorCode
     FormatConflict = 38,
 
     /// <summary>
-    /// The format cannot change. A new format takes effect with the next period, and the numbering of this sequence
-    /// never restarts.
+    /// The format cannot be changed, because the numbering of this sequence never restarts. A new format can take
+    /// effect only at the start of a new period.
     /// </summary>
     FormatImmutable = 39,
 
@@ -159,7 +162,7 @@ public enum OrdoErrorCode
     CheckpointNotFound = 45,
 
     /// <summary>
-    /// The checkpoint was not saved, because the topic already has one at the same or a later offset.
+    /// The checkpoint was not saved, because the topic already has one at a later offset.
     /// </summary>
     CheckpointOutdated = 46,
 
@@ -176,7 +179,8 @@ public enum OrdoErrorCode
     LeaderTransferFailed = 50,
 
     /// <summary>
-    /// The configured members belong to different clusters, or not to the expected one. The client detects this.
+    /// The configured endpoints belong to several clusters, or to an unexpected cluster. The client library raises this
+    /// error itself.
     /// </summary>
     ClusterMismatch = 51,
 

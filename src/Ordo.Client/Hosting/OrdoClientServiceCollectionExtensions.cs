@@ -60,10 +60,11 @@ public static class OrdoClientServiceCollectionExtensions
     /// Adds an <see cref="IReplica{TState}"/>, which replicates an application's state across processes.
     /// </summary>
     /// <remarks>
-    /// It needs <c>AddOrdoClient()</c> or <c>AddOrdoMember()</c>. The start of the host waits for the replica to join,
-    /// for at most <see cref="ReplicaOptions.StartTimeout"/>. The start fails if the state cannot be saved, or if the
-    /// cluster rejects the replica within that time. An application that has health checks gets one named
-    /// <c>ordo-replica-{topic}</c>, which fails while the replica has not joined or is stuck.
+    /// Also call <c>AddOrdoClient()</c> or <c>AddOrdoMember()</c>. At startup, the host waits up to
+    /// <see cref="ReplicaOptions.StartTimeout"/> for the replica to catch up with its topic. Startup fails if the state
+    /// cannot be serialized, or if the cluster rejects the replica within that time. This method also registers the
+    /// health check <c>ordo-replica-{topic}</c>. The check fails until the replica has caught up, and whenever the
+    /// replica cannot apply a command.
     /// </remarks>
     /// <param name="services">The application's services.</param>
     /// <param name="topic">The topic that stores the commands. Do not use it for anything else.</param>
@@ -105,8 +106,8 @@ public static class OrdoClientServiceCollectionExtensions
     }
 
     /// <summary>
-    /// Adds a health check for the client. It passes while a member responds and reports a leader or a healthy etcd
-    /// backend, and no replica of the client is stuck.
+    /// Adds a health check for the client. The check passes if a member reports a leader or a healthy etcd backend. In
+    /// addition, all replicas that use the client must be healthy.
     /// </summary>
     /// <param name="builder">The application's health checks.</param>
     /// <param name="name">The name of the health check.</param>

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Ordo.Client.Hosting;
 
-/// <summary>Joins a replica when the host starts, and disposes of it when the host stops.</summary>
+/// <summary>Starts a replica when the host starts, and disposes of the replica when the host stops.</summary>
 internal sealed partial class ReplicaHostedService<TState>(Replica<TState> replica, ReplicaOptions options)
     : IHostedService,
         IAsyncDisposable
@@ -13,7 +13,9 @@ internal sealed partial class ReplicaHostedService<TState>(Replica<TState> repli
 
     private readonly CancellationTokenSource _joinCancellationSource = new();
 
-    /// <summary>Completes when the replica has joined, or fails with the first error that is not temporary.</summary>
+    /// <summary>
+    /// Completes when the replica has caught up with its topic. It fails with the first error that is not temporary.
+    /// </summary>
     private readonly TaskCompletionSource _joinCompletionSource = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
@@ -67,7 +69,8 @@ internal sealed partial class ReplicaHostedService<TState>(Replica<TState> repli
             catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
             {
                 _joinCompletionSource.TrySetException(failure);
-                // Mark the exception as observed. After the timeout, only the log and the health check report it.
+                // Mark the exception as observed, because nothing awaits this task once StartAsync has timed out. The
+                // log and the health check still report the failure.
                 _ = _joinCompletionSource.Task.Exception;
             }
 

@@ -8,7 +8,10 @@ public partial interface ISequence
     /// <param name="idempotencyKey">1 to 200 visible ASCII characters.</param>
     /// <param name="readLevel">The consistency of the read.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
-    /// <returns>What the key received, or null if the sequence or the key does not exist, or the key expired.</returns>
+    /// <returns>
+    /// The IDs that were issued for the key, and whether any is void. Null if the sequence does not exist, or if the
+    /// key is unknown or has expired.
+    /// </returns>
     /// <exception cref="ArgumentException">The key is invalid.</exception>
     /// <exception cref="OrdoUnavailableException">No member answered in time.</exception>
     Task<IdempotencyKeyStatus?> DescribeIdempotencyKeyAsync(
@@ -40,7 +43,8 @@ public partial interface ISequence
     /// <param name="cancellationToken">Ends the wait. The format may still be changed.</param>
     /// <returns>The sequence after the change.</returns>
     /// <exception cref="OrdoRejectedException">
-    /// The register does not exist or has only one period, or the format is invalid or could repeat a number.
+    /// The register does not exist, or its numbering never restarts. The call is also rejected if the format is invalid
+    /// or could produce a number that was already issued.
     /// </exception>
     /// <exception cref="OrdoUnavailableException">The format was not changed.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">The format may have been changed. A retry is safe.</exception>
@@ -71,7 +75,8 @@ public partial interface ISequence
     /// <param name="cancellationToken">Ends the wait. The entries may still be removed.</param>
     /// <returns>The number of entries that were removed.</returns>
     /// <exception cref="OrdoRejectedException">
-    /// Nothing was removed. With <see cref="OrdoErrorCode.RegisterChanged"/>, a number was voided after the read.
+    /// Nothing was removed. The code <see cref="OrdoErrorCode.RegisterChanged"/> means that a number was voided after
+    /// you read the register.
     /// </exception>
     /// <exception cref="OrdoUnavailableException">Nothing was removed.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">The entries may have been removed. Keep your copy.</exception>

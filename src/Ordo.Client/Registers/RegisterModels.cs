@@ -3,7 +3,7 @@ namespace Ordo.Client;
 /// <summary>The settings and periods of a register, which is a sequence with a format.</summary>
 /// <param name="Period">When numbering restarts.</param>
 /// <param name="YearStart">The month and day on which a year begins, such as <c>07-01</c>.</param>
-/// <param name="IsChronological">Whether no number is dated earlier than the one before it.</param>
+/// <param name="IsChronological">Whether document dates must not decrease within a period.</param>
 /// <param name="Formats">All formats, oldest first. There is at least one.</param>
 /// <param name="Periods">The periods that the register knows, earliest first.</param>
 public sealed record RegisterInfo(
@@ -37,7 +37,7 @@ public sealed record RegisterPeriodInfo(
     DateTimeOffset? ClosedAt
 );
 
-/// <summary>Selects entries of a register. A property that is null selects all. Bounds are inclusive.</summary>
+/// <summary>Selects entries of a register. Properties that are null are ignored. All bounds are inclusive.</summary>
 public sealed record RegisterFilter
 {
     /// <summary>The name of a period, such as <c>2026</c>.</summary>
@@ -94,5 +94,5 @@ public sealed record VoidedNumberInfo(string Number, long Id);
 
 /// <summary>What a sequence has issued for an idempotency key.</summary>
 /// <param name="Ids">The IDs.</param>
-/// <param name="IsVoided">Whether at least one of the numbers is void. They must then not be used.</param>
+/// <param name="IsVoided">Whether at least one of the numbers is void. If true, do not use any of them.</param>
 public sealed record IdempotencyKeyStatus(IdRange Ids, bool IsVoided);

@@ -2,7 +2,10 @@ using System.Text.Json;
 
 namespace Ordo.Client;
 
-/// <summary>Encodes and decodes the checkpoints of a replica. It never returns an unverified checkpoint.</summary>
+/// <summary>
+/// Encodes and decodes the checkpoints of a replica. It verifies each encoded state by decoding it and comparing the
+/// result with the original.
+/// </summary>
 /// <remarks>
 /// A checkpoint starts with one line of JSON that holds the results of recent commands with an idempotency key. The
 /// serialized state follows.
@@ -20,8 +23,8 @@ internal sealed class CheckpointCodec<TState>
     {
         try
         {
-            // Save a new instance once as a trial. This finds problems early that the declared field types do not
-            // reveal, such as a dictionary whose comparer was made from a lambda.
+            // Serialize a new instance as a trial, so that problems show at startup. The declared field types do not
+            // reveal every problem. For example, a dictionary's comparer may have been made from a lambda.
             _serializer = serializer ?? new DefaultSerializer();
             EncodeAndVerify(new TState(), []);
         }

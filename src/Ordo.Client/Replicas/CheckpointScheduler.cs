@@ -20,7 +20,9 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
     private long _stateSizeInBytes;
     private volatile Exception? _lastSaveFailure;
 
-    /// <summary>Why the state could not be saved at the last attempt, or null if it could.</summary>
+    /// <summary>
+    /// The error that currently prevents saving checkpoints, or null. Transient errors are not recorded here.
+    /// </summary>
     public Exception? LastSaveFailure => _lastSaveFailure;
 
     /// <summary>

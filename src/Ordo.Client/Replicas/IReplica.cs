@@ -27,7 +27,9 @@ public interface IReplicatedState<in TCommand, out TResult>
     TResult Apply(TCommand command);
 }
 
-/// <summary>This process's copy of a state that changes in the same order in every process.</summary>
+/// <summary>
+/// The local copy of a replicated state. Every process applies the same commands to its own copy, in the same order.
+/// </summary>
 /// <typeparam name="TState">
 /// The state, which implements <see cref="IReplicatedState{TCommand, TResult}"/>. Checkpoints save all of its instance
 /// fields, including private ones, except those marked with <see cref="NonSerializedAttribute"/>.
@@ -52,19 +54,21 @@ public interface IReplica<out TState> : IAsyncDisposable
     /// </summary>
     /// <typeparam name="TResult">The type of the query's result.</typeparam>
     /// <param name="query">
-    /// A short function, during which no command is applied. It must not change the state or return a mutable part of
-    /// it.
+    /// A function that reads the state. Keep it short, because no command can be applied while it runs. It must not
+    /// change the state or return a mutable object that belongs to the state.
     /// </param>
     /// <returns>The result of the query.</returns>
     /// <exception cref="OrdoUnavailableException">
-    /// The replica has not joined yet, or is reloading its state.
+    /// The replica has not finished its initial load, or is reloading its state.
     /// </exception>
     TResult Read<TResult>(Func<TState, TResult> query);
 
     /// <summary>Waits until this replica has applied every command that was acknowledged before the call.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>A task that completes when the replica has caught up.</returns>
-    /// <exception cref="OrdoRejectedException">The replica is stuck at a command, or access was denied.</exception>
+    /// <exception cref="OrdoRejectedException">
+    /// The replica has stopped at a command that it cannot apply, or access was denied.
+    /// </exception>
     /// <exception cref="OrdoUnavailableException">No member answered in time.</exception>
     Task SyncAsync(CancellationToken cancellationToken = default);
 
@@ -83,8 +87,8 @@ public interface IReplica<out TState> : IAsyncDisposable
     /// <returns>What <see cref="IReplicatedState{TCommand, TResult}.Apply"/> returned for the command.</returns>
     /// <exception cref="ArgumentException">The key is invalid, or the command's JSON would lose data.</exception>
     /// <exception cref="OrdoRejectedException">
-    /// The call was rejected and changed nothing. For example, the replica is stuck, or the key was used for another
-    /// command.
+    /// The call was rejected and changed nothing. For example, the replica cannot apply an earlier command, or the key
+    /// was used for a different command.
     /// </exception>
     /// <exception cref="OrdoResultExpiredException">
     /// The command was applied or skipped, but its result is not stored (see
@@ -92,7 +96,7 @@ public interface IReplica<out TState> : IAsyncDisposable
     /// </exception>
     /// <exception cref="OrdoUnavailableException">The call changed nothing, and it is safe to retry.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">
-    /// The command may have been applied, or may still be. It is safe to retry with the same key.
+    /// The command may have been applied, or may be applied later. It is safe to retry with the same key.
     /// </exception>
     Task<TResult> SubmitAsync<TCommand, TResult>(
         TCommand command,
@@ -113,11 +117,11 @@ public static class ReplicaExtensions
     /// <returns>The result of applying the command to the local replica.</returns>
     /// <exception cref="ArgumentException">The command's JSON would lose data.</exception>
     /// <exception cref="OrdoRejectedException">
-    /// The call was rejected and changed nothing. For example, the replica is stuck.
+    /// The call was rejected and changed nothing. For example, the replica cannot apply an earlier command.
     /// </exception>
     /// <exception cref="OrdoUnavailableException">The call changed nothing, and it is safe to retry.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">
-    /// The command may have been applied, or may still be. A retry could apply it twice.
+    /// The command may have been applied, or may be applied later. A retry could apply it twice.
     /// </exception>
     public static Task<TResult> SubmitAsync<TCommand, TResult>(
         this IReplica<IReplicatedState<TCommand, TResult>> replica,
@@ -142,7 +146,9 @@ public static class ReplicaExtensions
     /// <summary>
     /// Creates a replica of the state that a topic stores, and waits until it has caught up.
     /// </summary>
-    /// <remarks>With dependency injection, use <c>AddReplica</c>, which joins when the host starts.</remarks>
+    /// <remarks>
+    /// With dependency injection, use <c>AddReplica</c> instead. It starts the replica when the host starts.
+    /// </remarks>
     /// <typeparam name="TState">The type of the replicated state.</typeparam>
     /// <param name="topic">The topic of the state. It is created if it does not exist.</param>
     /// <param name="options">The options, or null for the defaults.</param>
@@ -161,7 +167,10 @@ public static class ReplicaExtensions
     )
         where TState : class, new() => JoinCoreAsync<TState>(topic, serializer: null, options, cancellationToken);
 
-    /// <summary>Joins the state that a topic replicates, and saves its checkpoints with your own serializer.</summary>
+    /// <summary>
+    /// Creates a replica that saves its checkpoints with your own serializer, and waits until the replica has caught
+    /// up.
+    /// </summary>
     /// <typeparam name="TState">The type of the replicated state.</typeparam>
     /// <param name="topic">The topic of the state. It is created if it does not exist.</param>
     /// <param name="serializer">Converts the state to and from the bytes of a checkpoint.</param>

@@ -20,14 +20,15 @@ internal sealed partial class Replica<TState>(
     where TState : class, new()
 {
     /// <summary>
-    /// The content type of a command without a key, followed by an ID that identifies its waiting caller.
+    /// The start of the content type of a command without an idempotency key. A command ID follows, which the
+    /// submitting replica uses to find the caller that awaits the result.
     /// </summary>
     private const string CommandContentTypePrefix = "application/json; id=";
 
     /// <summary>
-    /// The start of the content type of a command with an idempotency key. The key's hash follows. The content type
-    /// contains no ID of the submitting replica, because a retry from another process must produce an identical message
-    /// or the cluster rejects it.
+    /// The start of the content type of a command with an idempotency key. The key's hash follows. The cluster rejects
+    /// a retry whose message differs from the original. A retry can come from another process, so the content type must
+    /// not identify the submitting replica.
     /// </summary>
     private const string KeyedCommandContentTypePrefix = "application/json; key=";
 
@@ -36,7 +37,10 @@ internal sealed partial class Replica<TState>(
 
     private const int MaxCheckpointInterval = 1_000_000;
 
-    /// <summary>The delay between checks for whether a failed command was skipped or the cluster is back.</summary>
+    /// <summary>
+    /// How long the apply loop waits after a failure. It then checks whether the cluster is reachable again, or whether
+    /// an admin has skipped the failed command.
+    /// </summary>
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly CommandDispatcher<TState> _dispatcher = CommandDispatcher<TState>.Create();
@@ -235,7 +239,10 @@ internal sealed partial class Replica<TState>(
         }
     }
 
-    /// <summary>Publishes a command once for its key, and returns its stored result.</summary>
+    /// <summary>
+    /// Publishes a command with an idempotency key, and returns the result that was stored when the command was
+    /// applied.
+    /// </summary>
     private async Task<object?> SubmitWithKeyAsync(
         byte[] json,
         string idempotencyKey,
@@ -246,7 +253,7 @@ internal sealed partial class Replica<TState>(
         var keyHash = Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(idempotencyKey)), 0, 8);
         lock (_lock)
         {
-            _resultCache.Pin(keyHash); // Otherwise, concurrent commands could evict the result before it is looked up.
+            _resultCache.Pin(keyHash); // Keeps concurrent commands from evicting the result before it is looked up.
         }
 
         try
@@ -515,7 +522,10 @@ internal sealed partial class Replica<TState>(
         }
     }
 
-    /// <param name="verifyState">Whether a state that cannot be saved fails the command, so that a test notices.</param>
+    /// <param name="verifyState">
+    /// Whether to serialize the state after the command, and fail the command if that is not possible. Unit tests use
+    /// this to expose serialization bugs.
+    /// </param>
     /// <param name="verifiedState">The serialized state if it was verified, so that a checkpoint can reuse it.</param>
     private bool TryApply(TopicMessage message, bool verifyState, out byte[]? verifiedState)
     {
@@ -612,7 +622,10 @@ internal sealed partial class Replica<TState>(
         FailAppliedOffsetWaiters(CreateStallException(stall));
     }
 
-    /// <summary>Encodes a checkpoint. It needs no lock, because only the calling loop changes the state.</summary>
+    /// <summary>
+    /// Encodes a checkpoint. No lock is needed, because this method runs in the apply loop, and only that loop changes
+    /// the state.
+    /// </summary>
     private byte[] EncodeCheckpoint(byte[]? verifiedState) =>
         verifiedState is null
             ? _checkpointCodec.EncodeAndVerify(_state!, _resultCache.All)

@@ -3,7 +3,10 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Ordo.Client;
 
-/// <summary>A client, or one of its topics, that keeps track of the client's replicas.</summary>
+/// <summary>
+/// Gives access to a client's <see cref="ReplicaHealthTracker"/>. The client and its topic handles implement this
+/// interface.
+/// </summary>
 internal interface IReplicaHealthTrackerProvider
 {
     ReplicaHealthTracker ReplicaHealth { get; }

@@ -9,8 +9,8 @@ namespace Ordo.Client;
 public sealed record ReplicaOptions
 {
     /// <summary>
-    /// How commands become JSON. By default, public fields are included and an unknown member is an error. These
-    /// options do not affect the state, which is saved field by field or by your own serializer.
+    /// The options for serializing commands as JSON. By default, public fields are included and an unknown JSON
+    /// property is an error. These options do not affect how the state is saved.
     /// </summary>
     /// <remarks>
     /// All replicas must be able to read every command. Upgrade all of them before you submit a new kind of command.
@@ -24,7 +24,8 @@ public sealed record ReplicaOptions
 
     /// <summary>
     /// The approximate number of commands between checkpoints, from 1 to 1,000,000. The default is 10,000. A checkpoint
-    /// is also saved when the commands reach 8 MiB or half the size of the state, whichever is larger.
+    /// is saved earlier if the commands since the last one are large. That limit is 8 MiB in total or half the size of
+    /// the state, whichever is larger.
     /// </summary>
     public int CheckpointInterval { get; init; } = 10_000;
 
@@ -36,9 +37,10 @@ public sealed record ReplicaOptions
     public int MaxStoredResults { get; init; } = 10_000;
 
     /// <summary>
-    /// How long <c>AddReplica</c> delays the start of the host. After that, the host starts and the replica keeps
-    /// joining in the background. Until it has joined, its calls throw and its health check fails. The default is 10
-    /// seconds. <see cref="Timeout.InfiniteTimeSpan"/> waits until the replica has joined.
+    /// How long the host waits at startup for a replica from <c>AddReplica</c> to catch up. After this time, the host
+    /// starts anyway and the replica continues in the background. Until the replica has caught up, reading and
+    /// submitting commands throw, and its health check fails. The default is 10 seconds. Use
+    /// <see cref="Timeout.InfiniteTimeSpan"/> to wait without a limit.
     /// </summary>
     public TimeSpan StartTimeout { get; init; } = TimeSpan.FromSeconds(10);
 

@@ -21,9 +21,9 @@ internal sealed record StoredCommandResult(long Offset, string KeyHash, byte[]? 
 
 /// <summary>The results of the newest commands with an idempotency key. It is not thread-safe.</summary>
 /// <remarks>
-/// The cluster stores only the offset for a key. Every replica records the results, and checkpoints include them, so
-/// that a retry gets the original result from any process. A result is serialized at once, because it may refer to a
-/// part of the state that later commands change.
+/// For each idempotency key, the cluster stores the command's offset but not its result. Every replica therefore
+/// records the results and includes them in checkpoints. A retry then gets the original result in any process. A result
+/// is serialized immediately, because it may refer to a part of the state that later commands change.
 /// </remarks>
 internal sealed class StoredResultCache(Func<FieldSerializer> createSerializer, int maxCount)
 {
@@ -68,7 +68,8 @@ internal sealed class StoredResultCache(Func<FieldSerializer> createSerializer, 
     }
 
     /// <summary>
-    /// Records a result. A result that cannot be serialized must not fail a command that was applied.
+    /// Records a result. If serialization fails, this method keeps the result object instead of throwing, because the
+    /// command has already been applied.
     /// </summary>
     public void Add(long offset, string keyHash, object? result)
     {
@@ -118,7 +119,7 @@ internal sealed class StoredResultCache(Func<FieldSerializer> createSerializer, 
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            result = null; // For example, another version of the application stored it.
+            result = null; // For example, a different version of the application serialized the result.
             return false;
         }
     }

@@ -32,7 +32,9 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
     /// <summary>The offset that the first published message must get, or null for any.</summary>
     public long? ExpectedOffset { get; private set; }
 
-    /// <summary>Describes what may have happened, for the message of an unknown outcome.</summary>
+    /// <summary>
+    /// The phrase that describes the request's possible effect in an "outcome unknown" error message.
+    /// </summary>
     public string OutcomeUnknownPhrase =>
         Payload is null or Protocol.V1.Issue ? "IDs may have been issued" : "the messages may have been published";
 

@@ -99,8 +99,8 @@ internal static class ProtocolMapper
     /// member, an unknown outcome or an expired session.
     /// </summary>
     /// <remarks>
-    /// A status without an error code comes from the transport. It says nothing about the request, unless it reports
-    /// that the method does not exist.
+    /// A gRPC status without an Ordo error code comes from the transport, so it is not a rejection. The only exception
+    /// is <c>Unimplemented</c>, which means that the member does not support the method.
     /// </remarks>
     public static OrdoRejectedException? ToRejectedExceptionOrNull(StatusCode status, string reason, string detail)
     {

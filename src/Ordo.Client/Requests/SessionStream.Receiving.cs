@@ -11,7 +11,8 @@ internal sealed partial class SessionStream
     private int _openSessionRetryCount;
 
     /// <summary>
-    /// Runs the loop. If a bug in this library ends it, the pending requests fail and the next request restarts it.
+    /// Runs the receive loop. If the loop throws because of a bug in this library, all pending requests fail. The next
+    /// request then restarts the loop.
     /// </summary>
     private async Task RunReceiveLoopAndHandleFaultAsync()
     {
@@ -238,8 +239,8 @@ internal sealed partial class SessionStream
     /// requests that may have been executed, because a new session could not deduplicate their retries.
     /// </summary>
     /// <param name="wasDrained">
-    /// Whether the member itself ended the stream as unavailable. It then has replied to every request that it
-    /// accepted, so a request without a reply was not executed.
+    /// Whether the member ended the stream with an "unavailable" error. Before doing so, a member replies to every
+    /// request that it has accepted. An attempt without a reply was therefore not executed.
     /// </param>
     private void OnStreamClosed(bool wasDrained)
     {
@@ -432,7 +433,8 @@ internal sealed partial class SessionStream
         var remaining = _settings.Clock.GetElapsedTime(_settings.Clock.GetTimestamp(), request.Deadline);
         if (!_settings.RetryPolicy.AllowsRetry(request.RetryCount, remaining))
         {
-            // The next timer tick fails the request, because it handles deadlines before retries.
+            // Expire the request now. The next timer tick checks deadlines before it sends retries, so it fails the
+            // request.
             request.Deadline = _settings.Clock.GetTimestamp();
             request.RetryAt = long.MaxValue;
             return;

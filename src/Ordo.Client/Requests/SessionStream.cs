@@ -9,10 +9,10 @@ namespace Ordo.Client.Requests;
 /// within a client session, which the cluster uses to deduplicate retries.
 /// </summary>
 /// <remarks>
-/// Callers add their requests to the window. A send loop batches all requests that arrived during its previous write,
-/// and a receive loop handles the replies. If the stream breaks, the next stream repeats every pending request with the
-/// same number, and the cluster executes each number once. One lock protects all shared state. Callers are completed
-/// outside it.
+/// Callers add their requests to a <see cref="RequestWindow"/>. A send loop batches all requests that arrived during
+/// its previous write, and a receive loop handles the replies. If the stream breaks, the next stream resends every
+/// pending request with its original number. The cluster executes each numbered request only once. One lock protects
+/// all shared state. The callers' tasks are completed outside that lock.
 /// </remarks>
 internal sealed partial class SessionStream : IThreadPoolWorkItem
 {

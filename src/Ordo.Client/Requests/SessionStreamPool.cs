@@ -46,7 +46,10 @@ internal sealed class SessionStreamPool
 
     public int PendingRequestCount => _streams.Sum(stream => stream.PendingRequestCount);
 
-    /// <summary>Adds a request to a stream with free capacity, or fails it if there is none.</summary>
+    /// <summary>
+    /// Adds a request to a stream that has free capacity, and creates a stream if necessary. The request fails if the
+    /// client is closed or has reached its limit of pending requests.
+    /// </summary>
     public void SubmitRequest(PendingRequest request)
     {
         if (AssignToStream(request, out var failure) is not { } stream)
@@ -77,7 +80,10 @@ internal sealed class SessionStreamPool
         }
     }
 
-    /// <summary>Fails all requests, and waits until no stream can open a session anymore.</summary>
+    /// <summary>
+    /// Fails all pending requests, and waits for the receive loops to end. After that, no stream can open a new
+    /// session.
+    /// </summary>
     public Task CloseAsync() => Task.WhenAll(Close().Select(stream => stream.ReceiveLoopTask));
 
     private SessionStream? AssignToStream(PendingRequest request, out Exception? failure)

@@ -24,7 +24,8 @@ public interface ITopic
 
     /// <summary>Publishes one message.</summary>
     /// <param name="data">
-    /// At most 1,000,000 bytes, which are copied before the call that publishes them returns.
+    /// The content, of at most 1,000,000 bytes. It is copied, so you can reuse the buffer as soon as this method
+    /// returns.
     /// </param>
     /// <param name="contentType">
     /// A type such as <c>application/json</c>, of at most 200 printable ASCII characters. It can be empty.
@@ -64,7 +65,7 @@ public interface ITopic
     /// <returns>The offsets of the messages.</returns>
     /// <exception cref="ArgumentException">An argument is outside its limits.</exception>
     /// <exception cref="OrdoRejectedException">
-    /// Nothing was published, for example because of the expected offset or a quota.
+    /// Nothing was published, for example because the expected offset did not match or a quota is exhausted.
     /// </exception>
     /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">
@@ -83,8 +84,9 @@ public interface ITopic
 
     /// <summary>Reads the stored messages from a cursor, and then each new message as it is published.</summary>
     /// <remarks>
-    /// The read fails over to another member, and waits while none is available. To process each message exactly once,
-    /// store <see cref="TopicMessage.NextCursor"/> in the same transaction as its effects, and resume from there.
+    /// If a member fails, the read continues on another member. If no member is available, the read waits. To process
+    /// each message exactly once, store <see cref="TopicMessage.NextCursor"/> in the database transaction that
+    /// processes the message. After a restart, resume from that cursor.
     /// </remarks>
     /// <param name="from">
     /// The first message to read. Its offset can be at most that of the next message to be published. The default is
@@ -109,10 +111,13 @@ public interface ITopic
     /// Where to begin. The default is the consumer's stored offset, or else the first retained message.
     /// </param>
     /// <param name="maxCount">The maximum number of messages, at least 1. A page also ends at 256 KiB.</param>
-    /// <param name="wait">How long to wait if there is no message yet, up to 5 minutes. It extends the timeout.</param>
+    /// <param name="wait">
+    /// How long to wait if there is no message yet, up to 5 minutes. This time is added to the call's timeout.
+    /// </param>
     /// <param name="consumer">
-    /// A consumer, which is created if necessary, or null for none. If <paramref name="from"/> is given, it is first
-    /// stored as the consumer's offset, which acknowledges all earlier messages.
+    /// The name of a consumer, or null for none. A missing consumer is created. If you also pass
+    /// <paramref name="from"/>, the cluster stores that position as the consumer's offset before reading. This
+    /// acknowledges all earlier messages.
     /// </param>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <returns>The page. It is empty if no message arrived in time.</returns>
@@ -140,7 +145,9 @@ public interface ITopic
     /// <exception cref="OrdoOutcomeUnknownException">The limits may have been changed. A retry is safe.</exception>
     Task<TopicInfo> UpdateRetentionAsync(TopicRetentionUpdate update, CancellationToken cancellationToken = default);
 
-    /// <summary>Creates the topic. It succeeds if the topic exists with the same retention.</summary>
+    /// <summary>
+    /// Creates the topic. The call also succeeds if the topic already exists with the same retention.
+    /// </summary>
     /// <param name="retention">When old messages are trimmed, or null to keep all of them.</param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
     /// <returns>The topic.</returns>
@@ -162,8 +169,8 @@ public interface ITopic
 
     /// <summary>Permanently removes the messages before an offset, even if consumers have not read them.</summary>
     /// <remarks>
-    /// Like retention, it keeps the messages that replicas need: those after the oldest stored checkpoint, or all of
-    /// them if the topic requires a checkpoint and has none. The call needs the admin permission.
+    /// Messages after the oldest stored checkpoint are kept, because replicas need them. If the topic requires a
+    /// checkpoint and has none yet, all messages are kept. The call needs the admin permission.
     /// </remarks>
     /// <param name="before">The first message to keep, from offset 1 up to the next message to be published.</param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
@@ -250,7 +257,10 @@ public interface ITopic
 }
 
 /// <summary>A message to publish.</summary>
-/// <param name="Data">At most 1,000,000 bytes, which are copied before the call that publishes them returns.</param>
+/// <param name="Data">
+/// The content, of at most 1,000,000 bytes. <c>PublishAsync</c> copies it before returning, so you can then reuse the
+/// buffer.
+/// </param>
 /// <param name="ContentType">
 /// A type such as <c>application/json</c>, of at most 200 printable ASCII characters. It can be empty.
 /// </param>
@@ -340,7 +350,7 @@ public sealed record TopicInfo(
     IReadOnlyDictionary<string, long> ConsumerOffsets
 )
 {
-    /// <summary>In the result of <see cref="ITopic.CreateAsync"/>: whether the topic existed before the call.</summary>
+    /// <summary>Whether <see cref="ITopic.CreateAsync"/> found that the topic already existed.</summary>
     public bool AlreadyExisted { get; init; }
 }
 

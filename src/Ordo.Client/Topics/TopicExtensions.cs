@@ -143,7 +143,7 @@ public static class TopicExtensions
     }
 
     /// <summary>
-    /// Tries to store a consumer's offset. A failure does not end the read, because a later attempt replaces this one.
+    /// Tries to store a consumer's offset. A failure does not end the read, because the offset can be stored later.
     /// </summary>
     private static async Task<bool> TryCommitCursorAsync(ITopic topic, string consumer, TopicCursor cursor)
     {
@@ -160,7 +160,10 @@ public static class TopicExtensions
         }
     }
 
-    /// <summary>Waits for the next message or the commit interval. Returns whether a commit is due.</summary>
+    /// <summary>
+    /// Waits until the next message arrives or it is time to store the consumer's offset. Returns true if the offset
+    /// should be stored now.
+    /// </summary>
     private static async Task<bool> WaitForMessageOrCommitDueAsync(Task moveNext, long committedAt)
     {
         var remaining = CursorCommitInterval - TimeSpan.FromMilliseconds(Environment.TickCount64 - committedAt);

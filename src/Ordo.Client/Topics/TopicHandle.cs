@@ -326,8 +326,9 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
     }
 
     /// <summary>
-    /// Creates the protobuf message with a copy of the data, so that the caller can reuse its buffer. The request can
-    /// outlive a canceled call, and an embedded member stores the bytes that it is given.
+    /// Creates the protobuf message with a copy of the data, so that the caller can reuse its buffer. The data may
+    /// still be needed after the call ends. For example, a canceled request may be resent, and an embedded member keeps
+    /// a reference to the bytes.
     /// </summary>
     private static Protocol.V1.NewMessage ToProtoMessage(ReadOnlyMemory<byte> data, string contentType) =>
         new() { Data = ByteString.CopyFrom(data.Span), Type = contentType };

@@ -60,7 +60,8 @@ internal sealed class TopicSubscription(OrdoClient client, string topic, TopicCu
     }
 
     /// <summary>
-    /// Opens a stream. A temporary outage returns false, because it must not end a read that has begun.
+    /// Opens a subscription stream. During a temporary outage, this method returns false instead of throwing, so that
+    /// the read keeps retrying.
     /// </summary>
     private async Task<bool> TryConnectAndSubscribeAsync(CancellationToken cancellationToken)
     {

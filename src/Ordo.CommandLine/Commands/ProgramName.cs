@@ -2,8 +2,8 @@ namespace Ordo.CommandLine;
 
 /// <summary>The name with which the user invoked this program, for printing commands that the user can copy.</summary>
 /// <remarks>
-/// The <c>./ordo</c> script passes its own name as <c>argv[0]</c>, because its path is stable and the path of a build
-/// is not.
+/// The <c>./ordo</c> script passes its own name as <c>argv[0]</c>. Printed commands then refer to the script, because
+/// the path of the built executable can change.
 /// </remarks>
 public static class ProgramName
 {

@@ -21,7 +21,8 @@ public sealed class ShutdownSignals : IDisposable
 
     /// <param name="onFirstSignal">Runs on the first signal, before the token is canceled.</param>
     /// <param name="ignoreTerminalSignals">
-    /// Whether to ignore SIGINT and SIGHUP, because the parent also receives them and then stops this process.
+    /// Whether to ignore SIGINT and SIGHUP. Use this in a child process, whose parent receives the same signals and
+    /// then stops the child.
     /// </param>
     public ShutdownSignals(Action? onFirstSignal = null, bool ignoreTerminalSignals = false)
     {

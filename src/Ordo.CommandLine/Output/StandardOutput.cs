@@ -8,7 +8,8 @@ public sealed class OutputClosedException() : IOException("Standard output was c
 
 /// <summary>Provides writers for standard output that throw if a write fails.</summary>
 /// <remarks>
-/// The .NET console ignores a broken pipe, so a command would keep requesting IDs that are never read.
+/// The default .NET console writer ignores a broken pipe. With that writer, a command would keep requesting IDs that
+/// nobody reads.
 /// </remarks>
 public static class StandardOutput
 {
@@ -40,8 +41,8 @@ public static class StandardOutput
 
 /// <summary>Writes to the file descriptor of standard output at its current offset.</summary>
 /// <remarks>
-/// A <see cref="FileStream"/> tracks its own offset, so two commands that share a file would overwrite each other's
-/// output.
+/// This class does not use <see cref="FileStream"/>, which tracks its own offset. With separate offsets, two commands
+/// that are redirected to the same file would overwrite each other's output.
 /// </remarks>
 internal sealed partial class StandardOutputStream : Stream
 {

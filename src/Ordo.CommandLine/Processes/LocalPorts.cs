@@ -47,7 +47,7 @@ public static class LocalPorts
     }
 
     /// <summary>Returns the error to report if a port cannot be listened on, or null if it can.</summary>
-    /// <param name="displayName">The address as the message names it.</param>
+    /// <param name="displayName">The text that identifies the address in the error message.</param>
     public static ListenException? CheckCanListen(IPEndPoint address, string displayName) =>
         GetBindError(address) switch
         {

@@ -20,7 +20,10 @@ public static class ParentWatcher
     /// <summary>Creates the hidden option that a command needs in order to run as a child.</summary>
     public static Option<bool> CreateExitOnStdinCloseOption() => new(ExitOnStdinCloseOptionName) { Hidden = true };
 
-    /// <summary>Returns a token that is canceled when standard input closes, or never if this is disabled.</summary>
+    /// <summary>
+    /// Returns a token that is canceled when standard input closes. If <paramref name="isEnabled"/> is false, the token
+    /// is never canceled.
+    /// </summary>
     public static CancellationToken CreateStdinClosedToken(bool isEnabled)
     {
         if (!isEnabled)

@@ -26,8 +26,8 @@ public interface ILogBackend
     LogBackendHealth Health { get; }
 
     /// <summary>
-    /// Whether other members need this member to commit entries. If so, this member should transfer leadership before
-    /// it stops.
+    /// Whether the cluster's commits currently depend on this member, as they do on a Raft leader with followers. If
+    /// so, this member should transfer leadership before it stops.
     /// </summary>
     bool IsNeededByPeers { get; }
 
@@ -83,20 +83,23 @@ public interface ILogBackend
     void OnSnapshotSaved(LogIndex index, bool isRepair);
 
     /// <summary>Continues the log after a snapshot that came from another member and is now durable.</summary>
-    /// <returns>False if the member has already applied more, so that the snapshot must not become its state.</returns>
+    /// <returns>
+    /// False if the member has already applied the entry at that index. The member must then keep its current state.
+    /// </returns>
     bool TryInstallSnapshot(LogIndex index, Term term, ClusterConfiguration configuration);
 
     /// <summary>Returns why this member cannot change the cluster configuration now, or null if it can.</summary>
     Failure? CheckCanChangeMembership();
 
-    /// <summary>Proposes a cluster configuration. Returns false if the backend accepts none at the moment.</summary>
+    /// <summary>Proposes a cluster configuration. Returns false if the backend cannot accept a change now.</summary>
     bool TryProposeConfiguration(ClusterConfiguration configuration);
 
     /// <summary>Whether another member is known to have almost all entries.</summary>
     bool IsMemberCaughtUp(MemberId member);
 
     /// <summary>
-    /// Hands leadership to a member, or to the best candidate. It has no effect unless this member leads.
+    /// Transfers leadership to the given member, or by default to the most up-to-date voter. Does nothing unless this
+    /// member is the leader.
     /// </summary>
     void TransferLeadership(MemberId to = default);
 }
@@ -108,13 +111,13 @@ public interface ILogBackend
 public interface ILogBackendFactory
 {
     /// <summary>
-    /// The value of the <c>backend</c> setting. A data directory stays with the backend that created it.
+    /// The value of the <c>backend</c> setting. A data directory can be used only with the backend that created it.
     /// </summary>
     string Name { get; }
 
     /// <summary>
-    /// Whether the member's own disk holds the log. If not, the member saves a snapshot before it stops, and it learns
-    /// about entries after its snapshot only once the backend is available.
+    /// Whether the member's own disk holds the log. If the log is stored elsewhere, the member saves a snapshot before
+    /// it stops. After a restart, the member must reach the backend to get the entries after that snapshot.
     /// </summary>
     bool StoresLogLocally { get; }
 
@@ -125,8 +128,8 @@ public interface ILogBackendFactory
     string DescribeBarrierTimeout(TimeSpan timeout);
 
     /// <summary>
-    /// Returns the cluster configuration if it follows from the settings alone. Returns null if the members agree on it
-    /// in a bootstrap and store its changes in the log.
+    /// Returns the cluster configuration if this backend derives it from the settings alone. Returns null if the
+    /// members create the configuration in a bootstrap and store later changes in the log.
     /// </summary>
     /// <param name="members">The configured members.</param>
     /// <param name="self">This member.</param>
@@ -138,7 +141,7 @@ public interface ILogBackendFactory
 
 /// <summary>The settings, recovered data and request queues that are passed to a new log backend.</summary>
 /// <param name="Options">The options of the member.</param>
-/// <param name="Recovered">What the member found in its data directory.</param>
+/// <param name="Recovered">The state that the member has read from its data directory.</param>
 /// <param name="Configuration">The cluster configuration as of the recovered snapshot.</param>
 /// <param name="Proposals">The member's commands that wait to be committed.</param>
 /// <param name="Reads">The member's reads that wait for a read barrier.</param>
@@ -159,7 +162,8 @@ public sealed record LogBackendSetup(
 /// <param name="Leader">The leader, or <see cref="MemberId.None"/>.</param>
 /// <param name="Term">The current term.</param>
 /// <param name="LeaderChangeCount">
-/// The number of leader changes that this member has seen, including its own elections.
+/// The number of leader changes that this member has seen, including elections that it won. Reconnecting to the same
+/// leader also counts.
 /// </param>
 /// <param name="LastIndex">The last entry that the member has received.</param>
 /// <param name="FlushedIndex">The last of those entries that is durable.</param>

@@ -320,7 +320,8 @@ internal sealed class RaftLogBackend : ILogBackend
         Raft.OnPeerConnected(peer);
         if (peer == _lastKnownLeader.Leader)
         {
-            // Commands may have been lost with the old connection. Treating the leader as new forwards them again.
+            // Commands may have been lost with the old connection. Forget the leader, so that the pending commands are
+            // forwarded again as after a leader change.
             _lastKnownLeader = default;
         }
     }
@@ -333,7 +334,7 @@ internal sealed class RaftLogBackend : ILogBackend
 
     /// <summary>
     /// On the leader, updates the cluster time, which is the shared clock for expiring keys and sessions. The leader
-    /// must first have applied all entries of earlier terms, because they contain the latest time in use.
+    /// must first apply all entries of earlier terms, so that it never chooses a time before the time in those entries.
     /// </summary>
     private void UpdateClusterTime(OrdoState state)
     {

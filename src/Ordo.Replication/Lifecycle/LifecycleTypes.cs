@@ -3,7 +3,7 @@ namespace Ordo.Replication;
 /// <summary>The nondeterministic values that the life cycle needs. The simulator derives them from its seed.</summary>
 public sealed record MemberEnvironment(Func<Guid> NewGuid, Func<ulong> NextRandom, Func<DateTimeOffset> GetUtcNow);
 
-/// <summary>The settings that <see cref="MemberLifecycle"/> decides by.</summary>
+/// <summary>The settings of a <see cref="MemberLifecycle"/>.</summary>
 public sealed record LifecycleOptions
 {
     /// <summary>The configured members, including this one. Only their IDs and addresses are used.</summary>
@@ -17,10 +17,14 @@ public sealed record LifecycleOptions
     /// <summary>Whether a member with an empty data directory may participate in a bootstrap.</summary>
     public bool AllowsBootstrap { get; init; }
 
-    /// <summary>The name of a cluster that a quorum of its members may bootstrap, or an empty string.</summary>
+    /// <summary>
+    /// The cluster name, or an empty string. With a name, the bootstrap needs only a quorum of the members.
+    /// </summary>
     public string ClusterName { get; init; } = "";
 
-    /// <summary>How long an empty data directory listens for an existing cluster, or null if it does not.</summary>
+    /// <summary>
+    /// How long a member with an empty data directory listens for an existing cluster, or null to skip this wait.
+    /// </summary>
     public TimeSpan? DiscoveryPeriod { get; init; }
 
     public bool SupportsPeerTls { get; init; }
@@ -74,7 +78,7 @@ public enum MemberPhase
     Running,
 
     /// <summary>
-    /// The cluster no longer accepts the data directory. The host stops the member, but the process stays.
+    /// The cluster no longer accepts the data directory. The host stops the member, but the process keeps running.
     /// </summary>
     Suspending,
 
@@ -105,7 +109,8 @@ public enum ShutdownProgress
 /// <param name="Rejection">Why the member accepts no requests, or null if it does.</param>
 /// <param name="IsNewDirectory">Whether the directory belonged to no cluster when it was opened or reset.</param>
 /// <param name="HasFinishedStartup">
-/// Whether the member has accepted requests, or has found after opening its storage that it cannot participate.
+/// Whether startup has ended. Either the member began to accept requests, or it opened its storage and then found that
+/// it cannot participate in the cluster.
 /// </param>
 public sealed record LifecycleStatus(
     MemberPhase Phase,
@@ -130,8 +135,9 @@ public abstract record LifecycleEffect
     public sealed record ReconnectToPeers(bool ClosesInboundConnections) : LifecycleEffect;
 
     /// <summary>
-    /// Call <see cref="MemberDirectory.OpenStorage"/> and report the result. From now on, inputs for the member must be
-    /// queued. This effect is always answered with <see cref="MemberLifecycle.OnStorageClosed"/> in the end.
+    /// Call <see cref="MemberDirectory.OpenStorage"/> and report the result. From now on, the host must queue inputs
+    /// for the member. The host must eventually call <see cref="MemberLifecycle.OnStorageClosed"/>, even if opening
+    /// fails.
     /// </summary>
     public sealed record OpenStorage : LifecycleEffect;
 
@@ -147,7 +153,7 @@ public abstract record LifecycleEffect
     /// <summary>Log an event for the operator.</summary>
     public sealed record Notify(LifecycleEvent Event, string Message) : LifecycleEffect;
 
-    /// <summary>Report the failure because of which the process stops. It is reported at most once.</summary>
+    /// <summary>Report the failure that stops the process. This effect occurs at most once.</summary>
     public sealed record ReportFailure(Exception Failure) : LifecycleEffect;
 }
 

@@ -52,7 +52,8 @@ public sealed class MemberDirectory : IDisposable
         string settingPrefix = "--"
     )
     {
-        // Loading checks the format version. Another version must be rejected before anything is written.
+        // Loading the file checks its format version. A directory with an unsupported version must be rejected before
+        // anything is written to it.
         _ = AtomicFile.TryLoad(disk, IdentityFileName);
 
         var storageLock = StorageLock.Acquire(disk);
@@ -100,8 +101,8 @@ public sealed class MemberDirectory : IDisposable
 
         if (!Identity.HasEverStarted && WriteAheadLog.Exists(Disk))
         {
-            // The log is left over from an interrupted reset of this directory. Move the old files into a quarantine
-            // folder, so that the member starts with an empty log.
+            // The member has never run with this log. For example, its first start may have crashed just after creating
+            // the log. Move the files into a quarantine folder, so that the member starts with an empty log.
             QuarantineFiles(Disk, NewQuarantineFolderName(_environment));
         }
 
@@ -160,7 +161,8 @@ public sealed class MemberDirectory : IDisposable
     }
 
     /// <summary>
-    /// Completes an interrupted <see cref="QuarantineAndReset"/>, or forgets one that had not moved anything.
+    /// Completes an interrupted <see cref="QuarantineAndReset"/>. If the reset had not moved any file yet, cancels the
+    /// reset instead.
     /// </summary>
     private static void FinishInterruptedReset(IDisk disk, MemberEnvironment environment)
     {
@@ -181,7 +183,8 @@ public sealed class MemberDirectory : IDisposable
 
     /// <summary>Returns the identity, or null for a new directory.</summary>
     /// <exception cref="MemberInvariantException">
-    /// The directory is incomplete. Treating it as new would let a bootstrap issue its numbers again.
+    /// The directory is incomplete. If it were treated as new, a new cluster could start and issue the same numbers
+    /// again.
     /// </exception>
     public static DirectoryIdentity? LoadAndValidateIdentity(IDisk disk, string path)
     {

@@ -18,11 +18,13 @@ namespace Ordo.Replication;
 public sealed class MemberLifecycle
 {
     /// <summary>
-    /// How long accepted requests may take in a shutdown. It allows for several elections and flushes.
+    /// How long a shutdown waits for accepted requests to complete. The time allows for several elections and flushes.
     /// </summary>
     public static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1.5);
 
-    /// <summary>How long the final snapshot may take, which contains the whole state.</summary>
+    /// <summary>
+    /// How long a shutdown waits for the final snapshot. The limit is high, because the whole state is written.
+    /// </summary>
     public static readonly TimeSpan FinalSnapshotTimeout = TimeSpan.FromSeconds(20);
 
     /// <summary>How long a stopping process waits for its disk. A hung disk must not prevent the exit.</summary>
@@ -106,7 +108,9 @@ public sealed class MemberLifecycle
     /// <summary>Whether handshakes can no longer cause disk writes or new connections.</summary>
     private bool IsClosedToPeers => _phase >= MemberPhase.Stopping;
 
-    /// <summary>Starts dialing the peers and, if the directory belongs to a cluster, recovering the member.</summary>
+    /// <summary>
+    /// Starts to dial the peers. If the directory belongs to a cluster, also starts the member's recovery.
+    /// </summary>
     public void Start(Instant now)
     {
         if (_phase != MemberPhase.Created)
@@ -244,8 +248,9 @@ public sealed class MemberLifecycle
 
     /// <summary>Reports that <see cref="LifecycleEffect.OpenStorage"/> has found a corrupt file.</summary>
     /// <remarks>
-    /// If the other members are a quorum, this one asks them to continue without its data (Alagappan et al.,
-    /// "Protocol-Aware Recovery for Consensus-Based Storage", FAST 2018). Otherwise an operator must decide.
+    /// If the other voters form a quorum, this member asks them to continue without its data (Alagappan et al.,
+    /// "Protocol-Aware Recovery for Consensus-Based Storage", FAST 2018). If they do not, the process stops, and an
+    /// operator must recover the cluster.
     /// </remarks>
     public void OnStorageCorrupt(CorruptFileException corruption, Instant now)
     {
@@ -467,8 +472,9 @@ public sealed class MemberLifecycle
     }
 
     /// <summary>
-    /// Starts the member once the handshakes with all peers have succeeded. Waiting for them keeps a rolled-back
-    /// directory from serving requests, provided that a peer that can detect the rollback is reachable.
+    /// Starts the member once the handshakes with all peers have succeeded. A handshake can reveal that the data
+    /// directory is an outdated copy. The wait keeps the member from serving requests from such a copy, unless the
+    /// peers that could reveal it are unreachable.
     /// </summary>
     private void StartMemberIfAllPeersAgree()
     {

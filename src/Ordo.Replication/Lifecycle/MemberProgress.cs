@@ -5,8 +5,8 @@ namespace Ordo.Replication;
 
 /// <summary>Exposes the progress and health of a running member to code outside its event loop.</summary>
 /// <remarks>
-/// The event loop is the only writer while the member runs. It takes no lock here, because handshakes write to the disk
-/// while they hold the life cycle's lock. Each value can be read from any thread.
+/// The event loop is the only writer while the member runs. Each value can be read from any thread. This class does not
+/// use the life cycle's lock. Handshakes hold that lock during disk writes, which would block the event loop.
 /// </remarks>
 public sealed class MemberProgress
 {
@@ -20,7 +20,7 @@ public sealed class MemberProgress
     private volatile bool _isLogEmpty;
     private LogIndex _lastUserChangeIndex;
 
-    /// <summary>What the member remembers of its peers, or null until it has read its log.</summary>
+    /// <summary>The stored progress of the member's peers, or null until the member has read its log.</summary>
     public MemberMetadata? Metadata => _metadata;
 
     /// <summary>The last log record that the member has flushed, or 0 until it has read its log.</summary>
@@ -65,7 +65,8 @@ public sealed class MemberProgress
 
     /// <summary>Records the state after <see cref="Member.EndStep"/>.</summary>
     /// <remarks>
-    /// Call it before callers are answered, so that a front end never sees users older than a response.
+    /// Call this method before the step's responses are sent. When a client learns that a user has changed, the front
+    /// ends must already see that change in <see cref="Users"/>.
     /// </remarks>
     public void OnStepEnded(Member member)
     {

@@ -3,11 +3,11 @@ using Ordo.StateMachine;
 
 namespace Ordo.Replication;
 
-/// <summary>Decides whether a member is ready. Every health check asks through this type.</summary>
+/// <summary>Decides whether a member is ready. All health checks use this type.</summary>
 /// <remarks>
-/// A member is ready if it is running, a read barrier passes in time, its log backend accepts commands, and a
-/// configured first admin exists. The probe is submitted as a linearizable read. The barrier therefore detects a lost
-/// quorum even on an idle member, and the other conditions are evaluated at the moment at which the barrier passes.
+/// The probe is submitted as a linearizable read, so it detects a lost quorum even on an idle member. The member is
+/// ready if a quorum confirms the read in time and three further conditions hold at that moment. The member must be
+/// running. Its log backend must accept commands. If the settings define a first admin, a user must exist.
 /// </remarks>
 /// <param name="lifecycle">The life cycle of the member.</param>
 /// <param name="getTime">Reads the member's monotonic clock.</param>

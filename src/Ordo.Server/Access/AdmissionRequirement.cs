@@ -6,9 +6,9 @@ namespace Ordo.Server.Access;
 
 /// <summary>Requires that <see cref="Caller.AdmitAsync"/> admits the caller of an endpoint.</summary>
 /// <remarks>
-/// Operations make the same check themselves. Making it before the body is read keeps a client without permission from
-/// filling the member's buffers. The permission applies to the route parameter <c>{name}</c>, or to all names if the
-/// route has no such parameter.
+/// Each operation also checks the permission, but only after the request body has been read. This earlier check keeps a
+/// client without permission from filling the member's buffers. The permission is needed on the sequence or topic in
+/// the route parameter <c>{name}</c>. A route without that parameter needs the permission on all names.
 /// </remarks>
 /// <param name="isLocalRead">Returns whether a request can be answered without a quorum.</param>
 internal sealed class AdmissionRequirement(Permission permission, Func<HttpContext, bool> isLocalRead)

@@ -8,7 +8,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Server.Access;
 
-/// <summary>Provides the users of one member to the <see cref="Caller"/>s of all its front ends.</summary>
+/// <summary>Provides a member's user list, against which each <see cref="Caller"/> is authenticated.</summary>
 /// <param name="firstAdminToken">The token of the first admin of a new cluster, or empty.</param>
 /// <param name="deadline">How long a request may wait until the users are known.</param>
 internal sealed class Authenticator(
@@ -24,7 +24,9 @@ internal sealed class Authenticator(
     /// <summary>Whether a quorum has confirmed this member's state since the process started.</summary>
     private volatile bool _hasCaughtUp;
 
-    /// <summary>The users that this member has applied. Empty means that every client may do everything.</summary>
+    /// <summary>
+    /// The users in this member's copy of the replicated state. If the list is empty, access control is disabled.
+    /// </summary>
     /// <remarks>
     /// Until the first admin is created, the list holds a placeholder user with the configured admin token. This lets
     /// an operator see the status of a cluster that has no quorum yet. The placeholder does not exist in the replicated
@@ -55,10 +57,13 @@ internal sealed class Authenticator(
         return null;
     }
 
-    /// <summary>Catches up if a quorum answers within an election timeout, and otherwise gives up silently.</summary>
+    /// <summary>Calls <see cref="CatchUpAsync"/> with a limit of one election timeout, and ignores a failure.</summary>
     public Task TryCatchUpAsync() => CatchUpAsync(host.ElectionTimeoutMax);
 
-    /// <summary>Waits until a member that has just started knows the users. Returns the error if it cannot.</summary>
+    /// <summary>
+    /// Waits until the member has loaded its user list after startup. Returns null on success, or an error if the list
+    /// is not available in time.
+    /// </summary>
     /// <param name="isLocalRead">
     /// Whether this member can answer the request from its local state, without a quorum.
     /// </param>
@@ -76,7 +81,8 @@ internal sealed class Authenticator(
 
         if (isLocalRead)
         {
-            // An operator needs the status most when there is no quorum. In that case, the users from disk are used.
+            // Continue even if no quorum answers, because operators need the cluster status most during an outage. The
+            // request is then checked against the user list that the member loaded from its disk.
             await TryCatchUpAsync();
             return null;
         }

@@ -59,7 +59,10 @@ internal static class BrowserPolicyMiddleware
             : null;
     }
 
-    /// <summary>Reading a topic as a consumer is the only GET request with a side effect.</summary>
+    /// <summary>
+    /// Returns whether a request reads a topic as a named consumer. Such a read can store the consumer's offset. No
+    /// other GET request has a side effect.
+    /// </summary>
     private static bool ChangesConsumerOffset(HttpRequest request) =>
         request.Query.ContainsKey(MessageEndpoints.ConsumerParameter);
 
@@ -74,7 +77,8 @@ internal static class BrowserPolicyMiddleware
             return [BrowserPolicy.Wildcard];
         }
 
-        // In the setting "listen", * stands for all interfaces and not for all names.
+        // Keep only DNS names. The setting "listen" can be *, meaning all network interfaces. In the list of allowed
+        // hosts, that value would allow every host name.
         var ownNames = options
             .Members.Select(member => member.Address)
             .Append(options.ListenAddress)

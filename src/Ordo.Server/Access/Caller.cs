@@ -7,12 +7,15 @@ using Ordo.StateMachine;
 
 namespace Ordo.Server.Access;
 
-/// <summary>The client behind one request or stream, identified by its token or else by its certificate.</summary>
+/// <summary>
+/// The client that sent a request or opened a stream. It is identified by its token, or by its certificate if it sent
+/// no token.
+/// </summary>
 /// <remarks>
-/// Every check uses the users that the member has applied at that moment, so a revocation also affects requests that
-/// are in progress. Those users can be outdated. Commands therefore carry a <see cref="Principal"/>, which is
-/// authorized when they are applied. Other operations use <see cref="OperationCall.ReadAsync"/> or
-/// <see cref="CatchUpAndCheckPermissionAsync"/>.
+/// Every check uses the member's current user list, so a revocation also affects requests that are in progress. That
+/// list can lag behind the cluster, so a second check is needed. A command carries a <see cref="Principal"/>, which the
+/// state machine authorizes when it applies the command. Other operations get their second check from
+/// <see cref="OperationCall.ReadAsync"/> or <see cref="CatchUpAndCheckPermissionAsync"/>.
 /// </remarks>
 internal sealed class Caller
 {
@@ -59,7 +62,9 @@ internal sealed class Caller
     /// <summary>The user that the credentials identify now, or null.</summary>
     public AccessUser? User => _authenticator is null ? null : FindUser(_authenticator.Users);
 
-    /// <summary>The principal for the commands of this client.</summary>
+    /// <summary>
+    /// The identity that is attached to this client's commands, so that the state machine can authorize them.
+    /// </summary>
     public Principal Principal =>
         User switch
         {
@@ -68,14 +73,17 @@ internal sealed class Caller
         };
 
     /// <summary>
-    /// Whether a local read may use stale state. In a cluster with users it may not, because a stale member cannot know
-    /// whether the client has been revoked.
+    /// Whether this caller may read state that no quorum has confirmed. This is false for network clients once the
+    /// cluster has users, because a lagging member may have missed the client's revocation.
     /// </summary>
     public bool MayReadStaleState => _authenticator is null || _authenticator.Users.Count == 0;
 
     private bool HasCredentials => _tokenDigest is not null || _clientCertificate is not null;
 
-    /// <summary>Returns the error for a missing permission on a name. An empty name stands for all names.</summary>
+    /// <summary>
+    /// Returns the error for a user who lacks a permission on a sequence or topic. An empty <paramref name="name"/>
+    /// means all sequences and topics.
+    /// </summary>
     public static OperationError CreateForbiddenError(string subject, Permission permission, string name)
     {
         var permissionName = permission.ToString().ToLowerInvariant();
@@ -130,7 +138,7 @@ internal sealed class Caller
     }
 
     /// <summary>
-    /// Checks a permission against the users that this member has applied. Returns null if it is met.
+    /// Checks a permission against this member's user list. Returns null if the caller has the permission.
     /// </summary>
     public OperationError? CheckPermission(Permission permission, string name)
     {
@@ -150,8 +158,8 @@ internal sealed class Caller
     }
 
     /// <summary>
-    /// Works like <see cref="CheckPermission"/>, but lets this member catch up before a denial, because the permission
-    /// may have been granted through another member a moment ago.
+    /// Works like <see cref="CheckPermission"/>, but after a denial it catches up with the cluster and checks again.
+    /// The permission may have been granted through another member a moment ago.
     /// </summary>
     public async ValueTask<OperationError?> CheckPermissionCatchingUpIfDeniedAsync(Permission permission, string name)
     {
@@ -165,8 +173,8 @@ internal sealed class Caller
         return CheckPermission(permission, name);
     }
 
-    /// <summary>Checks a permission against the current users, which a quorum confirms first.</summary>
-    /// <returns>Null if the permission is met.</returns>
+    /// <summary>Waits until this member has caught up with the cluster, and then checks a permission.</summary>
+    /// <returns>Null if the caller has the permission.</returns>
     public async Task<OperationError?> CatchUpAndCheckPermissionAsync(
         Permission permission,
         string name,
@@ -211,7 +219,10 @@ internal sealed class Caller
         };
     }
 
-    /// <summary>Finds the user that the certificate names, unless it belonged to a revoked user of that name.</summary>
+    /// <summary>
+    /// Finds the user that the certificate names. If an earlier user with that name was revoked, the certificate's
+    /// validity must begin after the revocation.
+    /// </summary>
     private AccessUser? FindUserByCertificate(IReadOnlyList<AccessUser> users)
     {
         var user = FindUserByCommonName(users);
@@ -224,7 +235,10 @@ internal sealed class Caller
         return validFromMs > user.CertificatesValidAfterMs ? user : null;
     }
 
-    /// <summary>Finds the user whose name is the only common name in the subject of the certificate.</summary>
+    /// <summary>
+    /// Finds the user whose name equals the certificate's common name (CN). Returns null unless the subject has exactly
+    /// one CN.
+    /// </summary>
     private AccessUser? FindUserByCommonName(IReadOnlyList<AccessUser> users)
     {
         var names = _clientCertificate

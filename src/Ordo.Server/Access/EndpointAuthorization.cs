@@ -24,8 +24,8 @@ internal static class EndpointAuthorization
         });
         services.AddTransient<CallerAuthenticationHandler>();
 
-        // The fallback policy denies every endpoint that declares nothing. It also sees the requests that match no
-        // route, which pass so that they can be answered with status 404 or 405.
+        // The fallback policy denies access to every endpoint that declares no permission. The policy also runs for
+        // requests that match no route. It allows those requests, so that they receive status 404 or 405.
         var fallback = new AuthorizationPolicyBuilder()
             .RequireAssertion(context => ((HttpContext)context.Resource!).GetEndpoint() is not RouteEndpoint)
             .Build();
@@ -49,7 +49,8 @@ internal static class EndpointAuthorization
         );
 
     /// <summary>
-    /// Admits every user to an endpoint that shows only this member's own view, even without a quorum.
+    /// Allows any authenticated user to call an endpoint, even while there is no quorum. Use this method only for
+    /// endpoints that report on this member itself, such as its metrics.
     /// </summary>
     public static TBuilder RequireAnyUser<TBuilder>(this TBuilder endpoint)
         where TBuilder : IEndpointConventionBuilder =>

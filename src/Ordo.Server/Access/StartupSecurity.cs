@@ -13,11 +13,11 @@ internal static partial class StartupSecurity
     private static readonly TimeSpan FirstAdminRetryDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// Logs a warning if the member listens on a network without mutual TLS, or bootstraps a cluster there without an
-    /// admin.
+    /// Logs a warning if the member is unprotected on a non-loopback address. A member is unprotected if it has no
+    /// mutual TLS, or if it bootstraps a cluster without an admin token.
     /// </summary>
     /// <exception cref="ServerStartException">
-    /// A standalone member would bootstrap such a cluster, and <c>--insecure</c> is not set.
+    /// An unprotected standalone member would bootstrap a cluster, and <c>--insecure</c> is not set.
     /// </exception>
     public static void RejectOrWarnIfInsecurelyExposed(
         MemberHost host,

@@ -49,7 +49,8 @@ internal static class StatusPage
 
     private static async Task SendAssetAsync(HttpContext context, StaticAsset asset, string contentType)
     {
-        // Routing ignores a trailing slash, but the relative addresses in the page would not resolve below it.
+        // Redirect a path with a trailing slash to the path without it. Routing accepts both, but the slash would break
+        // the relative URLs in the page.
         if (context.Request.Path.Value is ['/', .. var name, '/'])
         {
             context.Response.Redirect($"../{name}{context.Request.QueryString}");

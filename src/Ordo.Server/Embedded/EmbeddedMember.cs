@@ -67,8 +67,8 @@ internal sealed partial class EmbeddedMember(
             await Task.WhenAny(host.BootstrapDecidedTask, host.StopReasonTask).WaitAsync(cancellationToken);
         }
 
-        // Do not wait for a leader or for other members to bootstrap. Applications that are started one after another
-        // would deadlock.
+        // Wait for startup only if this member already belongs to a cluster, and never wait for a leader. If the
+        // application's instances are started one at a time, the first instance would wait forever for the others.
         if (host.BootstrapState == BootstrapState.Bootstrapped)
         {
             await Task.WhenAny(host.StartupFinishedTask, host.StopReasonTask).WaitAsync(cancellationToken);
@@ -94,7 +94,7 @@ internal sealed partial class EmbeddedMember(
 
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
-        // The client opens no new session from here on. Without this cleanup, each restart would leave its sessions in
+        // Stop the client from opening new sessions, and close its existing ones. A session that is not closed stays in
         // the cluster for a day.
         Transport.BeginShutdown("The member in this process is stopping or has stopped.");
         if (_client is { } client)
@@ -174,8 +174,8 @@ internal sealed partial class EmbeddedMember(
 internal sealed record MemberOptionsConfigurator(Action<OrdoMemberOptions> Apply);
 
 /// <summary>
-/// The exception that starting the host throws if the embedded member stops during startup, for example because it
-/// cannot recover its log.
+/// The exception that is thrown when an embedded member stops while the application is starting. For example, the
+/// member may be unable to recover its log.
 /// </summary>
 /// <param name="message">One line that states why the member stopped.</param>
 public sealed class MemberStoppedException(string message) : Exception(message);

@@ -58,6 +58,9 @@ internal static class EmbeddedOptionsLoader
     private static ClusterFileMember CreateSingleMember(int id) =>
         new(id, "127.0.0.1", ApiPort: 0, PeerPort: 0, ClusterFile.GetDefaultDataDirectory(id));
 
-    /// <summary>Matches <c>Key</c> for the default client and <c>name:Key</c> for a named client.</summary>
+    /// <summary>
+    /// Returns whether a configuration key belongs to the client library. Such a key has the form <c>Key</c> for the
+    /// default client, or <c>name:Key</c> for a named client.
+    /// </summary>
     private static bool IsClientKey(string key) => key.Split(':').Take(2).Any(ClientKeys.Contains);
 }

@@ -7,7 +7,7 @@ namespace Ordo.Server.Embedded;
 
 /// <summary>The replies and the final status of one call of an <see cref="InProcessCallInvoker"/>.</summary>
 /// <remarks>
-/// It buffers one reply, so an operation waits for a slow client as it does under HTTP/2 flow control.
+/// The call buffers only one reply. A slow client therefore makes the operation wait, as HTTP/2 flow control would.
 /// </remarks>
 #pragma warning disable CA1001 // The token source has no timer or wait handle, and it can be canceled at any time.
 internal sealed class InProcessCall<TReply> : IAsyncStreamReader<TReply>
@@ -71,7 +71,10 @@ internal sealed class InProcessCall<TReply> : IAsyncStreamReader<TReply>
         return Current;
     }
 
-    /// <summary>Waits until the call has ended, and returns the exception for a write that came too late.</summary>
+    /// <summary>
+    /// Waits until the call has ended, and returns its status as an exception. A write to the closed request stream
+    /// throws that exception.
+    /// </summary>
     public async Task<RpcException> WaitForEndAsync()
     {
         var (status, trailers) = await _end.Task.ConfigureAwait(false);
@@ -118,7 +121,7 @@ internal sealed class InProcessCall<TReply> : IAsyncStreamReader<TReply>
 
     private Timer? StartDeadlineTimer(DateTime? deadline)
     {
-        // A deadline that is too far away for a timer counts as none.
+        // Start no timer if there is no deadline, or if the deadline is more than about 24 days away.
         if (deadline - DateTime.UtcNow is not { TotalMilliseconds: < int.MaxValue } remaining)
         {
             return null;

@@ -12,10 +12,10 @@ namespace Ordo.Server.Embedded;
 /// Lets generated gRPC clients call the operations of a member in the same process, without a socket.
 /// </summary>
 /// <remarks>
-/// Calls run as the system principal and end with the same statuses and trailers as over the network. One invoker
-/// counts as one connection. A single request is copied before the call returns. The requests of a duplex stream are
-/// the hot path and are not copied. The client may reuse such a request once its write has completed, but the member
-/// keeps its byte strings, so they must not wrap a buffer that changes.
+/// Calls have every permission, and end with the same statuses and trailers as network calls. One invoker represents
+/// one connection. The request of a unary or server-streaming call is copied. For speed, the requests of a duplex
+/// stream are not copied. The client may reuse such a request object once its write has completed. However, the member
+/// keeps references to the request's byte strings, so their underlying buffers must never change.
 /// </remarks>
 /// <param name="requestTimeout">The longest time that a call waits for one command or read.</param>
 /// <param name="stopping">Cancel it before the member stops, so that streams end as they do over the network.</param>

@@ -1,11 +1,13 @@
 namespace Ordo.Server.Embedded;
 
-/// <summary>Lends the requests of an in-process stream to its operation, one at a time and without copying.</summary>
+/// <summary>
+/// Passes the requests of an in-process stream from the client to the operation, one at a time and without copying.
+/// </summary>
 /// <remarks>
-/// A write completes only when the reader asks for the next request or has finished, so the writer can then reuse its
-/// request. Continuations run inline. A waiting reader therefore processes the request on the writer's thread, and the
-/// write has usually completed when it returns. .NET does not inline on a thread with a synchronization context, so the
-/// reader never captures the context of an application. There is one writer and one reader.
+/// There is one writer and one reader. A write completes only when the reader asks for the next request or has
+/// finished. The writer can then reuse its request object. Continuations run inline, so a waiting reader processes the
+/// request on the writer's thread. The exception is a thread with a synchronization context, where .NET does not run
+/// continuations inline. The reader therefore never captures an application's synchronization context.
 /// </remarks>
 internal sealed class RequestHandoff<T>
     where T : class

@@ -45,7 +45,8 @@ internal sealed class OperationMethodProvider : IServiceMethodProvider<Operation
         }
         catch (InvalidProtocolBufferException)
         {
-            // The gRPC library would report UNKNOWN, which does not tell the client that nothing happened.
+            // Report an invalid request. By default, the gRPC library reports UNKNOWN, and the client could not tell
+            // that the request was never executed.
             throw OperationError.Invalid($"The message is not a valid {type.FullName}.").ToRpcException();
         }
     }

@@ -53,7 +53,7 @@ internal static class CheckpointEndpoints
     }
 
     /// <summary>
-    /// Uploads the body part by part. The parts have no effect until the last request completes them.
+    /// Submits the request body as a series of parts. The checkpoint takes effect only when a final command seals it.
     /// </summary>
     private static async Task<NoContentResult> SaveAsync(
         string name,
@@ -61,7 +61,8 @@ internal static class CheckpointEndpoints
         RestCall call
     )
     {
-        // A cursor points after the last covered message, and a plain offset points at it.
+        // Find the last message that the checkpoint includes. A plain offset (topic ID 0) names that message itself,
+        // but a cursor points to the message after it.
         var position = Cursor.ParseCursorOrOffset(nameof(offset), offset);
         var lastOffset = position.TopicId == 0 ? position.Next : position.Next - 1;
         var upload = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));

@@ -9,7 +9,7 @@ namespace Ordo.Server.Http;
 /// <summary>Sends a subscription as server-sent events (HTML standard, section 9.2).</summary>
 /// <remarks>
 /// The ID of each event is a cursor, so a browser that reconnects continues after the last message that it received.
-/// The framework's result for server-sent events cannot send comments, or an event that consists of an ID only.
+/// ASP.NET Core's built-in support is not used, because it cannot send comments or events that have only an ID.
 /// </remarks>
 /// <param name="start">The position that the client asked for.</param>
 /// <param name="onStarted">Receives the error of the first frame, or null, before the headers are sent.</param>
@@ -34,7 +34,7 @@ internal sealed class MessageEventStream(
     /// </summary>
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(15);
 
-    /// <summary>Whether a request asks for an event stream, on the route that has one.</summary>
+    /// <summary>Returns whether the client requested an event stream and the route supports one.</summary>
     public static bool IsRequested(HttpContext context) =>
         RestRoute.Find(context)?.Operations.Contains(MessageOperations.Subscribe) == true
         && context.Request.Headers.Accept.ToString().Contains(ContentType, StringComparison.OrdinalIgnoreCase);

@@ -13,7 +13,9 @@ using Ordo.Server.Operations;
 
 namespace Ordo.Server.Http;
 
-/// <summary>The routes that read and maintain the register of a sequence with a format.</summary>
+/// <summary>
+/// The routes that read and maintain registers. A register records the document numbers that a sequence has issued.
+/// </summary>
 internal static class RegisterEndpoints
 {
     private const string CsvContentType = "text/csv";
@@ -186,7 +188,10 @@ internal sealed record NumberResponse(
             line.HasVoidReason ? line.VoidReason : null
         );
 
-    /// <summary>Formats the number as a record of RFC 4180 that a spreadsheet does not evaluate as formulas.</summary>
+    /// <summary>
+    /// Formats this entry as a CSV line (RFC 4180). Fields are escaped so that spreadsheets do not evaluate them as
+    /// formulas.
+    /// </summary>
     public string ToCsvLine()
     {
         string?[] fields = [Number, Period, Id.ToString(CultureInfo.InvariantCulture), Date, Time, Key, Voided, Reason];

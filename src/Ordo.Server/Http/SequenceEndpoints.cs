@@ -108,7 +108,10 @@ internal static class SequenceEndpoints
         }
     }
 
-    /// <summary>Combines a value that a request can have both as a parameter and in its body.</summary>
+    /// <summary>
+    /// Returns the value of an option that can be sent as a parameter or in the body. Throws if the request has two
+    /// different values for it.
+    /// </summary>
     private static T Merge<T>(string name, T parameter, T inBody) =>
         parameter is null || inBody is null || EqualityComparer<T>.Default.Equals(parameter, inBody)
             ? parameter ?? inBody
@@ -212,7 +215,8 @@ internal static class SequenceEndpoints
 
     /// <summary>Decodes the key from the raw path. The route value does not distinguish %2F from %252F.</summary>
     /// <returns>
-    /// An empty key, which is invalid, if the raw path differs from the routed one, as with dot segments.
+    /// The idempotency key. If the server has normalized the key's part of the path, for example by removing "..", the
+    /// result is an empty string, which validation rejects.
     /// </returns>
     private static string GetExactKey(HttpRequest request, string? routedKey)
     {

@@ -79,7 +79,10 @@ internal sealed class ConnectionHandoffEndPoint(EndPoint port) : EndPoint
         }
     }
 
-    /// <summary>Wraps a connection for the receiving endpoint. The accepting endpoint still owns the socket.</summary>
+    /// <summary>
+    /// Wraps a connection that is handed off. Disposing the wrapper does not close the socket, which still belongs to
+    /// the original endpoint.
+    /// </summary>
     private sealed class HandoffConnection(ConnectionContext accepted) : DelegatingConnection(accepted)
     {
         private readonly TaskCompletionSource _disposedSource = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -89,7 +89,8 @@ internal static class BackupOperations
             yield break;
         }
 
-        // A snapshot is written by one blocking call, so it gets its own thread and hands its chunks over.
+        // BackupFile.Write blocks until the whole backup is written. Run it on a dedicated thread, and receive its
+        // chunks through a channel.
         var chunks = Channel.CreateBounded<BackupChunk>(capacity: 1);
         var clusterId = call.Member.ClusterId;
         _ = Task.Factory.StartNew(

@@ -7,7 +7,10 @@ using static Ordo.Server.Operations.RequestFields;
 
 namespace Ordo.Server.Operations;
 
-/// <summary>Saves and loads checkpoints. A checkpoint is a state that replaces all messages up to an offset.</summary>
+/// <summary>
+/// Saves and loads checkpoints. A checkpoint is an application's state after it has applied a topic's messages up to an
+/// offset.
+/// </summary>
 internal static class CheckpointOperations
 {
     public static readonly CommandOperation<SaveCheckpointRequest, SaveCheckpointReply> SaveCheckpoint = new(

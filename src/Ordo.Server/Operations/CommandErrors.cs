@@ -81,8 +81,8 @@ internal static class CommandErrors
         return remaining < count ? $"{message} It has {FormatIdCount((long)remaining.Value)} left." : message;
     }
 
-    // The switch has no default arm, so a status without an error is a compile error (CS8509). CS8524 only concerns
-    // integers that are not members of the enum.
+    // The switch has no default arm, so the compiler reports any status that is not handled (CS8509). The suppressed
+    // warning, CS8524, concerns only integer values that the enum does not define.
 #pragma warning disable CS8524
     /// <param name="command">The rejected command, or null for a read.</param>
     private static OperationError Create(in CommandResult result, Command? command, string name, string number) =>

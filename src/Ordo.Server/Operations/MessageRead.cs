@@ -4,9 +4,12 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Operations;
 
 /// <summary>
-/// The first step of reading a page or subscribing: finding the start, and storing a consumer's offset.
+/// Begins a topic read or a subscription. It determines the starting offset, and stores that offset if the request
+/// names a consumer.
 /// </summary>
-/// <param name="Cursor">The requested start. Offset 0 means the consumer's offset, or else the oldest message.</param>
+/// <param name="Cursor">
+/// The requested start. Offset 0 selects the consumer's stored offset, or the oldest message if no offset is stored.
+/// </param>
 internal sealed record MessageRead(string Topic, TopicCursor Cursor, string? Consumer, int Limit, ReadLevel Level)
 {
     public static MessageRead From(ReadMessagesRequest request) =>
@@ -104,7 +107,7 @@ internal sealed record MessageRead(string Topic, TopicCursor Cursor, string? Con
         return new Start(cursor, page, isNewConsumer);
     }
 
-    /// <summary>Where a read starts, and what is there.</summary>
+    /// <summary>The position at which a read starts, and the first page of messages at that position.</summary>
     /// <param name="Page">The first page, or null if the cursor is at the end of the topic.</param>
     internal sealed record Start(TopicCursor Cursor, TopicPage? Page, bool IsNewConsumer);
 }

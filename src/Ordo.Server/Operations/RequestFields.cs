@@ -12,7 +12,10 @@ internal static class RequestFields
 
     public static long? NullIfZero(long number) => number == 0 ? null : number;
 
-    /// <summary>Converts a number without overflow, so that validation rejects one that is too large.</summary>
+    /// <summary>
+    /// Converts a number, and caps it at <see cref="int.MaxValue"/>. An oversized value thus stays large instead of
+    /// becoming negative.
+    /// </summary>
     public static int ToInt32(uint number) => (int)Math.Min(number, int.MaxValue);
 
     public static int ToCount(uint count) => count == 0 ? 1 : ToInt32(count);

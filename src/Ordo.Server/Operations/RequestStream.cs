@@ -181,14 +181,20 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
         }
     }
 
-    /// <summary>Each item belongs to its own trace, and never to the trace of the long-lived stream.</summary>
+    /// <summary>
+    /// Returns the trace context that the client sent with an item. The stream's own trace is never used, because one
+    /// stream carries many unrelated requests.
+    /// </summary>
     private static ActivityContext GetTrace(NextItem item) =>
         item.TraceParent.Length > 0
         && ActivityContext.TryParse(item.TraceParent, traceState: null, isRemote: true, out var trace)
             ? trace
             : default;
 
-    /// <summary>Adds a reply, usually on the event loop. It wakes the sender once for each frame.</summary>
+    /// <summary>
+    /// Adds a reply to the current frame, and wakes the send loop if it is the frame's first reply. This method usually
+    /// runs on the event loop.
+    /// </summary>
     private void EnqueueReply(NextItemReply reply)
     {
         bool shouldSignal;

@@ -57,7 +57,7 @@ internal static class SequenceOperations
     {
         ToCommand = request => new SetKeyRetentionCommand(request.Name, request.KeyRetentionMs),
         Session = request => request.Session,
-        // A reply reports that the sequence existed only if the request was to create it.
+        // Clear AlreadyExisted, because that flag is meaningful only in the reply to a Create request.
         ToReply = (request, result) =>
             ToSequence(request.Name, result.GetPayload<SequenceSettings>() with { AlreadyExisted = false }),
         CompleteReply = (_, reply, state) => RegisterOperations.AddDetails(reply, state),

@@ -98,7 +98,10 @@ internal static class TopicOperations
             },
     };
 
-    /// <summary>The reply to a successful command whose topic is removed before the reply is completed.</summary>
+    /// <summary>
+    /// Creates a fallback reply that describes an empty topic. It is sent if a command succeeded, but the topic was
+    /// removed before its details could be read.
+    /// </summary>
     private static Topic ToRemovedTopic(string name, bool existed = false) =>
         new()
         {

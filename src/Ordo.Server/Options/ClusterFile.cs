@@ -112,9 +112,11 @@ internal sealed class ClusterFile(IEnumerable<ClusterFileMember> members)
     public static string GetDataDirectory(string path, ClusterFileMember member) =>
         Path.GetFullPath(member.Data, Path.GetDirectoryName(Path.GetFullPath(path))!);
 
-    /// <summary>Returns the peer port of an embedded member whose entry has none.</summary>
+    /// <summary>Returns the peer port that an embedded member uses if the member list does not specify one.</summary>
     public static int GetDefaultPeerPort(int id) => DefaultBasePort + (PortRangeSizePerMember * id) + PeerPortOffset;
 
-    /// <summary>Returns the data directory of an embedded member whose entry has none.</summary>
+    /// <summary>
+    /// Returns the data directory that an embedded member uses if the member list does not specify one.
+    /// </summary>
     public static string GetDefaultDataDirectory(int id) => Path.Combine("ordo-data", $"member-{id}");
 }

@@ -4,8 +4,9 @@ namespace Ordo.Server.Options;
 
 /// <summary>Binds a configuration to <see cref="OrdoMemberOptions"/>.</summary>
 /// <remarks>
-/// The framework's binder converts each value. It is not asked to bind the whole object, because it cannot read a
-/// duration in milliseconds, and because its check for unknown keys does not work with renamed properties.
+/// The .NET configuration binder is used only to convert individual values. It cannot bind the whole object, because it
+/// does not read durations as milliseconds. Its check for unknown keys also fails when a key differs from its
+/// property's name.
 /// </remarks>
 internal sealed class MemberOptionsBinder(SettingScope scope, SettingErrorFormatter errors)
 {

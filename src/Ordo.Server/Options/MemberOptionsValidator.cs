@@ -73,7 +73,10 @@ internal sealed class MemberOptionsValidator(SettingScope scope, SettingErrorFor
     private static string? FindDuplicate(IEnumerable<string> values) =>
         values.CountBy(value => value, StringComparer.Ordinal).FirstOrDefault(count => count.Value > 1).Key;
 
-    /// <summary>An embedded member needs no API port, and no peer port if it is alone. Port 0 means none.</summary>
+    /// <summary>
+    /// Returns whether a required port is 0, which means not set. A standalone member needs both ports. An embedded
+    /// member needs only the peer port, and only if it has peers.
+    /// </summary>
     private bool LacksRequiredPort(ClusterFileMember member, string fieldKey, bool hasPeers) =>
         fieldKey switch
         {

@@ -73,8 +73,8 @@ public sealed record OrdoMemberOptions : MemberSettings
     /// bootstrap. The default is empty, which requires all members.
     /// </summary>
     /// <remarks>
-    /// With a name, the cluster does not detect a member that lost its data directory before all others had connected
-    /// to it. Never reuse the name of an earlier cluster with the same members.
+    /// A name weakens one safety check. If a member loses its data directory before all other members have connected to
+    /// it, the cluster does not detect the loss. Never reuse the name of an earlier cluster with the same members.
     /// </remarks>
     [Setting("cluster:name")]
     public string ClusterName { get; set; } = "";
@@ -112,7 +112,7 @@ public sealed record OrdoMemberOptions : MemberSettings
     public TimeSpan RequestDeadline { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>The maximum size of a request body in bytes (<c>requests:maxBodyBytes</c>).</summary>
-    /// <remarks>1 KiB to 1 MiB. The default is 64 KiB.</remarks>
+    /// <remarks>1 KiB to 1 MiB. The default is 64 KiB. Topic messages and checkpoints have their own limits.</remarks>
     [Setting("requests:maxBodyBytes"), Range(1 << 10, 1 << 20, ErrorMessage = "{1} to {2} bytes")]
     public int MaxBodyBytes { get; set; } = 64 * 1024;
 
@@ -145,7 +145,9 @@ public sealed record OrdoMemberOptions : MemberSettings
 
     internal TlsFilePaths TlsFiles { get; set; } = new("", "", "");
 
-    /// <summary>The certificates from <see cref="TlsFiles"/>. Null without TLS, and until the member starts.</summary>
+    /// <summary>
+    /// The certificates from <see cref="TlsFiles"/>. Null if TLS is not configured or the member has not started yet.
+    /// </summary>
     internal ReloadingCertificateProvider? Certificate { get; set; }
 
     /// <summary>The token of the user <c>admin</c> that a new cluster starts with. Empty for no such user.</summary>
@@ -193,7 +195,9 @@ public sealed record OrdoMemberOptions : MemberSettings
 /// <summary>The PEM files that a member uses for TLS. An empty path means that there is no such file.</summary>
 /// <param name="CertificatePath">The member's certificate, followed by any intermediate certificates.</param>
 /// <param name="PrivateKeyPath">The certificate's private key, without a password.</param>
-/// <param name="CaPath">The CA certificates for members and clients. With them, members use TLS to each other.</param>
+/// <param name="CaPath">
+/// The CA certificates that verify members and clients. Setting this path enables TLS between members.
+/// </param>
 internal sealed record TlsFilePaths(
     [property: Setting(SettingKeys.TlsCertificate)] string CertificatePath,
     [property: Setting(SettingKeys.TlsKey)] string PrivateKeyPath,

@@ -11,7 +11,9 @@ internal sealed class SettingErrorFormatter(string keyPrefix, Func<string, strin
             ? $"{keyPrefix}{key} is not set; allowed: {allowed}."
             : $"{keyPrefix}{key} is '{value}'{FormatSource(key)}; allowed: {allowed}.";
 
-    /// <summary>Describes an unknown key. Its value is left out, because the key may be a misspelled secret.</summary>
+    /// <summary>
+    /// Describes an unknown key. The value is omitted, because it may be a secret whose key was misspelled.
+    /// </summary>
     public string Unknown(string key, IEnumerable<string> knownKeys) =>
         $"{keyPrefix}{key}{FormatSource(key)} is not a setting; allowed: {string.Join(", ", knownKeys)}.";
 

@@ -16,7 +16,10 @@ internal static class Settings
         .. Setting<OrdoMemberOptions>.DeclaredBy(options => options.EtcdOptions),
     ];
 
-    /// <summary>Returns the settings of a scope: the top-level keys as declared, and then the others sorted.</summary>
+    /// <summary>
+    /// Returns the settings of a scope. Top-level keys come first, in declaration order. Nested keys follow, sorted by
+    /// name.
+    /// </summary>
     public static IEnumerable<Setting<OrdoMemberOptions>> In(SettingScope scope) =>
         All.Where(setting => setting.Scope.HasFlag(scope))
             .OrderBy(

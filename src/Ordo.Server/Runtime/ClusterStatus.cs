@@ -126,8 +126,9 @@ internal sealed record LogBackendStatus(string Name, IReadOnlyList<string> Endpo
 
 /// <summary>One member of the cluster.</summary>
 /// <param name="Role">
-/// Usually leader, follower, candidate or learner. A future voter is "joining", a member whose data directory is being
-/// replaced is "awaited", and a member without a recent status is "unreachable".
+/// Usually leader, follower, candidate or learner. The role is "joining" for a member that will vote once it has caught
+/// up. It is "awaited" while the member's data directory is being replaced. It is "unreachable" if the member has sent
+/// no status recently.
 /// </param>
 /// <param name="SoftwareVersion">The version from the member's last handshake, or empty if unknown.</param>
 internal sealed record ClusterMemberInfo(

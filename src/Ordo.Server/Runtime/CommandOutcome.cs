@@ -5,14 +5,14 @@ namespace Ordo.Server.Runtime;
 
 /// <summary>The result of a command, or why it has none.</summary>
 /// <param name="Position">
-/// The command's place in the order of all applied commands, as reported to <see cref="ICommandCallback.OnCompleted"/>,
-/// or 0 for a failure.
+/// The state machine's position for this command, or 0 for a failure. The position counts the applied commands and
+/// configuration changes.
 /// </param>
 internal readonly record struct CommandOutcome(CommandResult Result, Failure? Failure, ulong Position = 0);
 
 /// <summary>The value of a read, or why it has none.</summary>
 /// <param name="Position">
-/// How far the state had advanced in the order of applied commands when it was read, or 0 for a failure.
+/// The number of commands and configuration changes that had been applied at the time of the read, or 0 for a failure.
 /// </param>
 internal readonly record struct ReadOutcome<T>(T? Value, Failure? Failure, ulong Position = 0);
 
@@ -49,7 +49,7 @@ internal sealed class ReadCompletionSource<T>(Func<IStateView, T> read)
 }
 
 /// <summary>
-/// Asks the event loop for a copy of the member's state. The result is null if the member has stopped.
+/// Asks the event loop for the member's current status, such as its role. The result is null if the member has stopped.
 /// </summary>
 internal sealed record MemberInfoRequest(TaskCompletionSource<LocalMemberInfo?> ResponseSource) : MemberInput
 {

@@ -9,7 +9,7 @@ namespace Ordo.Server.Runtime;
 /// <summary>Opens and prepares data directories on this machine, for the server and the CLI.</summary>
 internal static class DataDirectories
 {
-    /// <summary>The IDs, random numbers and clock of a real machine.</summary>
+    /// <summary>The production sources of GUIDs, random numbers and the current time.</summary>
     public static MemberEnvironment SystemEnvironment { get; } =
         new(Guid.NewGuid, () => (ulong)Random.Shared.NextInt64(), TimeProvider.System.GetUtcNow);
 
@@ -30,7 +30,9 @@ internal static class DataDirectories
 
     /// <summary>Writes the directories of a whole new cluster, as <c>ordo up</c> does.</summary>
     /// <param name="paths">The directory of each member.</param>
-    /// <param name="voters">How many members vote, counted from the lowest ID. Null for all.</param>
+    /// <param name="voters">
+    /// The number of voters, or null to make all members voters. The members with the lowest IDs are chosen.
+    /// </param>
     public static void BootstrapCluster(IReadOnlyDictionary<int, string> paths, int? voters = null)
     {
         var members = paths.Keys.Order().Select(id => new MemberId(id)).ToList();
@@ -55,7 +57,7 @@ internal static class DataDirectories
     }
 
     /// <summary>
-    /// Reads everything that the directory of a stopped member holds, to restore a lost cluster from it.
+    /// Rebuilds the state from a stopped member's snapshot and log, so that a lost cluster can be restored.
     /// </summary>
     /// <remarks>
     /// Entries that are not known to be committed are included, because a quorum may have acknowledged them.

@@ -61,7 +61,7 @@ internal sealed class MemberEventLoop(
     }
 
     /// <summary>
-    /// Answers every request that has left the inbox and has no answer yet. Call it once, after the loop.
+    /// Answers all pending requests that were already taken from the inbox. Call it once, after the loop has ended.
     /// </summary>
     /// <param name="rejection">The failure for requests that the member has not seen.</param>
     public void FailPendingRequests(in Failure rejection)
@@ -78,7 +78,7 @@ internal sealed class MemberEventLoop(
         }
     }
 
-    /// <summary>Runs one step, and returns when the member needs the next one.</summary>
+    /// <summary>Runs one step. Returns the time at which the next step is due.</summary>
     private Instant Step(StepTime time)
     {
         _isInStep = true;

@@ -80,7 +80,9 @@ internal sealed class MemberHost : IAsyncDisposable
 
     public PeerHost Peers => _supervisor.Peers;
 
-    /// <summary>The users that this member has applied. Access control is disabled while there are no users.</summary>
+    /// <summary>
+    /// The users in this member's copy of the replicated state. If the list is empty, access control is disabled.
+    /// </summary>
     public IReadOnlyList<AccessUser> Users => _lifecycle.Progress.Users;
 
     /// <summary>Whether the cluster may have users that this member has not applied yet.</summary>
@@ -98,21 +100,24 @@ internal sealed class MemberHost : IAsyncDisposable
     /// <summary>Why a peer is being rejected, or null if none is.</summary>
     public string? PeerRejectionReason => Peers.RejectionReason;
 
-    /// <summary>Why the log backend never transfers leadership, or null if it does.</summary>
+    /// <summary>
+    /// The reason why the log backend does not support leadership transfers, or null if it supports them.
+    /// </summary>
     public string? LeaderTransferRejection => _options.LogBackend.Factory.LeaderTransferRejection;
 
     /// <summary>The longest election timeout. A readiness check waits this long for its read barrier.</summary>
     public TimeSpan ElectionTimeoutMax => _options.ElectionTimeoutMax;
 
     /// <summary>
-    /// Completes when the member does not wait to bootstrap a cluster: it belongs to one, has found an existing one, or
-    /// may not bootstrap. It never completes if the member stops before that.
+    /// Completes when the member is no longer waiting to bootstrap a cluster. That is the case once it belongs to a
+    /// cluster, has discovered an existing cluster, or is not allowed to bootstrap. The task never completes if the
+    /// member stops first.
     /// </summary>
     public Task BootstrapDecidedTask => _supervisor.Milestones.BootstrapDecided;
 
     /// <summary>
-    /// Completes when the member accepts requests, or has found after opening its storage that it cannot take part. It
-    /// never completes if the member fails before that.
+    /// Completes when the member accepts requests. It also completes if the member opens its storage and finds that it
+    /// cannot participate in the cluster. It never completes if the member fails first.
     /// </summary>
     public Task StartupFinishedTask => _supervisor.Milestones.StartupFinished;
 
@@ -122,7 +127,10 @@ internal sealed class MemberHost : IAsyncDisposable
     public Task UsersRecoveredTask =>
         BootstrapState == BootstrapState.Bootstrapped ? _supervisor.Milestones.UsersRecovered : Task.CompletedTask;
 
-    /// <summary>Completes when this member has applied a user, or at once if no first admin is configured.</summary>
+    /// <summary>
+    /// Completes when this member's state contains a user. If no admin token is configured, the task is already
+    /// complete.
+    /// </summary>
     public Task FirstAdminCreatedTask =>
         _options.HasFirstAdmin ? _supervisor.Milestones.FirstUserApplied : Task.CompletedTask;
 
@@ -175,8 +183,8 @@ internal sealed class MemberHost : IAsyncDisposable
 
     /// <summary>Submits a command without allocating a task.</summary>
     /// <remarks>
-    /// If the command is valid, <paramref name="caller"/> is invoked exactly once, either in this call or later by the
-    /// event loop, which it must not block.
+    /// If the command is valid, <paramref name="caller"/> is invoked exactly once, either during this call or later on
+    /// the event loop. The callback must not block.
     /// </remarks>
     /// <returns>Why the command or the session is invalid, or null if it was submitted.</returns>
     public string? TrySubmit(
@@ -221,8 +229,12 @@ internal sealed class MemberHost : IAsyncDisposable
         return task.Task;
     }
 
-    /// <summary>Reads the state, and reads it again whenever the named topic changes, until there is a value.</summary>
-    /// <remarks>The timeout applies to the first read. Only the token ends the wait after that.</remarks>
+    /// <summary>
+    /// Runs a read function, and runs it again after each change to the named topic, until it returns a non-null value.
+    /// </summary>
+    /// <remarks>
+    /// The timeout applies only to the first read. Use the cancellation token to limit the wait after that.
+    /// </remarks>
     public async Task<ReadOutcome<T>> WaitForValueAsync<T>(
         string name,
         Func<IStateView, T?> read,
@@ -292,7 +304,8 @@ internal sealed class MemberHost : IAsyncDisposable
     ) => _membershipRequests.AddMemberAsync(principal, address, isLearner, timeout);
 
     /// <summary>
-    /// Changes the members, if this member leads. Returns null once the change is applied, or the failure.
+    /// Changes the cluster's membership. This member must be the leader. Returns null once the change is applied, or
+    /// the reason why it failed.
     /// </summary>
     public Task<Failure?> ChangeMembershipAsync(Principal principal, MembershipChange change, TimeSpan timeout) =>
         _membershipRequests.ChangeMembershipAsync(principal, change, timeout);

@@ -44,7 +44,9 @@ internal sealed record MemberHostOptions : MemberSettings
 
     public ILogBackendProvider LogBackend { get; init; } = new RaftBackendProvider();
 
-    /// <summary>Whether a first admin is configured, so that the cluster must never serve without users.</summary>
+    /// <summary>
+    /// Whether an admin token is configured. If so, the cluster must not serve clients until the admin user exists.
+    /// </summary>
     public bool HasFirstAdmin { get; init; }
 
     /// <summary>The prefix that messages put before the name of a setting, such as <c>--</c> for the CLI.</summary>

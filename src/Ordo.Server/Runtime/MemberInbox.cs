@@ -8,7 +8,7 @@ namespace Ordo.Server.Runtime;
 internal sealed class MemberInbox(int maxPendingRequests)
 {
     /// <summary>
-    /// The capacity for peer messages and I/O results, beyond the member's limits for commands and reads.
+    /// The additional capacity for peer messages and I/O results. It is added to the capacity for commands and reads.
     /// </summary>
     private const int CapacityForInternalInputs = 32_768;
 

@@ -19,7 +19,10 @@ internal sealed class MemberMetrics : IDisposable
 
     private const double MicrosecondsPerSecond = 1_000_000;
 
-    /// <summary>Buckets in seconds. They range from a fast flush to a stall that causes a leader change.</summary>
+    /// <summary>
+    /// The histogram bucket boundaries in seconds. They cover both fast log flushes and stalls that are long enough to
+    /// cause an election.
+    /// </summary>
     private static readonly InstrumentAdvice<double> DurationBuckets = new()
     {
         HistogramBucketBoundaries =

@@ -46,7 +46,8 @@ public record MemberSettings
 
     /// <summary>The upper limit for the messages and checkpoints of all topics (<c>topics:maxBytes</c>).</summary>
     /// <remarks>
-    /// 1 MiB to 1 GiB. Default 256 MiB. The quota is lower if a member has too little memory or a lower setting.
+    /// 1 MiB to 1 GiB. Default 256 MiB. The cluster uses a lower limit if any member has a lower value for this
+    /// setting, or too little memory.
     /// </remarks>
     [Setting("topics:maxBytes"), Range(1L << 20, 1L << 30, ErrorMessage = "{1} to {2} bytes")]
     public long MaxTopicBytes { get; set; } = 256L * 1024 * 1024;

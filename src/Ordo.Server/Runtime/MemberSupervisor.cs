@@ -10,8 +10,9 @@ namespace Ordo.Server.Runtime;
 /// passes events to that state machine one at a time, and carries out the effects that it requests.
 /// </summary>
 /// <remarks>
-/// The life cycle writes to the disk while the lock is held. The event loop therefore takes the lock only when the
-/// member starts and stops, and requests never take it. A shutdown or a failure is reported even if such a write hangs.
+/// <see cref="MemberLifecycle"/> writes to the disk while this class holds its lock, so acquiring the lock can be slow.
+/// The event loop acquires it only when the member starts or stops, and client requests never do. A shutdown or a
+/// failure is reported even if such a write hangs.
 /// </remarks>
 internal sealed class MemberSupervisor : IAsyncDisposable
 {
@@ -47,7 +48,7 @@ internal sealed class MemberSupervisor : IAsyncDisposable
 
     public PeerHost Peers { get; }
 
-    /// <summary>The inbox of the current run, or null if the storage is not open.</summary>
+    /// <summary>The inbox of the current <see cref="MemberRun"/>, or null if the storage is not open.</summary>
     public MemberInbox? Inbox => _run?.Inbox;
 
     /// <summary>The member's state when its role last changed, or null while it does not run.</summary>
@@ -57,7 +58,10 @@ internal sealed class MemberSupervisor : IAsyncDisposable
         set => _infoAtLastRoleChange = value;
     }
 
-    /// <summary>Whether a hung disk operation has outlasted <see cref="ShutDownAsync"/>.</summary>
+    /// <summary>
+    /// Whether the data directory is still in use. After <see cref="ShutDownAsync"/>, true means that a disk operation
+    /// is hung.
+    /// </summary>
     public bool IsDirectoryInUse => !_shutdownTask.IsCompleted || _run is not null;
 
     /// <summary>Waits until nothing uses the data directory. Call it after <see cref="ShutDownAsync"/>.</summary>

@@ -3,7 +3,8 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// Decides when to warn that a quota is almost used: at 80%, and again only after usage was below 50%.
+/// Decides when to warn that a quota is almost used up. The warning is due at 80% usage. It is not repeated until the
+/// usage has dropped to 50% and risen again.
 /// </summary>
 internal sealed class QuotaMonitor(QuotaResource resource)
 {

@@ -3,13 +3,14 @@ using Ordo.Replication;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// Passes requests to the member's inbox while it runs, and rejects them otherwise. It takes no lock.
+/// Passes requests to the member's inbox, or rejects them if the member is not running. It never takes the supervisor's
+/// lock.
 /// </summary>
 internal sealed class RequestGateway(MemberSupervisor supervisor, MemberMetrics metrics)
 {
     private readonly MemberLifecycle _lifecycle = supervisor.Lifecycle;
 
-    /// <summary>Returns why the member accepts no requests, or null if it does.</summary>
+    /// <summary>Returns the reason why the member rejects requests, or null if it accepts them.</summary>
     public string? GetRejection()
     {
         if (supervisor.Milestones.Stopped.IsCompleted)

@@ -36,7 +36,8 @@ internal sealed class WaitingReads : IStateListener
     /// <summary>Runs the reads that wait for one of the events, each at most once.</summary>
     public void OnEvents(IReadOnlyList<StateEvent> events, IStateView state)
     {
-        // A read that still finds nothing adds itself again, so all reads are taken out before the first one runs.
+        // Remove all affected reads before running any of them. A read that finds no data adds itself again, and would
+        // then run a second time for a later event in this list.
         List<IWaitingRead>? affected = null;
         for (var i = 0; i < events.Count && _readsByWaitKey.Count > 0; i++)
         {
@@ -92,7 +93,9 @@ internal interface IWaitingRead : IStateReadCallback
     bool IsCompleted { get; }
 }
 
-/// <summary>A read that is run until it finds something.</summary>
+/// <summary>
+/// A read that is repeated after each relevant state change, until its function returns a non-null value.
+/// </summary>
 internal sealed class WaitingReadCompletionSource<T>(string name, Func<IStateView, T?> read, WaitingReads waitingReads)
     : TaskCompletionSource<ReadOutcome<T>>(TaskCreationOptions.RunContinuationsAsynchronously),
         IWaitingRead

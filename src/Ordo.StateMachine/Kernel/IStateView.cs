@@ -1,6 +1,8 @@
 namespace Ordo.StateMachine;
 
-/// <summary>Read-only access to the replicated state. This is all that a read receives.</summary>
+/// <summary>
+/// Read-only access to the replicated state. Read operations see the state only through this interface.
+/// </summary>
 /// <remarks>
 /// Each module adds an extension property for its own view, such as <c>state.Topics</c>. A view shows the live state,
 /// so it may be used only on the member's event loop, and must not be kept.
@@ -40,8 +42,8 @@ public interface IStateView
 
     /// <summary>Finds the result of an earlier request by its session or by its idempotency key.</summary>
     /// <remarks>
-    /// A member uses this for its pending commands when it installs a snapshot that already includes them. A principal
-    /// finds only the results that it could also get by repeating the request now.
+    /// An installed snapshot may already include commands that the member is still waiting for. The member then calls
+    /// this method to get their results. Permissions are checked as if the principal were repeating the request now.
     /// </remarks>
     /// <returns>False if the state does not have the result. The request may still have taken effect.</returns>
     bool TryFindStoredResult(
@@ -51,6 +53,9 @@ public interface IStateView
         out CommandResult result
     );
 
-    /// <summary>Captures the state. This takes microseconds for a small state, and milliseconds for a full one.</summary>
+    /// <summary>
+    /// Captures the state. This takes microseconds for a small state, and milliseconds for a state that has reached its
+    /// limits.
+    /// </summary>
     StateSnapshot CreateSnapshot();
 }

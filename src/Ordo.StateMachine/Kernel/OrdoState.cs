@@ -9,7 +9,7 @@ namespace Ordo.StateMachine;
 /// <summary>The replicated state. It is a deterministic machine that applies the commands of the log.</summary>
 /// <remarks>
 /// <para>Members that have applied the same commands have the same state, results and events. One thread owns the
-/// state, and only a <see cref="StateSnapshot"/> may be used on another one.</para>
+/// state. Other threads may use only a <see cref="StateSnapshot"/>.</para>
 /// <para>This class is the kernel. It deduplicates, authorizes and hashes commands, and passes each one to the
 /// <see cref="StateModule"/> that has registered it. It does not know the feature modules.</para>
 /// </remarks>
@@ -32,7 +32,7 @@ public sealed class OrdoState : IStateView
     private readonly AccessTable _access;
     private readonly StateModule[] _modules;
 
-    /// <summary>Creates an empty state with the modules of the product.</summary>
+    /// <summary>Creates an empty state with the default modules.</summary>
     public OrdoState()
         : this(OrdoModules.Default) { }
 
@@ -143,7 +143,8 @@ public sealed class OrdoState : IStateView
     /// </remarks>
     /// <param name="configuration">The encoded configuration of the new cluster.</param>
     /// <param name="nowMs">
-    /// The time of the restore, in Unix milliseconds. Two restores of one backup thus start at different positions.
+    /// The time of the restore, in Unix milliseconds. The new position is derived from this time, so that restoring the
+    /// same backup again later yields a different position.
     /// </param>
     public void PrepareForRestoredCluster(ReadOnlySpan<byte> configuration, long nowMs)
     {
@@ -162,7 +163,8 @@ public sealed class OrdoState : IStateView
     }
 
     /// <summary>
-    /// Makes earlier certificates invalid for a user that is created later. Existing users are not affected.
+    /// Records a revocation of a user name. If a user with that name is created later, certificates from before the
+    /// revocation are not valid for that user. Existing users are not affected.
     /// </summary>
     /// <remarks>This is not a logged command. Call it only on the state of a backup that is being restored.</remarks>
     /// <param name="name">The user name, or null for all names.</param>
@@ -239,7 +241,9 @@ public sealed class OrdoState : IStateView
         return result;
     }
 
-    /// <summary>Checks the command's principal against the users at this log position, and executes it.</summary>
+    /// <summary>
+    /// Checks that the sender is authorized according to the current users, and then executes the command.
+    /// </summary>
     private CommandResult AuthorizeAndExecute(in EncodedCommand command, CommandContext context)
     {
         var definition = command.Definition;

@@ -10,19 +10,19 @@ public abstract record StateEvent
     private protected StateEvent() { }
 
     /// <summary>
-    /// The sequence number, among all applied commands, of the command that made the change. All events of one command
-    /// have the same number.
+    /// The <see cref="IStateView.Position"/> of the command that made the change. All events of one command have the
+    /// same position.
     /// </summary>
     public ulong Position { get; internal set; }
 
     /// <summary>
-    /// The key, such as a topic name, that selects the waiting reads to wake up for this event. Null if reads never
-    /// wait for this kind of event.
+    /// The key that reads can wait on, such as a topic name. This event wakes the reads that wait on the same key. Null
+    /// if reads never wait for this kind of event.
     /// </summary>
     public virtual string? WaitKey => null;
 }
 
-/// <summary>The member has replaced its state with a snapshot of another member.</summary>
+/// <summary>The member has replaced its state with a snapshot that it received from another member.</summary>
 /// <remarks>
 /// The commands that the snapshot covers yield no events on this member, so anything may have changed. A listener must
 /// read the state again.

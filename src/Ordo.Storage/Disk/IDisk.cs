@@ -20,18 +20,21 @@ public interface IDisk
     /// <summary>Returns the names of all files in ordinal order.</summary>
     IReadOnlyList<string> ListFiles();
 
-    /// <summary>Creates an empty file that does not exist yet and opens it for reading and writing.</summary>
+    /// <summary>Creates an empty file and opens it for reading and writing. The file must not exist yet.</summary>
     IDiskFile CreateFile(string name);
 
     /// <summary>Opens an existing file, or throws <see cref="FileNotFoundException"/>.</summary>
     IDiskFile OpenFile(string name, FileAccess access = FileAccess.ReadWrite);
 
     /// <summary>
-    /// Renames a file in one step, replacing the target if any. Durable with the next <see cref="FlushDirectory"/>.
+    /// Renames a file atomically, and replaces the target if it exists. The change is durable after the next
+    /// <see cref="FlushDirectory"/>.
     /// </summary>
     void RenameFile(string from, string to);
 
-    /// <summary>Removes a name. Open handles stay usable. Durable with the next <see cref="FlushDirectory"/>.</summary>
+    /// <summary>
+    /// Deletes a file. Open handles stay usable. The change is durable after the next <see cref="FlushDirectory"/>.
+    /// </summary>
     void DeleteFile(string name);
 
     /// <summary>
@@ -44,8 +47,8 @@ public interface IDisk
     void FlushDirectory();
 
     /// <summary>
-    /// Locks a file, creating it if needed, until the result is disposed or the process exits. Returns null if the file
-    /// is already locked.
+    /// Locks a file, and creates the file if needed. The lock is held until the result is disposed or the process
+    /// exits. Returns null if the file is already locked.
     /// </summary>
     IDisposable? TryLockFile(string name);
 }
@@ -61,7 +64,8 @@ public interface IDiskFile : IDisposable
     int Read(long offset, Span<byte> buffer);
 
     /// <summary>
-    /// Writes all bytes at the offset, growing the file when needed. Durable with the next <see cref="Flush"/>.
+    /// Writes all bytes at the offset, and extends the file if needed. The data is durable after the next
+    /// <see cref="Flush"/>.
     /// </summary>
     void Write(long offset, ReadOnlySpan<byte> bytes);
 

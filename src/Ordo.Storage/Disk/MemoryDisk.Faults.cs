@@ -13,8 +13,8 @@ public sealed partial class MemoryDisk
 
     /// <summary>Fails one file or directory flush, after <paramref name="after"/> more have succeeded.</summary>
     /// <remarks>
-    /// The affected writes stay readable until <see cref="SimulatePowerLoss"/>, but never become durable. With
-    /// <paramref name="partialFlushRandom"/>, a random subset of them does.
+    /// The affected writes stay readable until <see cref="SimulatePowerLoss"/>. By default, they never become durable.
+    /// If <paramref name="partialFlushRandom"/> is set, a random subset of them becomes durable.
     /// </remarks>
     public void InjectFlushFailure(int after = 0, SeededRandom? partialFlushRandom = null)
     {
@@ -32,7 +32,8 @@ public sealed partial class MemoryDisk
     }
 
     /// <summary>
-    /// Fails all mutating operations after the given number, until a process kill or power loss is simulated.
+    /// Lets the given number of mutating operations succeed. All later ones fail until a process kill or power loss is
+    /// simulated.
     /// </summary>
     public void InjectFailureUntilRestart(long afterOperations) => _operationsUntilTotalFailure = afterOperations;
 

@@ -56,7 +56,7 @@ internal sealed class MemoryFile
         _unflushedChanges.Clear();
     }
 
-    /// <summary>Keeps, drops or tears each unflushed change.</summary>
+    /// <summary>Simulates a power loss. Each unflushed change is randomly kept, lost or partly written.</summary>
     public void SimulatePowerLoss(SeededRandom random)
     {
         PersistRandomChanges(random);
@@ -127,10 +127,15 @@ internal sealed class MemoryFile
         }
     }
 
-    /// <summary>A write at an offset (its content is null when it is all zeros), or a new length.</summary>
+    /// <summary>
+    /// An unflushed write or resize of the file. The content is null for a resize and for a write of only zeros.
+    /// </summary>
     private readonly record struct PendingChange(long Offset, int Length, byte[]? Content)
     {
-        /// <summary>The length that marks a change as a resize. Its offset is then the new file length.</summary>
+        /// <summary>
+        /// The value of <see cref="Length"/> that marks a change as a resize. <see cref="Offset"/> then holds the new
+        /// file length.
+        /// </summary>
         public const int ResizeSentinelLength = -1;
     }
 }

@@ -1,6 +1,9 @@
 namespace Ordo.Storage;
 
-/// <summary>Creates files and directories for a cluster's data that other users of the machine cannot access.</summary>
+/// <summary>
+/// Creates files and directories that only their owner can access. This protects a cluster's data from other users of
+/// the machine.
+/// </summary>
 /// <remarks>On Windows they inherit the access control list of their parent directory.</remarks>
 public static class OwnerOnlyFiles
 {
@@ -42,8 +45,8 @@ public static class OwnerOnlyFiles
             : Directory.CreateDirectory(path, OwnerReadWriteExecuteMode);
 
     /// <summary>
-    /// Removes the permissions of other users from the files of a data directory, which a copy or a volume mount may
-    /// have added. The directory itself and files that are not a member's stay as the operator set them up.
+    /// Restricts a member's data files to their owner. Copying the files or mounting a volume may have given other
+    /// users access. The permissions of the directory itself and of unrelated files are not changed.
     /// </summary>
     public static void RestrictDataFilesToOwner(string directory)
     {
@@ -65,8 +68,8 @@ public static class OwnerOnlyFiles
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
             {
-                // Ignore the failure. Either another user owns the file, or the file system does not support
-                // permissions. The member can run in both cases.
+                // Ignore the failure, because the member can run without this change. Typically, another user owns the
+                // file, or the file system does not support permissions.
             }
         }
     }

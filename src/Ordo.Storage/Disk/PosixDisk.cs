@@ -40,7 +40,10 @@ public sealed class PosixDisk : IDisk
         return names;
     }
 
-    /// <summary>Creates a file that only its owner can read and write. On Windows it inherits its ACL.</summary>
+    /// <summary>
+    /// Creates a file that only its owner can read and write. On Windows, the file inherits the directory's ACL
+    /// instead.
+    /// </summary>
     public IDiskFile CreateFile(string name)
     {
         // File.OpenHandle cannot set the mode of a new file.

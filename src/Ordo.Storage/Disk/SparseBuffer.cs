@@ -1,7 +1,7 @@
 namespace Ordo.Storage;
 
 /// <summary>
-/// The content of a file in memory. Pages that were never written to, or only with zeros, take no memory.
+/// The content of a file in memory. A page is allocated only when a nonzero byte is first written to it.
 /// </summary>
 internal sealed class SparseBuffer
 {

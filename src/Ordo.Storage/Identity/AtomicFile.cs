@@ -76,8 +76,9 @@ public static class AtomicFile
 }
 
 /// <summary>
-/// Creates the temporary names of files that are still being written. A temporary file that is found at startup is left
-/// over from an interrupted write, and is removed.
+/// Creates the temporary names of files that are still being written. An interrupted write can leave such a file
+/// behind. <see cref="SnapshotStore"/> deletes its leftover files at startup, and <see cref="AtomicFile"/> does so on
+/// the next save.
 /// </summary>
 internal static class TemporaryFileName
 {

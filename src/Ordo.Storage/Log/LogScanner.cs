@@ -4,8 +4,8 @@ namespace Ordo.Storage;
 /// Reads a log from start to end, and distinguishes an interrupted last write (a torn tail) from corruption.
 /// </summary>
 /// <remarks>
-/// At most one record is unflushed at any time. If a valid record or a later segment follows an invalid record, the
-/// invalid record must have been flushed, so it is corrupt.
+/// A record is written only after the previous record has been flushed. An invalid record was therefore flushed if a
+/// valid record or a later segment follows it. In that case, the cause is corruption and not an interrupted write.
 /// </remarks>
 internal sealed class LogScanner
 {
@@ -14,14 +14,19 @@ internal sealed class LogScanner
     private byte[] _segmentBuffer = [];
 
     /// <summary>Reads and checks the headers of all segments.</summary>
-    /// <param name="expected">The required owner of the log, or null to use that of the first segment.</param>
+    /// <param name="expected">
+    /// The cluster and member that all segments must belong to. If null, the identity in the first segment is used.
+    /// </param>
     public LogScanner(IDisk disk, StorageIdentity? expected)
     {
         _disk = disk;
         SegmentHeaderError = ReadHeaders(expected);
     }
 
-    /// <summary>Why the segments after <see cref="Segments"/> cannot be read; null when all can.</summary>
+    /// <summary>
+    /// The error that stopped the reading of segment headers, or null if all headers are valid. <see cref="Segments"/>
+    /// lists only the segments before the error.
+    /// </summary>
     public StorageException? SegmentHeaderError { get; }
 
     /// <summary>The consecutive segments with valid headers, oldest first.</summary>

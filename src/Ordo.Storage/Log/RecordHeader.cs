@@ -7,8 +7,8 @@ namespace Ordo.Storage;
 /// The header of a log record. It is valid only at the offset and in the segment where it was written.
 /// </summary>
 /// <remarks>
-/// The checksum includes the cluster, member, segment number and offset. Neither a stale record in a recycled file nor
-/// the bytes of a payload can therefore be mistaken for a header. A record is written only after the previous record is
+/// The checksum includes the cluster, member, segment number and offset. A stale header in a recycled file fails this
+/// checksum, and so does a copy of a header inside a payload. A record is written only after the previous record is
 /// flushed, so a valid header proves that all earlier records were flushed.
 /// </remarks>
 /// <param name="RecordNumber">The consecutive record number, starting at 1.</param>

@@ -7,8 +7,8 @@ namespace Ordo.Storage;
 /// The header of a segment file. It is flushed before the file is renamed, so every segment has a complete header.
 /// </summary>
 /// <remarks>
-/// All records before <paramref name="FirstRecordNumber"/> were flushed before this header was written. If the previous
-/// segment ends earlier, it is corrupt.
+/// All records before <paramref name="FirstRecordNumber"/> were flushed before this header was written. If some of them
+/// are missing at the end of the previous segment, that segment is corrupt.
 /// </remarks>
 /// <param name="Generation">The consecutive segment number. A recycled file gets a new one.</param>
 internal readonly record struct SegmentHeader(

@@ -9,7 +9,8 @@ namespace Ordo.Storage;
 internal sealed class SpareSegmentPool : IDisposable
 {
     /// <summary>
-    /// The bytes to write and flush in one step. This delays a new record by only about a millisecond.
+    /// The number of bytes that one preallocation step writes and flushes. A log record that arrives during a step
+    /// waits only about a millisecond.
     /// </summary>
     private const int PreallocationChunkBytes = 1024 * 1024;
 
@@ -84,8 +85,8 @@ internal sealed class SpareSegmentPool : IDisposable
     }
 
     /// <summary>
-    /// Adds a segment that the log no longer needs to the pool. The segment is deleted instead if it is unusable or the
-    /// pool is full. The change is durable on return.
+    /// Moves an obsolete log segment into the pool. The segment is deleted instead if it is damaged, has the wrong
+    /// size, or the pool is full. The change is durable when this method returns.
     /// </summary>
     public void RecycleOrDeleteSegment(string segment, long segmentBytes, bool isIntact)
     {
@@ -174,7 +175,9 @@ public enum SpareSegmentState
     /// <summary>A spare segment is available.</summary>
     Ready,
 
-    /// <summary>A spare segment is partly written. The caller should continue when it is idle.</summary>
+    /// <summary>
+    /// A spare segment is partly written. The caller should continue the preallocation when the log is idle.
+    /// </summary>
     Preallocating,
 
     /// <summary>The disk has too little free space for a spare segment.</summary>

@@ -16,10 +16,13 @@ public sealed record WalOptions
     public const int MaxSegmentBytes = 1024 * 1024 * 1024;
 
     /// <summary>
-    /// The maximum number of obsolete segment files that are kept for reuse. This many segments hold the log that is
-    /// written between two snapshots, even when topics are large.
+    /// The maximum number of obsolete segment files that are kept for reuse. The limit is meant to cover the segments
+    /// that the log fills between two snapshots, even when topics are large.
     /// </summary>
-    /// <remarks>Reuse avoids filling a new file with zeros. The pool grows this large only if the log did.</remarks>
+    /// <remarks>
+    /// Reuse avoids filling a new file with zeros. The pool reaches this limit only if the log once had this many
+    /// segments.
+    /// </remarks>
     public const int MaxSpareSegments = 32;
 
     /// <summary>The size of a segment file. It must be a multiple of 8, and should be from 1 MiB to 256 MiB.</summary>

@@ -46,12 +46,13 @@ public sealed partial class WriteAheadLog
         Volatile.Write(ref _corruptSegmentGeneration, generation);
     }
 
-    /// <summary>Returns the number that follows the last flushed record of a segment.</summary>
+    /// <summary>Returns the number of a segment's last flushed record, plus 1.</summary>
     private ulong GetFlushedEndRecordNumber(in SegmentHeader segment)
     {
         var flushed = FlushedRecordNumber;
-        // The flushed record number must be read before the number of the active segment. In the opposite order, the
-        // writer could switch segments in between, and the record would belong to the next segment.
+        // Read the flushed record number before the number of the active segment. The writer may switch segments
+        // between the two reads. With the opposite order, a record of the new segment could then be attributed to the
+        // old segment.
         Interlocked.MemoryBarrier();
         return segment.Generation == ActiveSegmentGeneration
             ? flushed + 1

@@ -12,13 +12,13 @@ namespace Ordo.Storage;
 /// <see cref="StorageLock"/>.
 /// </para>
 /// <para>
-/// At most one record is unflushed at any time. Recovery can therefore treat an invalid record as an interrupted write
-/// (a torn tail) if nothing valid follows, and as corruption otherwise. Only corruption of the last record can be
-/// mistaken for a torn tail.
+/// At most one record is unflushed at any time, so a crash can interrupt only the last write. Recovery treats an
+/// invalid record at the end of the log as such an interrupted write (a torn tail). An invalid record that is followed
+/// by a valid one is corrupt. Only corruption of the last record can be mistaken for a torn tail.
 /// </para>
 /// <para>
-/// After a write or flush fails, all further changes throw <see cref="WalFailedException"/>. A full disk does not cause
-/// this, because it is detected before the write. See <see cref="HasCapacityFor"/>.
+/// After a write or flush fails, all further changes throw <see cref="WalFailedException"/>. A full disk does not count
+/// as such a failure, because the lack of space is detected before the write. See <see cref="HasCapacityFor"/>.
 /// </para>
 /// </remarks>
 public sealed partial class WriteAheadLog : IDisposable
@@ -34,7 +34,10 @@ public sealed partial class WriteAheadLog : IDisposable
     private bool _isLastRecordEmpty = true;
     private int _lastRecordBytes;
 
-    /// <summary>The number of the newest record that was written, flushed or not; 0 before the first.</summary>
+    /// <summary>
+    /// The number of the last written record, even if it is not flushed yet. The value is 0 if no record has been
+    /// written.
+    /// </summary>
     public ulong LastRecordNumber { get; private set; }
 
     /// <summary>The number of the last durable record.</summary>
@@ -45,7 +48,7 @@ public sealed partial class WriteAheadLog : IDisposable
     /// <summary>The bytes flushed since the log was opened, including headers and padding.</summary>
     public long FlushedBytes { get; private set; }
 
-    /// <summary>How many segments hold records, spares not counted.</summary>
+    /// <summary>The number of segments in the log, excluding spare files.</summary>
     public int SegmentCount => _closedSegments.Count + 1;
 
     public ulong ActiveSegmentGeneration => ActiveSegment.Header.Generation;
@@ -85,7 +88,8 @@ public sealed partial class WriteAheadLog : IDisposable
     }
 
     /// <summary>
-    /// Writes the record that was started with <see cref="ResetBufferAndReserveHeader"/>. It must be flushed before the next one.
+    /// Writes the record that was started with <see cref="ResetBufferAndReserveHeader"/>. The caller must flush the
+    /// record before writing another one.
     /// </summary>
     /// <exception cref="DiskFullException">
     /// The disk has no space for a new segment. Nothing was written, and the log remains usable.
@@ -181,8 +185,8 @@ public sealed partial class WriteAheadLog : IDisposable
         );
 
     /// <summary>
-    /// Preallocates a segment if needed, and returns whether the record fits. Only term and vote records may use the
-    /// reserve.
+    /// Preallocates a segment if needed, and returns whether the record fits. Some space is reserved so that elections
+    /// work on a full disk. Set <paramref name="useReserve"/> only for term and vote records.
     /// </summary>
     public bool TryEnsureCapacity(int payloadBytes, bool useReserve = false)
     {
@@ -199,8 +203,8 @@ public sealed partial class WriteAheadLog : IDisposable
 
     /// <summary>Preallocates part of the next segment, which takes about a millisecond.</summary>
     /// <remarks>
-    /// Call this while the log is idle until it returns <see cref="SpareSegmentState.Ready"/>, so that writes need not
-    /// wait for a new segment. On a full disk, retry periodically.
+    /// Call this method repeatedly while the log is idle, until the result is <see cref="SpareSegmentState.Ready"/>.
+    /// Writes then need not wait for a new segment. If the disk is full, retry periodically.
     /// </remarks>
     public SpareSegmentState PreallocateSpareSegmentChunk()
     {

@@ -29,7 +29,10 @@ internal readonly record struct SnapshotHeader(StorageIdentity Identity, Snapsho
         + Info.StateSizeBytes
         + ((Info.StateSizeBytes + BlockPayloadBytes - 1) / BlockPayloadBytes * ChecksumBytes);
 
-    /// <summary>Computes a checksum seed that ties a block to its owner, its snapshot and its position.</summary>
+    /// <summary>
+    /// Computes the seed for a block's checksum. With this seed, a block fails verification if it comes from another
+    /// member, snapshot or position in the file.
+    /// </summary>
     public static uint ComputeBlockChecksumSeed(StorageIdentity identity, ulong index, ulong term, long block)
     {
         Span<byte> bytes = stackalloc byte[StorageIdentity.Size];

@@ -22,7 +22,7 @@ public sealed class SnapshotStore
     /// <summary>The newest snapshot; null when there is none yet.</summary>
     public SnapshotInfo? Latest => _latest;
 
-    /// <summary>Opens the snapshots of a directory and removes what an interrupted write left.</summary>
+    /// <summary>Opens the snapshots of a directory, and deletes the temporary files of interrupted writes.</summary>
     /// <param name="retainCount">
     /// The number of snapshots to keep. Recovery uses only the latest one.
     /// </param>
@@ -65,7 +65,7 @@ public sealed class SnapshotStore
         return writer.Commit();
     }
 
-    /// <summary>Opens the newest snapshot; null when there is none yet.</summary>
+    /// <summary>Opens the newest snapshot. Returns null if there is no snapshot yet.</summary>
     public SnapshotReader? TryOpenLatest()
     {
         while (Latest is { } info)

@@ -10,7 +10,7 @@ namespace Ordo.Storage;
 public sealed class SnapshotWriter : IDisposable
 {
     /// <summary>
-    /// Limits each flush to 1 MiB. Larger flushes would delay those of the log, and therefore client requests.
+    /// Limits each snapshot flush to 1 MiB. A larger flush would delay the log flushes that client requests wait for.
     /// </summary>
     private const int BlocksPerFlush = 4;
 

@@ -15,7 +15,10 @@ namespace Ordo.Chord.Client;
 /// </remarks>
 internal sealed class InteractiveClient(TextReader input, TextWriter output) : IDisposable
 {
-    /// <summary>How long a peer has to report its type. It must be shorter than the response timeout.</summary>
+    /// <summary>
+    /// How long a peer has to report whether it is a registry or a node. This timeout must be shorter than
+    /// <see cref="ResponseTimeout"/>.
+    /// </summary>
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(6);
 
     /// <summary>

@@ -12,7 +12,7 @@ internal static class ReplCommandParser
     private const string SaveUsageHint = "Put the key in quotes: save \"<key>\" <text>";
     private const string ConnectUsageHint = "The address is missing: connect <ip>:<port>";
 
-    /// <summary>The quotation marks that can start a key: straight, opening, closing and low.</summary>
+    /// <summary>The double quotation marks that can start a key: the ASCII mark and three typographic marks.</summary>
     private const string OpeningQuotes = "\"\u201C\u201D\u201E";
 
     /// <summary>Parses a line. Returns <see cref="ReplCommand.Invalid"/> for a syntax error.</summary>

@@ -175,7 +175,8 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
             .OfType<NodeRef>();
 
     /// <summary>
-    /// Lists each ID once. If several addresses claim an ID, this method prefers one that responded and adds a warning.
+    /// Builds the ring's description with one node for each ID. If several addresses claim the same ID, the result
+    /// prefers an address that responded and includes a warning.
     /// </summary>
     private static RingInfo CreateRingInfo(
         NodeDescription seedDescription,

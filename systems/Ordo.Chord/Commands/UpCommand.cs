@@ -147,8 +147,8 @@ internal static class UpCommand
     }
 
     /// <summary>
-    /// Calls the registry once before any node starts. A new registry process is slow to answer its first call, and
-    /// this method waits longer for that answer than a node would.
+    /// Calls the registry once before any node starts, because a new registry process is slow to answer its first call.
+    /// This method uses a longer timeout than the nodes do.
     /// </summary>
     private static async Task WarmUpRegistryAsync(string registry, CancellationToken stop)
     {

@@ -14,7 +14,9 @@ namespace Ordo.Chord.Core;
 /// </remarks>
 internal sealed class ChordNode
 {
-    /// <summary>How many stabilization rounds pass between two searches for lost parts of the ring.</summary>
+    /// <summary>
+    /// How many stabilization rounds pass between attempts to reconnect to nodes that became unreachable.
+    /// </summary>
     private const int StabilizeRoundsPerRingMerge = 8;
 
     private readonly NodeContext _context;
@@ -166,7 +168,9 @@ internal sealed class ChordNode
     /// <param name="legacyAddresses">
     /// The addresses that speak only the classic protocol (the gRPC API of non-Ordo Chord nodes).
     /// </param>
-    /// <param name="unreachable">Further registered nodes that have never responded.</param>
+    /// <param name="unreachable">
+    /// Registered nodes that have never responded. They are not included in <paramref name="others"/>.
+    /// </param>
     public void ApplyRegistryTable(
         Instant now,
         NodeRef? predecessor,
@@ -333,8 +337,8 @@ internal sealed class ChordNode
 
     /// <summary>
     /// Advances the node's time and detects whether the process was paused. After a pause, the node briefly ignores
-    /// operations that other nodes forward. Such an operation may have been queued for so long that the node that
-    /// started it has already retried and completed it elsewhere.
+    /// operations that other nodes forward. Those operations may have been queued during the whole pause. In the
+    /// meantime, they may have been retried and completed on another node.
     /// </summary>
     private void AdvanceTimeAndHandleLongPause(Instant now)
     {
@@ -411,7 +415,10 @@ internal sealed class ChordNode
         _nextReplicaSyncAt = _context.Now;
     }
 
-    /// <summary>Runs after every input, and reacts to changes of the range and the neighbors.</summary>
+    /// <summary>
+    /// Runs after every input. Starts any work that has become necessary or possible, for example because this node's
+    /// key range or successor list changed.
+    /// </summary>
     private void EndStep()
     {
         if (_membership.State == NodeState.Member && _nextStabilizeAt == Instant.DistantFuture)
@@ -458,6 +465,8 @@ internal sealed class ChordNode
         }
     }
 
-    /// <summary>Adds jitter to an interval, so that nodes that started together do not stay in step.</summary>
+    /// <summary>
+    /// Adds jitter to an interval, so that nodes that started together do not fire their timers simultaneously.
+    /// </summary>
     private TimeSpan AddJitter(TimeSpan interval) => _context.Random.NextInRange(interval * 0.5, interval * 1.5);
 }

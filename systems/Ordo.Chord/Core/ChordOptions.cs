@@ -15,8 +15,8 @@ internal sealed record ChordOptions(IdSpace IdSpace)
     public const int MaxKeyBytes = 64 * 1024;
 
     /// <summary>
-    /// The maximum number of joining nodes that a node tracks at once. The value equals the maximum number of virtual
-    /// nodes in one process, which all join at the same time.
+    /// The maximum number of joining nodes that a node tracks at once. All virtual nodes of a process join at the same
+    /// time, so this limit equals the maximum number of virtual nodes per process.
     /// </summary>
     public const int MaxConcurrentJoins = 256;
 
@@ -56,7 +56,10 @@ internal sealed record ChordOptions(IdSpace IdSpace)
 
     public TimeSpan OperationTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a node waits for an outcome before it retries with an iterative lookup.</summary>
+    /// <summary>
+    /// How long a node waits for the outcome of a forwarded operation. After this time, the node looks up the key's
+    /// owner itself and resends the operation.
+    /// </summary>
     public TimeSpan OperationRetryInterval { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>How long a leaving node tries to hand over its keys. A large store extends this time.</summary>
@@ -74,7 +77,9 @@ internal sealed record ChordOptions(IdSpace IdSpace)
     /// <summary>The capacity of a node's store in bytes. Writes that would exceed it are rejected.</summary>
     public long MaxStoreBytes { get; init; } = 1L << 30;
 
-    /// <summary>Whether a registry supplies the routing table instead of the stabilization protocol.</summary>
+    /// <summary>
+    /// Whether a registry supplies the routing table. If false, the stabilization protocol builds the table.
+    /// </summary>
     public bool UsesRegistry { get; init; }
 
     /// <summary>

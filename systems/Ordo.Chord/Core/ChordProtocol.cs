@@ -15,9 +15,10 @@ namespace Ordo.Chord.Core;
 /// a predecessor that has failed.
 /// </para>
 /// <para>
-/// Neither paper prevents two nodes from serving the same key while the ring changes. Here the response to
-/// <see cref="Notify"/> is therefore a lease. A node serves its range only while it holds a lease from its successor,
-/// and the successor does not take the range over while that lease may be in use.
+/// Neither paper prevents two nodes from serving the same key while the ring changes. This implementation adds leases
+/// for that purpose. A node's successor grants a lease in its response to <see cref="Notify"/>. The node serves its key
+/// range only while it holds a lease. The successor does not take over that range while the node may still rely on the
+/// lease.
 /// </para>
 /// <para>
 /// A remote call in the paper's pseudocode is <see cref="RequestTracker.Send"/> here. Its callback receives null if the
@@ -59,14 +60,15 @@ internal sealed class ChordProtocol(
     /// <summary>Finds the first live node at or after an ID. That node owns the ID.</summary>
     /// <remarks>
     /// The lookup is iterative: <see cref="IterativeLookup"/> requests a <see cref="LookupStepResponse"/> from one node
-    /// after another. The first step is local and offers every known node, because most of them may have failed.
+    /// after another. The first step uses this node's own routing table. That step does not limit the number of next
+    /// hops, so the lookup can continue even if most of the known nodes have failed.
     /// </remarks>
     public void FindSuccessor(RingId id, Action<LookupResult> callback) =>
         new IterativeLookup(context, requests, id, callback).StartLocally(CreateLookupStepResponse(id, int.MaxValue));
 
     /// <summary>
-    /// Returns what this node knows about an ID: whether it owns the ID, which of its successors follow the ID, and
-    /// its closest preceding fingers, best first.
+    /// Builds this node's response to one step of a lookup. The response states whether this node owns the ID. It also
+    /// lists the successors at or after the ID, and the known nodes that most closely precede the ID.
     /// </summary>
     public LookupStepResponse CreateLookupStepResponse(RingId id, int maxNextHops = MaxNextHops)
     {
@@ -186,7 +188,7 @@ internal sealed class ChordProtocol(
         Notify();
         if (table.Predecessor is { } predecessor && !membership.IsLegacyNode(predecessor))
         {
-            // The predecessor would otherwise learn about this node only in its next periodic round.
+            // Without this message, the predecessor would not learn about this node until its next stabilization round.
             context.Send(predecessor, new SuccessorChangedMessage());
         }
     }
@@ -202,8 +204,9 @@ internal sealed class ChordProtocol(
     }
 
     /// <summary>
-    /// Verifies the successor, adopts a node that has joined in between, refreshes the successor list, and then
-    /// notifies the successor. Runs periodically, and at once when a neighbor is known to have changed.
+    /// Asks the successor for its neighbors and refreshes the successor list. If another node has joined between this
+    /// node and the successor, that node becomes the new successor. The round ends with a call to <see cref="Notify"/>.
+    /// This method runs periodically, and also immediately after a neighbor changes.
     /// </summary>
     public void Stabilize()
     {
@@ -326,8 +329,9 @@ internal sealed class ChordProtocol(
                     && membership.IsOnRing
                 )
                 {
-                    // The successor rejected the claim because its range has changed since this node copied its keys.
-                    // If this node still lies in that range, claim again with the new start of the range.
+                    // The successor rejected the range that this node claimed, because the successor's own range
+                    // changed during the join. If this node's ID still lies in the successor's range, repeat the claim
+                    // with the new range start.
                     if (neighbors.RangeStart != range.Start && Self.Id.IsInRange(neighbors.RangeStart, successor.Id))
                     {
                         EnterRingAndNotifyNeighbors(successor, neighbors);
@@ -359,7 +363,7 @@ internal sealed class ChordProtocol(
         if (other.Id.IsStrictlyBetween(Self.Id, successor.Id))
         {
             // The other node lies between this node and its successor, so stabilize again to adopt it. Do so only once
-            // per round. If the other node has failed, repeating would otherwise cause a busy loop.
+            // per round. Without that limit, this node would loop continuously if the other node has failed.
             if (_successorRecheckedThisRound != successor)
             {
                 _successorRecheckedThisRound = successor;
@@ -392,8 +396,8 @@ internal sealed class ChordProtocol(
         }
 
         // A joining node must claim exactly the key range that this node gives up. With a larger claim, some keys would
-        // have two owners. With a smaller claim, some keys would have no owner, and their next owner would not know
-        // that this node stores them. The response reports the correct range.
+        // have two owners. With a smaller claim, some keys would have no owner. The node that later took over those
+        // keys would not know that they are stored here. The response reports the correct range.
         if (request.IsJoining && range.Owns(candidate.Id) && request.ClaimedRangeStart != range.Start)
         {
             context.Send(candidate, membership.CreateNeighborsResponse(request.RequestId));
@@ -446,8 +450,9 @@ internal sealed class ChordProtocol(
 
     /// <summary>Refreshes the next entry of the finger table. Runs periodically.</summary>
     /// <remarks>
-    /// Most of the m fingers point to the same few nodes. Fingers that start before the successor need no lookup, and
-    /// one lookup sets all consecutive fingers that start before the node it finds.
+    /// Each finger points to the owner of a fixed ID, called the finger's start. Most fingers point to the same few
+    /// nodes, which saves lookups. A finger whose start lies before the successor needs no lookup. When a lookup finds
+    /// a node, the result is reused for all following fingers whose starts lie before that node.
     /// </remarks>
     public void FixFingers()
     {
@@ -503,10 +508,13 @@ internal sealed class ChordProtocol(
         }
     }
 
-    /// <summary>Looks for a closer successor through nodes that were lost earlier. Runs periodically.</summary>
+    /// <summary>
+    /// Looks for a closer successor by querying nodes that were unreachable earlier. Runs periodically.
+    /// </summary>
     /// <remarks>
-    /// This is not part of either paper. It merges the separate rings that a network partition leaves behind. It also
-    /// searches through this node's own host, which reconnects virtual nodes whose neighbors have all failed.
+    /// This procedure is not part of the published Chord protocol. It merges the separate rings that a network
+    /// partition leaves behind. It also starts a lookup at this node's own address. That lookup lets a virtual node
+    /// whose neighbors have all failed reconnect through another virtual node of the same process.
     /// </remarks>
     public void MergeRings()
     {

@@ -11,8 +11,8 @@ internal sealed class RequestTracker(NodeContext context)
     private readonly Queue<(Instant Due, ulong RequestId)> _timeoutQueue = new();
     private readonly List<ulong> _failedRequestIds = [];
 
-    // Request IDs start at a random number. After a restart, a late response for the previous process then does not
-    // match a new request.
+    // Request IDs start at a random number, so that a delayed response from before a restart does not match a new
+    // request.
     private ulong _lastRequestId = context.Random.NextUInt64() >> 1;
 
     /// <summary>Called with the peer of a failed request, before the request's callback.</summary>

@@ -20,7 +20,8 @@ namespace Ordo.Chord.Node;
 internal sealed class NodeHost : IAsyncDisposable
 {
     /// <summary>
-    /// The capacity of the event queue, which is tens of milliseconds of work. Callers wait while it is full.
+    /// The capacity of the event queue. Processing a full queue takes tens of milliseconds. Callers wait while the
+    /// queue is full.
     /// </summary>
     private const int MaxQueuedEvents = 4096;
 
@@ -488,8 +489,8 @@ internal sealed class NodeHost : IAsyncDisposable
     }
 
     /// <summary>
-    /// Prints the line that the classic protocol (the gRPC API of non-Ordo Chord nodes) requires from every node that a
-    /// save request visits.
+    /// Prints "Save id" and the key if the operation stores a value. The classic protocol (the gRPC API of non-Ordo
+    /// Chord nodes) requires every node on the path of a save request to print this line.
     /// </summary>
     private void PrintIfSaveOperation(OperationKind? kind, string? key)
     {

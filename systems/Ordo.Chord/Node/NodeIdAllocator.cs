@@ -44,7 +44,10 @@ internal static class NodeIdAllocator
             : throw new CommandException($"the ring at {seed} is full. All {1L << space.Bits} IDs are in use.");
     }
 
-    /// <summary>Returns hashes of the address, followed by every ID in case the hashes miss a free one.</summary>
+    /// <summary>
+    /// Returns the IDs to try, in order of preference. Hashes of the address come first. All IDs of the ring follow,
+    /// because the hashes may not include a free ID.
+    /// </summary>
     private static IEnumerable<RingId> GetCandidateIds(IdSpace space, string address)
     {
         var size = 1 << space.Bits;
@@ -55,7 +58,8 @@ internal static class NodeIdAllocator
     }
 
     /// <summary>
-    /// Returns the IDs of other hosts. Entries with this host's address are stale, because this process holds the port.
+    /// Returns the IDs that other hosts use. Nodes listed with this host's address are ignored. They must belong to an
+    /// earlier process, because this process now listens on that port.
     /// </summary>
     private static async Task<HashSet<RingId>> GetUsedIdsAsync(
         HostAndPort seed,

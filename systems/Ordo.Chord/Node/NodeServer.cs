@@ -20,8 +20,9 @@ namespace Ordo.Chord.Node;
 internal sealed class NodeServer : IAsyncDisposable
 {
     /// <summary>
-    /// How long the port stays open after the node has left. A neighbor that sees the connection close before the
-    /// node's last response arrives would have to assume that its own handover failed.
+    /// How long the port stays open after the node has left. The delay lets the node's last responses arrive before its
+    /// connections close. Without those responses, a neighbor that is also leaving would assume that its handover to
+    /// this node failed.
     /// </summary>
     private static readonly TimeSpan ShutdownDelayAfterLeave = TimeSpan.FromMilliseconds(200);
 
@@ -98,8 +99,9 @@ internal sealed class NodeServer : IAsyncDisposable
         var server = new NodeServer(options, output, warn);
         try
         {
-            // Open all ports first. The node must be reachable before peers route to it, and a port conflict must fail
-            // before it takes over keys. Early calls wait until the node has joined.
+            // Open all ports before joining. The node must be reachable before peers route to it. A port conflict must
+            // also be detected before the node takes over any keys. Calls that arrive early wait until the node has
+            // joined.
             await server._grpcHost.StartAsync(cancellation);
             await server.StartWebHostAsync(cancellation);
             await server.CreateOrJoinRingAsync(cancellation);
@@ -120,7 +122,8 @@ internal sealed class NodeServer : IAsyncDisposable
         await _registryPollTask;
         if (_registryClient is not null)
         {
-            // A node that registered since the last poll may be the only one that stays.
+            // Refresh the table before leaving. A node that registered since the last poll may be the only node that
+            // can take the keys.
             await _registryClient.RefreshTableAsync(NodeHost, null, CancellationToken.None);
         }
 

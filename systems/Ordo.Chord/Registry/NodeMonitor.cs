@@ -20,7 +20,8 @@ internal sealed class NodeMonitor(
     private readonly Lock _lock = new();
     private readonly FailureDetector _failureDetector = new(options);
 
-    // Only the loop in RunAsync accesses these fields. A probe gets its client before its first await.
+    // These fields need no lock, because only the loop in RunAsync accesses them. A probe looks up its client before
+    // its first await, while it is still running as part of that loop.
     private readonly Dictionary<string, LegacyProtocolClient> _clientsByAddress = new(StringComparer.Ordinal);
     private RegistryTable? _tableAtLastClientPrune;
 

@@ -5,8 +5,9 @@ namespace Ordo.Chord.RegistryMode;
 
 /// <summary>Tracks the ranges of non-Ordo nodes that have recently left.</summary>
 /// <remarks>
-/// A non-Ordo node deregisters, waits 1.5 seconds, and then saves its values on its successor with their IDs as the
-/// keys. A numeric key in one of these ranges is therefore treated as an ID.
+/// A leaving non-Ordo node deregisters, waits 1.5 seconds, and then saves its values on its successor. In each save
+/// request, it sends the key's numeric ID in place of the key. To recognize these requests, this node treats a numeric
+/// key as an ID if the number lies in a departed node's range.
 /// </remarks>
 internal sealed class DepartedLegacyNodeRanges
 {

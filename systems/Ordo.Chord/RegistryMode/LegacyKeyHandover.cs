@@ -60,7 +60,8 @@ internal sealed class LegacyKeyHandover(NodeHost host, PeerProtocolDetector peer
     }
 
     /// <summary>
-    /// Saves this node's keys on its successor, after waiting for the other nodes to see that it has deregistered.
+    /// Saves this node's keys on its successor if the successor is a non-Ordo node. The method first gives the other
+    /// nodes time to see that this node has deregistered.
     /// </summary>
     /// <returns>Why some keys were not handed over, or null on success.</returns>
     public async Task<string?> HandOverKeysToSuccessorAsync()

@@ -13,9 +13,9 @@ namespace Ordo.Chord.RegistryMode;
 /// A local proxy for nodes that support only the classic protocol (the gRPC API of non-Ordo Chord nodes).
 /// </summary>
 /// <remarks>
-/// The proxy translates operations to calls of that protocol, and their responses to outcomes. Non-Ordo nodes support
-/// neither pings nor lookup steps, so the proxy answers those from the registry's table. Otherwise the non-Ordo nodes
-/// would be considered dead.
+/// The proxy translates each operation to classic protocol calls, and translates the responses to an outcome. Non-Ordo
+/// nodes support neither pings nor lookup steps, so the proxy answers those requests itself. It uses the registry's
+/// table for lookups. Without these answers, the non-Ordo nodes would be considered dead.
 /// </remarks>
 /// <param name="post">Delivers a response to the requesting node.</param>
 internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envelope> post) : IDisposable
@@ -250,14 +250,14 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
         }
     }
 
-    /// <summary>Stores a text whether or not the key exists.</summary>
+    /// <summary>Stores a value whether or not the key exists.</summary>
     /// <remarks>
-    /// The protocol of non-Ordo nodes can neither overwrite nor read a text. An existing key must therefore be removed
-    /// and saved again, and the old text cannot be restored if the save fails. This method removes a key only after the
-    /// node has reported that it exists. From then on it retries the save, and never reports that the put had no
-    /// effect.
+    /// The protocol of non-Ordo nodes can neither overwrite nor read a value. An existing key must therefore be removed
+    /// and saved again, and the old value cannot be restored if the save fails. This method removes a key only after
+    /// the node has reported that the key exists. Once the key may have been removed, the method retries a failed save
+    /// and never reports that the put had no effect.
     /// </remarks>
-    /// <exception cref="RpcException">A call failed, and no remove can have reached the node.</exception>
+    /// <exception cref="RpcException">A call failed before any remove request reached the node.</exception>
     private async Task<OperationOutcome> PutAsync(
         LegacyProtocolClient peer,
         NodeRef node,
@@ -336,11 +336,12 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
     }
 
     /// <summary>
-    /// Returns the owner that a response names by ID only, or the node that was called if it names no valid ID.
+    /// Returns the key's owner, given a response message that holds the owner's ID. Returns the called node if the
+    /// message is not a valid ID.
     /// </summary>
     /// <remarks>
-    /// The called node may have forwarded the request to a node that joined after this node last read the registry's
-    /// table. The result then has the owner's ID and the address of the called node, through which it was reached.
+    /// The owner may have joined after this node last read the registry's table, so its address may be unknown. In that
+    /// case, the result combines the owner's ID with the address of the called node.
     /// </remarks>
     private NodeRef ResolveOwner(string message, NodeRef calledNode, RegistryView? table)
     {

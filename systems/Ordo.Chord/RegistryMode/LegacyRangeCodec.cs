@@ -42,7 +42,8 @@ internal static class LegacyRangeCodec
         var entries = new List<StoreEntry>();
         for (var i = 0; i < Math.Min(response.Key.Count, response.Text.Count); i++)
         {
-            // An empty name means either the empty key or an entry without a key. The hash distinguishes the two.
+            // An empty name can mean that the key is the empty string, or that the key is unknown. Use the name as the
+            // key only if it hashes to the entry's ID.
             var keyId = space.NumberToId(response.Key[i]);
             var key = i < response.Name.Count && space.HashKey(response.Name[i]) == keyId ? response.Name[i] : null;
             entries.Add(

@@ -33,7 +33,10 @@ internal sealed class PeerProtocolDetector(TimeProvider clock)
     /// <summary>The addresses of non-Ordo nodes. Each detection replaces the set instead of modifying it.</summary>
     public IReadOnlySet<string> LegacyAddresses { get; private set; } = new HashSet<string>();
 
-    /// <summary>The nodes whose probes timed out. They may be alive, because this node may be the slow one.</summary>
+    /// <summary>
+    /// The nodes whose probes timed out. They may still be alive, because a delay on this node can also cause a
+    /// timeout.
+    /// </summary>
     public IReadOnlyCollection<NodeRef> UnresponsiveNodes => [.. _lastProbeTimeoutTimestamps.Keys];
 
     /// <summary>Probes the nodes whose protocol is unknown, and discards those that are no longer registered.</summary>

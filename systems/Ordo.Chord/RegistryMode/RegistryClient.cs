@@ -90,7 +90,8 @@ internal sealed class RegistryClient(
 
     /// <summary>Fetches the table and applies it. Registers this node again if it is no longer listed.</summary>
     /// <param name="requestedId">
-    /// An ID from a <c>deligate_ids</c> request, or null. Its owner is marked as a non-Ordo node.
+    /// A key ID that another node has requested with <c>deligate_ids</c>, or null. The owner of that ID is marked as a
+    /// non-Ordo node, unless its protocol is already known.
     /// </param>
     public async Task RefreshTableAsync(NodeHost host, int? requestedId, CancellationToken cancellation)
     {

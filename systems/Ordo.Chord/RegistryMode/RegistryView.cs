@@ -23,7 +23,10 @@ internal sealed class RegistryView
         _sortedNodes = [.. OtherNodes.Append(self).OrderBy(node => node.Id)];
     }
 
-    /// <summary>This node's predecessor, or null if the registry named no node in <see cref="OtherNodes"/>.</summary>
+    /// <summary>
+    /// This node's predecessor according to the registry, or null if that predecessor is not in
+    /// <see cref="OtherNodes"/>.
+    /// </summary>
     public NodeRef? Predecessor { get; }
 
     /// <summary>All nodes except this one, without duplicate IDs.</summary>

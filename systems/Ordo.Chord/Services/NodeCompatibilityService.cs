@@ -11,8 +11,8 @@ namespace Ordo.Chord.Services;
 /// this node.
 /// </summary>
 /// <remarks>
-/// Those clients read the node ID from the response message. It must be the second word for <c>save</c>, and the whole
-/// message for <c>find</c> and <c>remove</c>.
+/// Those clients read the node ID from the response message. For <c>save</c>, the ID must be the second word of the
+/// message. For <c>find</c> and <c>remove</c>, the message must contain only the ID.
 /// </remarks>
 internal sealed class NodeCompatibilityService(Task<NodeHost> hostReady) : NodeService.NodeServiceBase
 {

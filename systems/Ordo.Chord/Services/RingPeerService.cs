@@ -16,8 +16,8 @@ internal sealed class RingPeerService(Task<NodeHost> hostReady, CancellationToke
     public const string RingSettingsHeader = "ordo-chord-ring";
 
     /// <summary>
-    /// A stream pauses until a message of at least this size has been processed. This limits the memory use of the
-    /// event queue.
+    /// The size at which a message counts as large. After receiving a large message, the service stops reading the
+    /// stream until that message has been processed. This limits the memory use of the event queue.
     /// </summary>
     private const int LargeMessageThresholdBytes = 32 * 1024;
 

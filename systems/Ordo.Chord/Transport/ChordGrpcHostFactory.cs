@@ -7,7 +7,8 @@ namespace Ordo.Chord.Transport;
 internal static class ChordGrpcHostFactory
 {
     /// <summary>
-    /// The largest message that a node accepts. It fits a full batch plus one entry of the maximum size.
+    /// The maximum size of a message that a node accepts. The limit allows for a full batch plus one entry of the
+    /// maximum size.
     /// </summary>
     public const int MaxMessageBytes = 4 * 1024 * 1024;
 

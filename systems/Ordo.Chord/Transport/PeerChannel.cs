@@ -42,7 +42,9 @@ internal sealed class PeerChannel : IDisposable
 
     public CallInvoker Invoker { get; }
 
-    /// <summary>Returns whether a call failed while connecting, so that the peer cannot have received it.</summary>
+    /// <summary>
+    /// Returns whether a call failed while connecting. In that case, the peer cannot have received the request.
+    /// </summary>
     public static bool IsConnectFailure(RpcException failure) =>
         failure.Status.DebugException
             is TimeoutException

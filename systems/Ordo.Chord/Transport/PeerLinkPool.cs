@@ -5,7 +5,7 @@ using Ordo.CommandLine;
 namespace Ordo.Chord.Transport;
 
 /// <summary>Keeps one link per peer address and opens it on first use. Only the event loop may send.</summary>
-/// <param name="onConnectionLost">Called by any thread with an address that cannot be reached.</param>
+/// <param name="onConnectionLost">Receives the address of an unreachable peer. It may be called on any thread.</param>
 internal sealed class PeerLinkPool(string ringSettings, Action<string> onConnectionLost, Action<string> warn)
     : IAsyncDisposable
 {
@@ -15,7 +15,10 @@ internal sealed class PeerLinkPool(string ringSettings, Action<string> onConnect
     /// </summary>
     private const int MaxLinks = 512;
 
-    /// <summary>Limits the set of addresses that is kept to suppress repeated warnings.</summary>
+    /// <summary>
+    /// The maximum number of addresses to warn about. The pool remembers these addresses so that it warns only once for
+    /// each.
+    /// </summary>
     private const int MaxWarnedAddresses = 1024;
 
     private readonly Lock _lock = new();

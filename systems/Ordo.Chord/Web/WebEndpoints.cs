@@ -31,7 +31,9 @@ internal static class WebEndpoints
     public static void RaiseRequestLineLimit(KestrelServerLimits limits) =>
         limits.MaxRequestLineSize = Math.Max(limits.MaxRequestLineSize, MaxRequestLineBytes);
 
-    /// <summary>Adds <c>/</c>, the page's files and <c>/api/…</c>.</summary>
+    /// <summary>
+    /// Maps the routes for the web page at <c>/</c>, its static files, and the JSON API under <c>/api/</c>.
+    /// </summary>
     /// <param name="inspector">The source of the ring's data.</param>
     /// <param name="timeProvider">The clock that expires the cached ring data.</param>
     public static void MapRingPageAndApi(
@@ -120,7 +122,9 @@ internal static class WebEndpoints
         return Results.Text(JsonText.Serialize(value), "application/json").ExecuteAsync(context);
     }
 
-    /// <summary>Shares one crawl among all requests within half a second, because a crawl queries every node.</summary>
+    /// <summary>
+    /// Caches the ring's description for half a second, because building it requires a query to every node.
+    /// </summary>
     private sealed class RingInfoCache(IRingInspector inspector, TimeProvider timeProvider, CancellationToken stopping)
     {
         private static readonly TimeSpan CacheDuration = TimeSpan.FromMilliseconds(500);

@@ -5,7 +5,10 @@ namespace Ordo.Classics.Core;
 /// <param name="IsClient">Whether this is a client request. Such an address is valid until the node restarts.</param>
 internal readonly record struct Address(long Number, bool IsClient)
 {
-    /// <summary>The receiver of messages for the node's own host. Client requests are numbered from 1.</summary>
+    /// <summary>
+    /// The address to which a node sends messages for its own host. It uses client number 0, which is free because
+    /// client requests are numbered from 1.
+    /// </summary>
     public static Address HostProcess => ForClient(0);
 
     public static Address ForNode(int number) => new(number, IsClient: false);

@@ -1,6 +1,8 @@
 namespace Ordo.Classics.Core;
 
-/// <summary>Collects what a node wants done after a batch of inputs.</summary>
+/// <summary>
+/// Collects the output of a node for one batch of inputs: records to store, messages to send and lines to print.
+/// </summary>
 /// <remarks>
 /// The host makes all records of a batch durable, atomically, before it sends any message of that batch.
 /// A node can thus persist a change and acknowledge it in the same step. The acknowledgment never leaves before the
@@ -24,7 +26,10 @@ internal sealed class Effects<TMessage>
     /// <summary>Appends a record. The node gets its records back, in order, when it restarts.</summary>
     public void Persist(byte[] record) => _recordsToPersist.Add(record);
 
-    /// <summary>Replaces all earlier records, which keeps the journal of a node with little state small.</summary>
+    /// <summary>
+    /// Replaces all earlier records with the given records. A node with little state uses this method to keep its
+    /// journal small.
+    /// </summary>
     public void PersistSnapshot(params IEnumerable<byte[]> records)
     {
         ReplacesEarlierRecords = true;

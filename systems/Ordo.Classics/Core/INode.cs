@@ -14,7 +14,7 @@ internal interface INode<TMessage>
     /// <summary>When <see cref="Tick"/> must be called next, or <see cref="Instant.DistantFuture"/>.</summary>
     Instant NextTickAt { get; }
 
-    /// <summary>Is called once, before any other input.</summary>
+    /// <summary>Starts the node. The host calls this method once, before any other input.</summary>
     void Start(Instant now, Effects<TMessage> effects);
 
     /// <summary>Handles a message from a peer or a client.</summary>

@@ -24,7 +24,8 @@ internal sealed class ClientConnectionHandler(NodeEventLoop<Message> loop, Actio
     private static readonly TimeSpan ClientTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// A request has no terminator. It is complete if it is valid base64 and this much silence follows.
+    /// How long the server waits for more bytes once it has received valid base64. A request needs no terminator, so a
+    /// pause of this length marks its end.
     /// </summary>
     private static readonly TimeSpan EndOfRequestSilence = TimeSpan.FromMilliseconds(30);
 
@@ -47,7 +48,8 @@ internal sealed class ClientConnectionHandler(NodeEventLoop<Message> loop, Actio
     }
 
     /// <summary>
-    /// Returns the command line, which is empty if the request is invalid, or null if nothing was sent.
+    /// Reads and decodes the client's command. Returns an empty string if the request is invalid, and null if the
+    /// client sent nothing.
     /// </summary>
     private async Task<string?> ReadRequestAsync(PipeReader input)
     {

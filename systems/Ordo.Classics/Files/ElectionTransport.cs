@@ -21,7 +21,10 @@ internal sealed class ElectionTransport(
 {
     private const int MaxQueuedMessages = 64;
 
-    /// <summary>The sender closes an unused connection well before the receiver's read timeout.</summary>
+    /// <summary>
+    /// How long an idle outgoing connection stays open. This is much shorter than the receiver's read timeout, so the
+    /// sender closes the connection first.
+    /// </summary>
     private static readonly TimeSpan OutgoingConnectionIdleTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<int, Channel<Message>> _sendQueuesByPeer = peers.ToDictionary(

@@ -90,8 +90,8 @@ internal sealed class FilesHost
     }
 
     /// <summary>
-    /// Opens the journal and recovers the node. The first record names the server and its cluster, because quorums are
-    /// only certain to overlap while the set of servers stays the same.
+    /// Opens the journal and restores the node. The journal's first record lists the servers of the cluster, and must
+    /// match the configuration. If the set of servers changed, old and new quorums might not overlap.
     /// </summary>
     private static Journal OpenJournalAndRestoreNode(string directory, FilesNodeOptions options, out FilesNode node)
     {
@@ -125,7 +125,10 @@ internal sealed class FilesHost
         }
     }
 
-    /// <summary>Reads the history file only if it is used, so a damaged one cannot prevent a restart.</summary>
+    /// <summary>
+    /// Reads the history file if the node can import it. A server that has already joined a cluster skips the file, so
+    /// a damaged file cannot prevent its restart.
+    /// </summary>
     private static void LoadHistoryFileIfImportable(FilesNode node, string? path, Action<string> print)
     {
         if (path is null)

@@ -125,7 +125,10 @@ internal static class FilesPeerMessageCodec
             transaction.RequestId,
         ];
 
-    /// <summary>The cluster ID is an optional last element. Without it, the message has the original format.</summary>
+    /// <summary>
+    /// Parses an election message. The last element is the cluster ID, which is optional because the original course
+    /// project's format does not have it.
+    /// </summary>
     private static ElectionMessage ParseElectionMessage(string[] fields)
     {
         var rank = ParseRank(fields[1..4]);

@@ -113,7 +113,8 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
     }
 
     /// <summary>
-    /// Replaces the file atomically. An old file with other contents is kept, as it may be the only copy.
+    /// Replaces the file atomically. If the old file has lines that the new history lacks, the old file is kept under
+    /// another name, because it may be the only copy of those lines.
     /// </summary>
     private void ReplaceContents(IReadOnlyList<Transaction> transactions)
     {

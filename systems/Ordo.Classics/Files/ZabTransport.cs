@@ -11,7 +11,8 @@ namespace Ordo.Classics.Files;
 /// <summary>The leader-to-follower port, which carries Zab. A follower opens a connection for each session.</summary>
 /// <remarks>
 /// Zab needs the messages of a session in order and without gaps. Two servers therefore share at most one connection.
-/// It is closed as soon as a message cannot be queued, and a new one is read only after the previous one has ended.
+/// The connection is closed as soon as a message cannot be queued. Reading from a new connection starts only after the
+/// previous connection has ended.
 /// </remarks>
 internal sealed class ZabTransport(
     IReadOnlyList<FilesServerConfig> peers,
@@ -48,7 +49,10 @@ internal sealed class ZabTransport(
     }
 
     /// <summary>Serves an incoming connection, which must start with <c>follower_info</c> from a peer.</summary>
-    /// <remarks>The token is checked here too, because a forged message must not close the real connection.</remarks>
+    /// <remarks>
+    /// The leader token is checked here as well as in the node. Without this check, a forged message would replace the
+    /// real follower's connection.
+    /// </remarks>
     public async Task ServeConnectionAsync(ConnectionContext incoming)
     {
         var (input, output) = (incoming.Transport.Input, incoming.Transport.Output);

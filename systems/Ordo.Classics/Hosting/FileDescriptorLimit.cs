@@ -3,10 +3,14 @@ using Ordo.Systems.Hosting;
 
 namespace Ordo.Classics.Hosting;
 
-/// <summary>Checks at start that the limit of open files allows the connections between the servers.</summary>
+/// <summary>
+/// Checks at startup that the process may open enough file descriptors for the connections between servers.
+/// </summary>
 internal static class FileDescriptorLimit
 {
-    /// <param name="connectionCount">How many incoming connections, and as many outgoing ones, the process needs.</param>
+    /// <param name="connectionCount">
+    /// How many incoming connections the process needs. The check assumes the same number of outgoing connections.
+    /// </param>
     /// <param name="serverCount">The number of servers, for the error message.</param>
     /// <exception cref="CommandException">The limit is too low.</exception>
     public static void EnsureSufficient(int connectionCount, int serverCount)

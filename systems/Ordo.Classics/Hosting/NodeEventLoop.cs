@@ -74,7 +74,8 @@ internal sealed class NodeEventLoop<TMessage>(
     /// <exception cref="CommandException">The node's records could not be written.</exception>
     public async Task RunAsync(CancellationToken stop)
     {
-        // If the queue is full, the wake-up is not needed: every batch ends with a look at the node's timeout.
+        // TryWrite drops the wake-up if the queue is full. That is harmless, because the loop checks the node's timeout
+        // after every batch.
         await using var timer = new Timer(_ => _inputs.Writer.TryWrite(_ => _timerDueAt = Instant.DistantFuture));
         node.Start(Now, _effects);
         while (true)

@@ -3,7 +3,10 @@ namespace Ordo.Classics.Hosting;
 /// <summary>Runs loops that depend on each other.</summary>
 internal static class TaskGroup
 {
-    /// <summary>Runs all loops until one ends. It then cancels the others and rethrows that loop's error.</summary>
+    /// <summary>
+    /// Runs all loops until one of them ends, and then cancels the others. If the first loop to end failed, its
+    /// exception is rethrown.
+    /// </summary>
     /// <remarks>The loops start in order. If one fails before its first wait, the later ones do not start.</remarks>
     public static async Task RunUntilAnyEndsAsync(
         IReadOnlyList<Func<CancellationToken, Task>> loops,

@@ -38,9 +38,10 @@ internal sealed class IdClusterDataDirectory(string path)
     /// all servers.
     /// </summary>
     /// <remarks>
-    /// A quorum of five servers need not overlap with a quorum of three, and the two protocols keep an ID on
-    /// different servers. The controller therefore does this before every run. It includes the servers that are no
-    /// longer configured, and it holds all directory locks, so no server of an earlier run is still issuing IDs.
+    /// The controller calls this method before every run, because the number of servers or the protocol may have
+    /// changed. After such a change, a new quorum might include no server that has the last ID. The method also reads
+    /// the journals of servers that are no longer configured. It holds the locks of all directories, which proves that
+    /// no server of an earlier run is still issuing IDs.
     /// </remarks>
     /// <exception cref="CommandException">A directory cannot be used, or too many are empty.</exception>
     public void SynchronizeServerStates(OrderingProtocol protocol, int serverCount)

@@ -67,8 +67,8 @@ internal sealed class PeerLink(
                     log.Error($"Server {peer} rejected a call of server {settings.ServerNumber}: {error.Message}");
                 }
 
-                // The peer may restart as a different implementation, so its kind is detected again. A server of the
-                // original project keeps its kind, because its backups send it no calls that would detect it again.
+                // The peer may restart as a different implementation, so detect its kind again. A legacy peer stays
+                // marked as legacy, because a backup of a legacy primary sends no call that could repeat the detection.
                 _peerKind = _peerKind == PeerKind.Legacy ? PeerKind.Legacy : PeerKind.Unknown;
                 _lastIdSentToLegacyPeer = 0;
                 DequeueBatch(MaxQueuedMessages);

@@ -3,7 +3,10 @@ using Ordo.Systems;
 
 namespace Ordo.Classics.Primary;
 
-/// <summary>Writes lines in the original's format to the console and, in the controller, also to a file.</summary>
+/// <summary>
+/// Writes log lines to the console, in the format of the original course project. The controller's logger also writes
+/// them to a file.
+/// </summary>
 internal sealed class ServerLogger : IAsyncDisposable
 {
     private static readonly LinePrinterOptions PrinterOptions = new() { MaxQueuedLines = 100_000 };

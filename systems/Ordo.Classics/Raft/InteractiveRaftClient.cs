@@ -13,7 +13,10 @@ internal sealed class InteractiveRaftClient(TextReader input, TextWriter output)
     private const string UsageText =
         "Commands: connect <address> <port>, getleader, suspend <seconds>, setval <key> <value>, getval <key>, quit.";
 
-    /// <summary>Allows for five seconds to commit a write, and five more if a follower forwards it.</summary>
+    /// <summary>
+    /// How long the client waits for a response. This exceeds the five seconds that a server waits for a write to
+    /// commit, even if a follower forwards the write.
+    /// </summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(12);
 
     private HostAndPort? _serverAddress;
@@ -38,7 +41,7 @@ internal sealed class InteractiveRaftClient(TextReader input, TextWriter output)
         }
         catch (OperationCanceledException)
         {
-            output.WriteLine(); // The prompt stays on a line of its own.
+            output.WriteLine(); // End the prompt's line before printing the exit message.
         }
 
         output.WriteLine("The client ends");

@@ -9,15 +9,16 @@ namespace Ordo.Classics.Raft;
 /// applies committed entries to a key-value map.
 /// </summary>
 /// <remarks>
-/// There is no disk, so every write counts as flushed at once. <see cref="RaftMachine"/> trusts its peers and stops on
-/// a message that Raft cannot produce. Here anyone can call, and legacy servers deviate from Raft, so each request is
-/// validated first.
+/// There is no disk, so every write counts as flushed at once. <see cref="RaftMachine"/> trusts its peers, and stops if
+/// a message violates the Raft protocol. This class validates each request first, because anyone can call the lab's
+/// port and the original course project's servers deviate from Raft.
 /// </remarks>
 internal sealed class RaftLabNode
 {
     /// <summary>
-    /// How far a request may raise the term. Terms have 32 bits on the wire, so one absurd value could otherwise use
-    /// them all up. A server that really is further behind learns the term from the responses to its own requests.
+    /// How far one request may raise the term. Terms have 32 bits on the wire, so without this limit one forged request
+    /// could exhaust them. A server that really is further behind learns the current term from the responses to its own
+    /// requests.
     /// </summary>
     private const int MaxTermIncrease = 1_000_000;
 
@@ -42,7 +43,7 @@ internal sealed class RaftLabNode
     private Instant _nextElectionNotBefore = Instant.DistantPast;
 
     /// <param name="print">Receives the lab's console lines.</param>
-    /// <param name="warn">Receives warnings, which are not among those lines.</param>
+    /// <param name="warn">Receives warnings, which are kept separate from the lab's console output.</param>
     public RaftLabNode(
         RaftClusterConfig config,
         MemberId self,
@@ -181,7 +182,9 @@ internal sealed class RaftLabNode
         return false;
     }
 
-    /// <summary>Checks that the sender is a configured server and the term is neither stale nor absurd.</summary>
+    /// <summary>
+    /// Checks that the sender is a configured server, and that the term is neither stale nor too far ahead.
+    /// </summary>
     private bool IsValidSenderAndTerm(MemberId sender, int term) =>
         !sender.IsNone && term >= Math.Max(Term, 1) && term - Term <= MaxTermIncrease;
 
@@ -190,8 +193,8 @@ internal sealed class RaftLabNode
         term == Term && !LeaderId.IsNone && LeaderId != sender;
 
     /// <summary>
-    /// Checks whether the leader has another entry in the place of one that is committed here. This happens when it was
-    /// elected by servers that restarted empty, or that acknowledged entries without storing them.
+    /// Checks whether the leader's log conflicts with an entry that this server has committed. That can happen if the
+    /// leader's voters lost their logs in a restart, or acknowledged entries without storing them.
     /// </summary>
     private bool ConflictsWithCommitted(AppendRequest append)
     {

@@ -15,7 +15,10 @@ namespace Ordo.Classics.Raft;
 /// </summary>
 internal sealed class RaftLabServer : IAsyncDisposable
 {
-    /// <summary>Spans several election timeouts, after which a response is no longer useful.</summary>
+    /// <summary>
+    /// The timeout of a call to another server. It covers several election timeouts, so a later response would be of no
+    /// use.
+    /// </summary>
     private static readonly TimeSpan PeerCallTimeout = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan WriteCommitTimeout = TimeSpan.FromSeconds(5);

@@ -13,8 +13,8 @@ namespace Ordo.Classics.Raft;
 internal static class RaftMessageMapper
 {
     /// <summary>
-    /// The key of a no-op, which clients cannot set. A no-op needs a key and a value, because a legacy server unpacks
-    /// every command into these two and fails on an empty one.
+    /// The key that marks a no-op entry. Clients cannot set this key. Even a no-op needs a key and a value, because the
+    /// original course project's servers fail on a command that lacks them.
     /// </summary>
     public const string NoOpKey = "";
 
@@ -28,8 +28,9 @@ internal static class RaftMessageMapper
             : null;
 
     /// <summary>
-    /// Checks that the entries directly follow the previous index, and that their terms are positive, never decrease
-    /// and do not exceed the leader's. An entry in another field layout fails this check, because its term reads as 0.
+    /// Checks the entries of a request. Their indexes must continue from the previous log index. Their terms must be
+    /// positive, must never decrease and must not exceed the leader's term. An entry that was encoded with a different
+    /// protobuf schema fails the check, because its term is decoded as 0.
     /// </summary>
     public static bool HasValidEntries(AppendEntriesRequest request)
     {
@@ -75,7 +76,10 @@ internal static class RaftMessageMapper
         );
     }
 
-    /// <summary>Converts a message to a request. Returns null if the next heartbeat can replace the message.</summary>
+    /// <summary>
+    /// Converts a Raft message to a gRPC call. Returns null if the lab has no call for the message. The next heartbeat
+    /// makes up for such a dropped message.
+    /// </summary>
     /// <param name="self">The sender's ID in the configuration.</param>
     /// <param name="termAt">Returns the term of an entry in the sender's log.</param>
     public static OutgoingPeerCall? ToPeerCall(

@@ -43,7 +43,8 @@ internal sealed class DeliveryServerHost
     {
         using var journal = data.OpenJournalAndRestoreServer(address.Port, out var node);
 
-        // There are more handlers than connections, so silent connections are evicted before they use up the handlers.
+        // Allow more handlers than connections. The listener can then still accept a connection at the connection
+        // limit, and closes a silent connection in exchange.
         using var listener = new SocketListener(address, MaxConnections, maxHandlers: 2 * MaxConnections);
         var host = new DeliveryServerHost(node, journal, address.Port, print);
         print($"Listenning on server: {address.Port}"); // The spelling matches the original program's output.
@@ -59,7 +60,8 @@ internal sealed class DeliveryServerHost
         CancellationToken cancellation
     )
     {
-        // The message has no terminator and the sender keeps the connection open, so one read is the message.
+        // Treat the result of one read as the whole message. Nothing marks its end, because there is no terminator and
+        // the sender keeps the connection open.
         var buffer = new byte[SequencerWireFormat.MaxMessageBytes];
         var length = await connection.ReceiveAsync(buffer, cancellation);
         if (SequencerWireFormat.ParseId(buffer.AsSpan(0, length)) is not { } id)

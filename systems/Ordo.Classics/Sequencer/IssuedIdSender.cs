@@ -53,7 +53,8 @@ internal sealed class IssuedIdSender(IPEndPoint server, NodeEventLoop<SequencerM
                 continue;
             }
 
-            // Responses to consecutive IDs are reported in order. Any other ID is a retry, and must not wait.
+            // Responses to consecutive IDs are reported in order. An ID that does not follow the previous ID is a
+            // retry, so its response is reported without waiting for earlier responses.
             print($"Broadcasting to server {server.Port}");
             var predecessor = id == previousId + 1 ? previousResponse : Task.CompletedTask;
             previousResponse = ReadAndPostServerResponseAsync(connection, id, predecessor, stop);
@@ -126,8 +127,8 @@ internal sealed class IssuedIdSender(IPEndPoint server, NodeEventLoop<SequencerM
             await predecessor;
             var response = await ReadResponseAsync(connection, timeout.Token);
 
-            // The server has closed its side. A reset instead of a second FIN leaves neither side in TIME_WAIT, which
-            // would otherwise tie up one pair of ports per ID and server for a minute.
+            // The server has closed its side. Reset the connection, so that neither side enters TIME_WAIT. Each ID uses
+            // a new connection, and a normal close would tie up that connection's port pair for a minute.
             connection.Close(timeout: 0);
             if (SequencerWireFormat.ParseAcknowledgment(response.Span, id) is { } acknowledged)
             {

@@ -9,7 +9,9 @@ namespace Ordo.Classics.Sequencer;
 /// <summary>The command <c>ordo classic sequencer</c>, with its subcommands <c>server</c> and <c>client</c>.</summary>
 internal static class SequencerCliCommand
 {
-    /// <summary>The most threads that are reserved for servers that wait for the disk.</summary>
+    /// <summary>
+    /// The maximum number of extra thread pool threads for in-process servers, which block a thread while they flush.
+    /// </summary>
     private const int MaxDiskFlushThreads = 64;
 
     /// <summary>
@@ -18,7 +20,9 @@ internal static class SequencerCliCommand
     /// </summary>
     private const int MaxQueuedConsoleLines = 100_000;
 
-    /// <summary>The highest value of <c>--continue-after</c>. It leaves more IDs than can ever be issued.</summary>
+    /// <summary>
+    /// The highest value of <c>--continue-after</c>. A counter that starts here cannot overflow in practice.
+    /// </summary>
     private const long MaxContinueAfterId = 1_000_000_000_000_000_000;
 
     private enum ServerPlacement

@@ -37,14 +37,15 @@ internal sealed class SequencerDataDirectory
 
     /// <summary>Opens the sequencer's journal and restores the sequencer, so that it repeats no known ID.</summary>
     /// <remarks>
-    /// The counter may be lost, or it may be an older copy. The journals of the sequencer's own servers reveal both.
-    /// External servers cannot be asked: the only message is an ID, which a server may deliver, and its acknowledgment
-    /// is the same for a new ID and for a duplicate. With external servers, only the user can therefore say whether a
-    /// missing counter means a first start.
+    /// The sequencer's counter may have been lost or rolled back. Both cases are detected by reading the server
+    /// journals in this directory. External servers have no journals here, and the protocol cannot ask them for their
+    /// last ID. With external servers, the user must therefore state whether a missing counter means a first start.
     /// </remarks>
     /// <param name="ports">The ports of the configured servers.</param>
     /// <param name="window">How many IDs may await the acknowledgment of one server.</param>
-    /// <param name="hasExternalServers">Whether the servers run on their own, with journals that are unknown.</param>
+    /// <param name="hasExternalServers">
+    /// Whether the user starts the servers separately, in which case their journals are not read.
+    /// </param>
     /// <param name="continueAfter">The last ID that was issued according to the user, or null.</param>
     /// <param name="node">The restored sequencer.</param>
     /// <exception cref="CommandException">A journal cannot be used, or the last ID is unknown.</exception>
@@ -81,8 +82,8 @@ internal sealed class SequencerDataDirectory
                 saved = AdvanceLastIssuedIdFromLocalServers(saved, isCounterUnknown);
             }
 
-            // Even a counter of 0 is stored before any server runs. Anyone can make a server deliver ID 1, and the next
-            // start must not mistake that for a lost counter.
+            // Store the counter before any server runs, even if it is 0. Anyone can send ID 1 to a server. If the next
+            // start found that ID but no counter, it would wrongly report that the counter was lost.
             var record = saved.ToBytes();
             journal.WriteBatch([record], replacesRecords: true);
             return new SequencerNode(ports, [record], window);
@@ -133,7 +134,10 @@ internal sealed class SequencerDataDirectory
         return new SequencerStateRecord(LastIssuedId: lastId, LastRespondedId: lastId, acknowledged);
     }
 
-    /// <summary>Raises the counter to the last ID of any server in this directory, whether configured or not.</summary>
+    /// <summary>
+    /// Raises the counter to the highest ID in the server journals of this directory. That includes the journals of
+    /// servers that are no longer configured.
+    /// </summary>
     private SequencerStateRecord AdvanceLastIssuedIdFromLocalServers(SequencerStateRecord saved, bool isCounterUnknown)
     {
         foreach (

@@ -37,8 +37,8 @@ internal static class SequencerWireFormat
 
     /// <summary>Parses a server's response to an ID.</summary>
     /// <remarks>
-    /// A server responds with the same ID. An original server appends the queued IDs that it could deliver as a result,
-    /// without separators, so the response to 9 may be <c>91011</c>.
+    /// A server responds with the ID that it received. A server of the original course project also appends any queued
+    /// IDs that directly follow, without separators. For example, its response to 9 may be <c>91011</c>.
     /// </remarks>
     /// <returns>The last ID that the response acknowledges, or null if it is not an acknowledgment.</returns>
     public static long? ParseAcknowledgment(ReadOnlySpan<byte> response, long sentId)

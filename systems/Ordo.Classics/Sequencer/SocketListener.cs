@@ -6,7 +6,10 @@ using Ordo.Systems.Hosting;
 namespace Ordo.Classics.Sequencer;
 
 /// <summary>A TCP port that starts a handler for each connection.</summary>
-/// <remarks>It uses a plain socket instead of Kestrel, because dozens of server processes may start at once.</remarks>
+/// <remarks>
+/// The listener uses a plain socket, which is cheaper to start than Kestrel. That matters because dozens of server
+/// processes may start at once.
+/// </remarks>
 internal sealed class SocketListener : IDisposable
 {
     private static readonly TimeSpan AcceptRetryDelay = TimeSpan.FromMilliseconds(10);
@@ -17,7 +20,10 @@ internal sealed class SocketListener : IDisposable
 
     /// <summary>Starts listening. Connections wait in the backlog until <see cref="RunAsync"/> is called.</summary>
     /// <param name="address">The address to listen on.</param>
-    /// <param name="maxConnections">How many connections may be open. A further one closes the oldest.</param>
+    /// <param name="maxConnections">
+    /// How many connections may be open. At the limit, <see cref="InboundConnectionLimiter"/> chooses a connection to
+    /// close.
+    /// </param>
     /// <param name="maxHandlers">How many handlers may run at once. Further connections wait in the backlog.</param>
     /// <exception cref="ListenException">The port is taken, or the address does not belong to this machine.</exception>
     public SocketListener(IPEndPoint address, int maxConnections, int maxHandlers)
@@ -44,7 +50,7 @@ internal sealed class SocketListener : IDisposable
 
     /// <summary>Serves a connection, which the listener closes afterward.</summary>
     /// <param name="connection">The accepted socket.</param>
-    /// <param name="entry">The entry of the connection in the connection table.</param>
+    /// <param name="entry">The connection's entry in the <see cref="InboundConnectionLimiter"/>.</param>
     /// <param name="cancellation">Is canceled if the connection is evicted or the server stops.</param>
     public delegate Task ConnectionHandler(
         Socket connection,

@@ -27,7 +27,9 @@ internal sealed class ElectionAndClockSyncHost(
         IReadOnlyList<ElectionCandidate>
     >(new BoundedChannelOptions(MaxQueuedElectionMessages) { FullMode = BoundedChannelFullMode.DropOldest });
 
-    /// <summary>The leader that the last coordinator message to this process named.</summary>
+    /// <summary>
+    /// The address of the leader, according to the last coordinator message that this process received.
+    /// </summary>
     private string? _announcedLeaderAddress;
 
     /// <summary>
@@ -82,7 +84,9 @@ internal sealed class ElectionAndClockSyncHost(
         };
     }
 
-    /// <summary>Starts an election in every period in which this server gets the election lock.</summary>
+    /// <summary>
+    /// Tries to acquire the election lock once per period, and starts an election whenever that succeeds.
+    /// </summary>
     public async Task RunPeriodicElectionsAsync(CancellationToken stop)
     {
         using var timer = new PeriodicTimer(settings.ElectionPeriod);
@@ -95,7 +99,10 @@ internal sealed class ElectionAndClockSyncHost(
         }
     }
 
-    /// <summary>Passes each election message on, or announces the leader if it has completed the ring.</summary>
+    /// <summary>
+    /// Forwards each election message to the next server. If a message has traveled around the whole ring, this server
+    /// announces the winner instead.
+    /// </summary>
     public async Task RunElectionMessageLoopAsync(CancellationToken stop)
     {
         await foreach (var message in _electionMessageQueue.Reader.ReadAllAsync(stop))

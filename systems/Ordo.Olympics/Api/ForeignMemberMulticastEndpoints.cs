@@ -11,8 +11,8 @@ namespace Ordo.Olympics.Api;
 /// foreign front end in the multicast" in this project's docs/GUIDE.md.
 /// </summary>
 /// <remarks>
-/// These endpoints accept calls only in the name of the foreign front end that has joined the group. Ordo's own front
-/// ends use <see cref="WebSocketMulticastLink"/>, so a call in the name of one of them is forged and is rejected.
+/// These endpoints accept a multicast call only if it names the group's current foreign front end as its sender. Ordo's
+/// own front ends use <see cref="WebSocketMulticastLink"/> instead, so a call that names one of them must be forged.
 /// </remarks>
 internal sealed class ForeignMemberMulticastEndpoints(
     IReplica<ReplicatedMulticastGroup> group,
@@ -25,8 +25,8 @@ internal sealed class ForeignMemberMulticastEndpoints(
     private readonly Lock _lock = new();
 
     /// <summary>
-    /// The highest Lamport time of any accepted call. The value needs no reset when a front end joins, because every
-    /// join moves the group to a higher range of Lamport times.
+    /// The highest Lamport time of any request that the foreign front end has sent or acknowledged. The value needs no
+    /// reset when a front end joins, because every join moves the group to a higher range of Lamport times.
     /// </summary>
     private long _latestAcceptedLogicalTime;
 
@@ -59,8 +59,9 @@ internal sealed class ForeignMemberMulticastEndpoints(
     private static long ParseLogicalTime(string text) => UrlPathArguments.ParseInteger(text, long.MaxValue);
 
     /// <summary>
-    /// Rejects a Lamport time outside the lower half of the range reserved for the member's view (the period between
-    /// two joins). The unused upper half keeps a caller from pushing the clocks into the next view's range.
+    /// Rejects a Lamport time that is out of range. Each view (the period between two joins) has its own range of
+    /// times. A foreign front end may use only the lower half, so that it cannot push the clocks into the next view's
+    /// range.
     /// </summary>
     private static void EnsureLogicalTimeInRange(ForeignMember member, long time)
     {

@@ -1,13 +1,13 @@
 namespace Ordo.Olympics.Api;
 
-/// <summary>Counts the requests in progress, which are the database's load in an election.</summary>
+/// <summary>Counts the requests in progress. The database reports this count as its load in an election.</summary>
 internal sealed class InFlightRequestCounter
 {
     private int _count;
 
     public int Count => Volatile.Read(ref _count);
 
-    /// <summary>Returns a method that is counted while it runs.</summary>
+    /// <summary>Wraps a handler, so that <see cref="Count"/> includes its calls while they run.</summary>
     public RpcHandler WrapHandler(RpcHandler method) =>
         async arguments =>
         {

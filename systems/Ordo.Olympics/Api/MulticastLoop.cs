@@ -59,7 +59,10 @@ internal sealed class MulticastLoop(
     public (Raffle Raffle, IReadOnlyList<string> Winners) ClusterLogRaffleAndWinners =>
         group.Read(state => (state.LogRaffle, state.Winners.ToList()));
 
-    /// <summary>The addresses of Ordo's live front ends. One is removed as soon as its connection breaks.</summary>
+    /// <summary>
+    /// The addresses of the live front ends that run Ordo. A front end leaves the list as soon as a connection to it
+    /// breaks.
+    /// </summary>
     public IReadOnlyList<string> LiveFrontEndAddresses =>
         group.Read(state =>
             state
@@ -95,7 +98,10 @@ internal sealed class MulticastLoop(
         return winner;
     }
 
-    /// <summary>Removes the entries of this front end's last draw, on every front end.</summary>
+    /// <summary>
+    /// Records the winner that this front end drew last. Every front end then removes the raffle entries that took part
+    /// in that draw.
+    /// </summary>
     public async Task CommitRaffleDrawAsync()
     {
         if (Interlocked.Exchange(ref _pendingRaffleDraw, null) is { } draw)
@@ -312,7 +318,10 @@ internal sealed class MulticastLoop(
         bool IsKnown() => group.Read(state => state.LiveMembers.ContainsValue(incarnation));
     }
 
-    /// <summary>Submits a change of the group. Returns false without a quorum, and the caller retries later.</summary>
+    /// <summary>
+    /// Submits a change to the group. Returns false if the request fails, for example because the cluster has no
+    /// quorum. The caller then retries later.
+    /// </summary>
     private async Task<bool> TrySubmitGroupChangeAsync(GroupChange change, CancellationToken stop)
     {
         try

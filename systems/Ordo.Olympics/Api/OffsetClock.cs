@@ -7,7 +7,10 @@ namespace Ordo.Olympics.Api;
 /// <param name="offset">The initial offset, in seconds.</param>
 internal sealed class OffsetClock(TimeProvider time, double offset)
 {
-    /// <summary>Keeps timestamps and clock messages valid after an absurd <c>setClock</c> call.</summary>
+    /// <summary>
+    /// The largest offset in either direction. The limit keeps timestamps and clock messages valid even if
+    /// <c>setClock</c> is called with an extreme value.
+    /// </summary>
     private const double MaxOffsetSeconds = 1_000_000;
 
     private readonly Lock _lock = new();
@@ -39,8 +42,8 @@ internal sealed class OffsetClock(TimeProvider time, double offset)
 
     /// <summary>Moves the clock to the average of a round. Repeating the call changes nothing.</summary>
     /// <param name="leaderOffset">
-    /// The leader's offset in that round. Without it the last reported difference is used, which is wrong if another
-    /// caller has read the clock during the round.
+    /// The leader's offset in that round. If it is null, the last result of <see cref="MeasureDifferenceToLeader"/> is
+    /// used instead. That result can be wrong if someone other than the leader called <c>getClock</c> during the round.
     /// </param>
     /// <returns>The new offset.</returns>
     public double AdjustToBerkeleyAverage(double average, double? leaderOffset = null)

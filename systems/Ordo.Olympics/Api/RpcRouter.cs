@@ -37,8 +37,8 @@ internal sealed class RpcRouter(IReadOnlyDictionary<(string Name, int ArgumentCo
     public async Task HandleAsync(HttpContext context)
     {
         context.Response.Headers.XContentTypeOptions = "nosniff";
-        // Allow cross-origin reads, because a page that another front end served calls this server if that front end
-        // fails.
+        // Allow cross-origin reads. When a front end fails, the web pages that it served switch to another front end,
+        // which is a different origin.
         context.Response.Headers.AccessControlAllowOrigin = "*";
         context.Response.ContentType = "application/json; charset=utf-8";
         var response = JsonSerializer.SerializeToUtf8Bytes(

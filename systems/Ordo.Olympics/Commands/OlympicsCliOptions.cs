@@ -153,8 +153,8 @@ internal sealed class OlympicsCliOptions
         );
 
     /// <summary>
-    /// The secret that authorizes score updates. It is not an option, because other users of the machine can read a
-    /// command line.
+    /// The secret that authorizes score updates. It comes from an environment variable, because other users of the
+    /// machine could read a command-line option.
     /// </summary>
     public static string ScoreUpdateSecret =>
         Environment.GetEnvironmentVariable("ORDO_OLYMPICS_AUTH_ID") is not { Length: > 0 } secret
@@ -168,7 +168,7 @@ internal sealed class OlympicsCliOptions
 
     public bool UsesFileStore(ParseResult parseResult) => parseResult.GetValue(_scoreStoreOption) == "files";
 
-    /// <summary>Returns the directory of <c>--store files</c>.</summary>
+    /// <summary>Returns the directory that holds the scores when <c>--store files</c> is used.</summary>
     public string GetScoreDirectory(ParseResult parseResult) =>
         parseResult.GetValue(ScoreFilesDirectoryOption)
         ?? Path.Combine(parseResult.GetRequiredValue(ClusterOptions.DataDirectoryOption), "scores");

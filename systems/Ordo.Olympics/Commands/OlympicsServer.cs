@@ -14,7 +14,9 @@ namespace Ordo.Olympics.Commands;
 
 /// <summary>The parts of a server that depend on its tier.</summary>
 /// <param name="HandleRequest">Handles its HTTP requests.</param>
-/// <param name="BackgroundLoops">Its background loops. One that returns or loses the cluster is started again.</param>
+/// <param name="BackgroundLoops">
+/// The server's background loops. A loop is restarted if it returns, or if it fails with a cluster or I/O error.
+/// </param>
 internal sealed record TierHandlerAndLoops(
     RequestDelegate HandleRequest,
     IReadOnlyList<Func<CancellationToken, Task>> BackgroundLoops
@@ -138,7 +140,7 @@ internal sealed class OlympicsServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Returns a resource, which is disposed together with this server.</summary>
+    /// <summary>Registers a resource to be disposed together with this server, and returns the resource.</summary>
     public T RegisterForDispose<T>(T resource)
         where T : IDisposable
     {

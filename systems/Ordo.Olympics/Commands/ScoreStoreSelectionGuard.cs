@@ -7,9 +7,10 @@ namespace Ordo.Olympics.Commands;
 
 /// <summary>Ensures that the front ends and the database all use the store that holds the scores.</summary>
 /// <remarks>
-/// The two stores are independent, so a server with the wrong one would acknowledge updates that the others never see.
-/// The cluster therefore records the store, and the directory of the database's score files. A server may change the
-/// store only if it names that directory, which carries the scores over, and no server of the old store is running.
+/// The file store and the replicated store are independent. A server that used the wrong store would acknowledge
+/// updates that the other servers never see. The cluster therefore records the store in use and the directory of the
+/// score files. A server may switch the store under two conditions. It must use the recorded directory, because the
+/// scores are transferred through those files. Also, no server may still be running with the old store.
 /// </remarks>
 /// <param name="store">The value of this server's <c>--store</c>.</param>
 /// <param name="directory">The full path of its score files, or null if it has none.</param>
@@ -38,7 +39,10 @@ internal sealed class ScoreStoreSelectionGuard(ServerRegistry registry, string s
         }
     }
 
-    /// <summary>Stops a server that missed a switch, because it was paused or unreachable at the time.</summary>
+    /// <summary>
+    /// Waits until the cluster records a different store, and then throws. This stops a server that was paused or
+    /// unreachable while the other servers switched stores.
+    /// </summary>
     /// <exception cref="CommandException">The system has switched to the other store.</exception>
     public async Task ThrowWhenStoreSwitchesAsync(CancellationToken stop)
     {

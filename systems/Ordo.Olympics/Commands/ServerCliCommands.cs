@@ -189,7 +189,7 @@ internal static class ServerCliCommands
             }
         }
 
-        // The endpoints of the ring are added afterward, so that an election message does not count as load.
+        // Only score requests count as load. The election and clock endpoints are added later, without the counter.
         var requests = new InFlightRequestCounter();
         var scoreService = new ScoreService(store, OlympicsCliOptions.ScoreUpdateSecret, TimeProvider.System);
         var methods = TierEndpoints

@@ -11,8 +11,8 @@ internal static class BerkeleyClocks
     /// <summary>Returns the average of the largest set of clocks that are close together.</summary>
     /// <param name="differences">Each clock minus the leader's, in seconds. The leader's own 0 comes first.</param>
     /// <param name="maxSpread">
-    /// How far apart correct clocks can be, in seconds. It must cover clocks that were never synchronized. Otherwise
-    /// each of them counts as faulty, and all servers merely copy the leader's clock.
+    /// How far apart correct clocks can be, in seconds. The value must allow for clocks that have never been
+    /// synchronized. If it is too small, those clocks count as faulty, and all servers merely copy the leader's clock.
     /// </param>
     public static double ComputeFaultTolerantAverage(IReadOnlyCollection<double> differences, double maxSpread) =>
         differences

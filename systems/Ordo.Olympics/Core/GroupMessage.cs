@@ -10,7 +10,10 @@ namespace Ordo.Olympics.Core;
 [JsonDerivedType(typeof(NoMoreRequestsInView), "closed")]
 internal abstract record GroupMessage
 {
-    /// <summary>Multicasts client requests with consecutive times, or relays those of a failed front end.</summary>
+    /// <summary>
+    /// Carries client requests that have consecutive Lamport times. The message is also used to relay the requests of a
+    /// failed front end.
+    /// </summary>
     public sealed record ClientRequestBatch(LamportTimestamp First, int Count = 1) : GroupMessage
     {
         public IEnumerable<LamportTimestamp> GetTimestamps() =>

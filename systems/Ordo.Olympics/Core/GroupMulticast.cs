@@ -2,7 +2,9 @@ using Ordo.Systems.Core;
 
 namespace Ordo.Olympics.Core;
 
-/// <summary>One front end's part in the total order of all requests, while front ends join and fail.</summary>
+/// <summary>
+/// Runs the totally ordered multicast for one front end, and preserves the order when front ends join or fail.
+/// </summary>
 /// <remarks>
 /// A view is the period from one join of a front end until the next join. Each view has its own
 /// <see cref="SingleViewMulticast"/>. All requests of one view are delivered before those of the next view.
@@ -15,8 +17,8 @@ internal sealed class GroupMulticast(int self, long incarnation)
     public const long LogicalTimesPerView = 1_000_000_000_000;
 
     /// <summary>
-    /// The maximum number of buffered messages whose sender has seen a join that this front end has not seen yet. News
-    /// of the join usually arrives within milliseconds.
+    /// The maximum number of buffered messages from future views. Such a message arrives when its sender learns of a
+    /// join before this front end does. This front end usually catches up within milliseconds.
     /// </summary>
     private const int MaxFutureViewMessages = 100_000;
 

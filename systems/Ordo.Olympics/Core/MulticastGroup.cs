@@ -86,7 +86,7 @@ internal class MulticastGroup
     /// <summary>The number of views that have been started.</summary>
     public long ViewCount { get; set; }
 
-    /// <summary>The state of the raffle at the start of the first of <see cref="Views"/>.</summary>
+    /// <summary>The state of the raffle when the oldest view in <see cref="Views"/> began.</summary>
     public Raffle BaseRaffle { get; set; } = Raffle.Empty;
 
     /// <summary>The last request that took part in a draw.</summary>

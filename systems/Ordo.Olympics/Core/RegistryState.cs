@@ -54,7 +54,9 @@ internal abstract record RegistryChange
     /// <summary>Changes the client count of a front end, unless the count would become negative.</summary>
     public sealed record AdjustClientCount(string Address, int Delta) : RegistryChange;
 
-    /// <summary>Acquires the lock that prevents concurrent elections. The result is null if it is held.</summary>
+    /// <summary>
+    /// Acquires the lock that prevents concurrent elections. The result is null if the lock is already held.
+    /// </summary>
     public sealed record AcquireElectionLock : RegistryChange;
 
     /// <summary>Releases the lock of an election that has completed or timed out.</summary>
@@ -101,7 +103,10 @@ internal class RegistryState
 
     public bool IsElecting { get; set; }
 
-    /// <summary>The <c>--store</c> of the front ends and the database, or null until the first one starts.</summary>
+    /// <summary>
+    /// The value of <c>--store</c> that the front ends and the database use. It is null until one of these servers has
+    /// started.
+    /// </summary>
     public string? Store { get; set; }
 
     /// <summary>The directory of the score files at the database's last start, or null if it had none.</summary>

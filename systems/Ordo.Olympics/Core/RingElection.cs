@@ -2,13 +2,16 @@ namespace Ordo.Olympics.Core;
 
 /// <summary>A server that takes part in an election.</summary>
 /// <param name="Id">Its address.</param>
-/// <param name="Load">The number of clients of a front end, or of requests in progress at the database.</param>
+/// <param name="Load">
+/// For a front end, the number of its clients. For the database, the number of requests in progress.
+/// </param>
 internal sealed record ElectionCandidate(string Id, int Load);
 
 /// <summary>The ring election algorithm (Tanenbaum and van Steen, "Distributed Systems", "A ring algorithm").</summary>
 /// <remarks>
-/// An election message travels around the ring, and each server appends itself. A server that finds itself in the
-/// message knows that it has passed every live server. It announces the candidate with the lowest load.
+/// An election message travels around the ring, and each server appends itself. When a server finds itself in the
+/// message, the message has visited every live server. That server then announces the candidate with the lowest load as
+/// the leader.
 /// </remarks>
 internal static class RingElection
 {

@@ -6,16 +6,20 @@ namespace Ordo.Olympics.Scores;
 
 /// <summary>The database of <c>--store files</c>: one JSON file and one lock for each event and each team.</summary>
 /// <remarks>
-/// Reads come from memory and never wait for a write. A write replaces the file durably before it changes the memory,
-/// so a client never sees a value that a crash could take back. Writes to different files run in parallel. Writes that
-/// wait for the same lock are stored together (group commit), and each holds one of the server's limited connections.
+/// Reads come from memory and never wait for a write. A write replaces the file durably before it updates the memory,
+/// so a client never sees a value that could be lost in a crash. Writes to different files run in parallel. Writes that
+/// wait for the same file are stored together (group commit). The number of waiting writes is bounded, because each of
+/// them occupies one of the server's limited connections.
 /// </remarks>
 internal sealed class FileScoreStore : IScoreStore
 {
     private readonly ScoreDirectory _directory;
     private readonly Dictionary<string, ScoreFileState> _fileStatesByRow;
 
-    /// <summary>The stored changes, for the page and for push clients. Its lock is never held during I/O.</summary>
+    /// <summary>
+    /// The scores and recent changes, which are served to the web page and to push subscribers. The scoreboard's lock
+    /// is never held during I/O.
+    /// </summary>
     private readonly Scoreboard _scoreboard;
     private readonly Lock _scoreboardLock = new();
 

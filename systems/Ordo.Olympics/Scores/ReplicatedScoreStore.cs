@@ -3,7 +3,7 @@ using Ordo.Client;
 namespace Ordo.Olympics.Scores;
 
 /// <summary>The store of <c>--store replicated</c>: every server applies the cluster's log to its own copy.</summary>
-/// <param name="pullInterval">How long reads are served from a cache. With null they see each applied change.</param>
+/// <param name="pullInterval">How long reads are served from a cache, or null to disable the cache.</param>
 internal sealed class ReplicatedScoreStore(IReplica<Scoreboard> board, TimeSpan? pullInterval, TimeProvider time)
     : IScoreStore
 {

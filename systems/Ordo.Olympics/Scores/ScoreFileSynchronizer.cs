@@ -5,10 +5,11 @@ namespace Ordo.Olympics.Scores;
 
 /// <summary>Keeps a copy of the replicated scores in JSON files, and imports changed files.</summary>
 /// <remarks>
-/// A file can differ from the cluster for two reasons. The cluster moves on while the database is down, and the file
-/// changes when someone edits it or runs <c>--store files</c>. Timestamps do not show which side is newer, because the
-/// clocks start at random offsets. Each file therefore has an <see cref="ExportCheckpoint"/>, which is the common ancestor
-/// of a three-way comparison. The side that has changed since then wins. If both have, neither is overwritten.
+/// A file can differ from the replicated scores for two reasons. The cluster may have accepted updates while the
+/// database was down. Or the file may have changed, through a manual edit or a run with <c>--store files</c>.
+/// Timestamps do not show which side is newer, because the clocks start at random offsets. Both sides are therefore
+/// compared with an <see cref="ExportCheckpoint"/>, which holds the last content on which they agreed. If only one side
+/// has changed, that side wins. If both have changed, neither is overwritten.
 /// </remarks>
 internal sealed class ScoreFileSynchronizer
 {
@@ -85,8 +86,8 @@ internal sealed class ScoreFileSynchronizer
                 continue;
             }
 
-            // After a crash between these writes, the score file may have the old or the new content. The checkpoint
-            // lists both first, so that the next start mistakes neither for a manual edit.
+            // Record both the old and the new content in the checkpoint before replacing the file. A crash can leave
+            // the file with either content, and the next start must not mistake that for a manual edit.
             WriteExportCheckpoint(file, new ExportCheckpoint(previous, PendingContent: content));
             _directory.ReplaceFile(file.FileName, content);
             _fileContentsByRow[file.RowName] = content;

@@ -33,7 +33,10 @@ internal sealed class ScoreService(IScoreStore store, string secret, TimeProvide
             ? eventName
             : throw new RequestFailedException($"Invalid game '{eventName}'");
 
-    /// <summary>Formats the values of a row and the times of their last updates, with 0 for never.</summary>
+    /// <summary>
+    /// Formats the values of a row and the times of their last updates. The time is 0 for a value that was never
+    /// updated.
+    /// </summary>
     public static (JsonObject Values, JsonObject Times) FormatRow(
         IReadOnlyList<string> columns,
         IReadOnlyDictionary<string, ScoreCell>? row
@@ -56,7 +59,10 @@ internal sealed class ScoreService(IScoreStore store, string secret, TimeProvide
     public async ValueTask<JsonObject> GetScoreAsync(string eventName) =>
         ToResponse("scores", TeamNames, await store.ReadRowAsync(EnsureValidSportEvent(eventName)));
 
-    /// <summary>The board is a JSON string, because the protocol's object keys cannot contain spaces.</summary>
+    /// <summary>
+    /// Returns the whole scoreboard, serialized into one string. It is not sent as a nested object, because event names
+    /// contain spaces, which the protocol does not allow in object keys.
+    /// </summary>
     public async ValueTask<JsonObject> GetScoreboardAsync() =>
         new() { ["board"] = JsonSerializer.Serialize(await store.ReadScoreboardAsync()) };
 

@@ -12,7 +12,10 @@ internal enum ScoreChangeKind
     Set,
     Add,
 
-    /// <summary>Sets a row from its file, unless it differs from <see cref="ScoreChange.Expected"/>.</summary>
+    /// <summary>
+    /// Sets a row to the values from its score file, provided that the current row equals
+    /// <see cref="ScoreChange.Expected"/>.
+    /// </summary>
     Import,
 }
 
@@ -54,7 +57,7 @@ internal sealed class Scoreboard : IReplicatedState<ScoreChange, bool>
     /// <summary>The number of the last update in <see cref="RecentUpdates"/>. Updates are numbered consecutively.</summary>
     public long LastUpdateNumber { get; set; }
 
-    /// <summary>The last scores that were set, the newest last.</summary>
+    /// <summary>The most recent score updates, oldest first.</summary>
     public List<ScoreChange> RecentUpdates { get; init; } = [];
 
     /// <summary>Returns a copy that later changes do not affect.</summary>
@@ -67,7 +70,9 @@ internal sealed class Scoreboard : IReplicatedState<ScoreChange, bool>
             RecentUpdates = [.. RecentUpdates],
         };
 
-    /// <summary>Returns whether anything changed.</summary>
+    /// <summary>
+    /// Applies a change. Returns false only for an import whose expected row differs from the current row.
+    /// </summary>
     public bool Apply(ScoreChange command)
     {
         var row = Rows.GetValueOrDefault(command.Row);

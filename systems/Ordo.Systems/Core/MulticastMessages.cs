@@ -1,6 +1,6 @@
 namespace Ordo.Systems.Core;
 
-/// <summary>A message that every member delivers at the position of its timestamp.</summary>
+/// <summary>A multicast message. Every member delivers these messages in timestamp order.</summary>
 /// <typeparam name="T">The application's payload.</typeparam>
 public sealed record MulticastMessage<T>(LamportTimestamp Timestamp, T Payload);
 

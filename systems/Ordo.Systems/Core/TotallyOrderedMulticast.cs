@@ -17,10 +17,11 @@ namespace Ordo.Systems.Core;
 /// sender, and a message counts as its sender's own acknowledgment.
 /// </para>
 /// <para>
-/// The caller sends what <see cref="StampAndEnqueueOwnMessage"/> and <see cref="ReceiveMessage"/> return to every other member, over
-/// channels that neither reorder nor skip anything. Duplicates are harmless. After a channel may have lost something,
-/// the caller first sends <see cref="GetRetransmissions"/> on it. A caller that restarts must store <see cref="GetState"/>
-/// before it sends, atomically with the effects of the messages that it has delivered.
+/// The caller must send the results of <see cref="StampAndEnqueueOwnMessage"/> and <see cref="ReceiveMessage"/> to
+/// every other member. The channels must not reorder or skip messages, but duplicates are harmless. If a channel may
+/// have lost a message, send the result of <see cref="GetRetransmissions"/> before anything else. To survive a restart,
+/// store the result of <see cref="GetState"/> before sending. Store the effects of the delivered messages in the same
+/// atomic write.
 /// </para>
 /// <para>
 /// The algorithm tolerates no failure: nothing is delivered while any member is down. The caller must limit the length
@@ -36,7 +37,10 @@ public sealed class TotallyOrderedMulticast<T>
         Comparer<MulticastMessage<T>>.Create((left, right) => left.Timestamp.CompareTo(right.Timestamp))
     );
 
-    /// <summary>The time of the latest message of each sender that each member is known to have received.</summary>
+    /// <summary>
+    /// For each pair of member and sender, the Lamport time of the sender's latest message that the member has
+    /// acknowledged.
+    /// </summary>
     private readonly Dictionary<(int Member, int Sender), long> _latestAcknowledgedTimes = [];
 
     /// <summary>Creates a new member, or resumes one from its stored state.</summary>
@@ -132,7 +136,7 @@ public sealed class TotallyOrderedMulticast<T>
     /// </remarks>
     public void RemoveMember(int member) => _memberIds.Remove(member);
 
-    /// <summary>Returns everything from this member that another member may still lack.</summary>
+    /// <summary>Returns this member's messages and acknowledgments that another member may not have received.</summary>
     /// <remarks>
     /// Send the messages first and then the acknowledgments. Delivered messages need no retransmission, because every
     /// member has acknowledged them. The result depends on nothing that was sent earlier, so it is safe to receive it

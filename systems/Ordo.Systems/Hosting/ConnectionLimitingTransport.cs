@@ -4,7 +4,10 @@ using Ordo.Shared;
 
 namespace Ordo.Systems.Hosting;
 
-/// <summary>Kestrel's socket transport, with every connection entered in a <see cref="InboundConnectionLimiter"/>.</summary>
+/// <summary>
+/// Wraps Kestrel's socket transport, and registers every accepted connection with an
+/// <see cref="InboundConnectionLimiter"/>.
+/// </summary>
 /// <remarks>
 /// This is not a middleware, because Kestrel keeps accepting while middleware waits for a thread. A burst of
 /// connections could then exceed the limit.

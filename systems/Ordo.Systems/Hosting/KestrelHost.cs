@@ -126,7 +126,10 @@ public sealed class KestrelHost : IAsyncDisposable
         }
     }
 
-    /// <summary>Records a valid request, so that a flood of silent connections does not displace this one.</summary>
+    /// <summary>
+    /// Records that a connection has carried a valid request. This protects the connection from being closed during a
+    /// flood of silent connections.
+    /// </summary>
     public static void MarkConnectionActive(ConnectionContext connection) =>
         connection.Features.Get<InboundConnectionLimiter.Entry>()!.MarkActive();
 

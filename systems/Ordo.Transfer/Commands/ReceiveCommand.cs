@@ -35,7 +35,10 @@ internal static class ReceiveCommand
         FlushOnDisposeTimeout = TimeSpan.FromSeconds(5),
     };
 
-    /// <summary>Text output is informational, so the oldest lines are dropped if the reader is too slow.</summary>
+    /// <summary>
+    /// The printer settings for text output. Text is only informational, so the oldest lines are dropped if the output
+    /// is not read fast enough.
+    /// </summary>
     private static readonly LinePrinterOptions TextPrinterOptions = new()
     {
         FormatDropNotice = TextReceiverReporter.FormatDroppedLinesNotice,

@@ -5,8 +5,8 @@ using Ordo.Transfer.Core.Wire;
 namespace Ordo.Transfer.Keys;
 
 /// <summary>
-/// Encrypts the datagram bodies of one direction with AES-256-GCM (NIST SP 800-38D). Without a key, it leaves them
-/// unchanged.
+/// Encrypts and decrypts datagram bodies with AES-256-GCM (NIST SP 800-38D). Each direction of a session has its own
+/// cipher. A cipher without a key leaves the bodies unchanged.
 /// </summary>
 /// <remarks>
 /// The bytes before the body are authenticated as associated data. The packet number is the GCM nonce, so it must never

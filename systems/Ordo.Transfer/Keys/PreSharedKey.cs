@@ -5,8 +5,8 @@ namespace Ordo.Transfer.Keys;
 
 /// <summary>A secret that the sender and the receiver share.</summary>
 /// <remarks>
-/// Session keys are derived from the secret and both nonces with HKDF (RFC 5869). This provides no forward secrecy, so
-/// an attacker who later obtains the secret can decrypt recorded traffic.
+/// Session keys are derived with HKDF (RFC 5869) from the secret, the sender's nonce and the receiver's nonce. There is
+/// no forward secrecy, so an attacker who later obtains the secret can decrypt recorded traffic.
 /// </remarks>
 internal sealed class PreSharedKey
 {

@@ -15,8 +15,8 @@ internal sealed class StopAndWaitReceiverHost : IStopAndWaitReceiverEffects, IDi
     private static readonly TimeSpan MinWarningInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// The minimum time between two accepted empty files. An empty file needs only a start message, so forged datagrams
-    /// could otherwise quickly fill the directory with files.
+    /// The minimum time between two accepted empty files. A single start message creates an empty file. Without this
+    /// limit, forged datagrams could quickly fill the directory.
     /// </summary>
     private static readonly TimeSpan MinEmptyFileInterval = TimeSpan.FromMilliseconds(100);
 
@@ -76,7 +76,8 @@ internal sealed class StopAndWaitReceiverHost : IStopAndWaitReceiverEffects, IDi
     }
 
     /// <summary>
-    /// Queues the cleanup for both protocols on the writer thread, because scanning the directory is slow.
+    /// Queues the deletion of stale partial files, including those of fast mode. The deletion runs on the writer
+    /// thread, because scanning the directory is slow.
     /// </summary>
     public void QueueStalePartialFileCleanup() => _fileWriter.QueueStalePartialFileCleanup();
 
@@ -106,8 +107,8 @@ internal sealed class StopAndWaitReceiverHost : IStopAndWaitReceiverEffects, IDi
             return false;
         }
 
-        // The reservation above served only to check that the file fits, so release it. Space is reserved as data
-        // arrives instead, because forged start messages could otherwise reserve the whole disk.
+        // The reservation above only checked that the file fits, so release it. If it were kept, forged start messages
+        // could reserve the whole disk. Space is reserved later, as data arrives.
         _inbox.ReleaseDiskReservation(start.FileSize);
         if (
             (start.FileSize == 0 && MonotonicClock.Now < _nextEmptyFileAllowedAt)

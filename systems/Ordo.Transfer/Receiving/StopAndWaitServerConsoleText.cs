@@ -6,8 +6,9 @@ using Ordo.Transfer.Udp;
 namespace Ordo.Transfer.Receiving;
 
 /// <summary>
-/// The lines that the receiver prints for stop-and-wait transfers. They match the server of the university lab that
-/// defined the protocol, including its misspellings, because scripts depend on the exact text.
+/// The lines that the receiver prints for stop-and-wait transfers. The protocol comes from a university course project.
+/// The lines copy the output of that project's server, including its misspellings, because scripts depend on the exact
+/// text.
 /// </summary>
 internal static class StopAndWaitServerConsoleText
 {

@@ -94,7 +94,10 @@ internal sealed class LossyUdpRelay : IDisposable
         }
     }
 
-    /// <summary>Waits on the client-facing socket, with a timeout for polling the server-facing sockets.</summary>
+    /// <summary>
+    /// Waits for a datagram from a client. Datagrams from the server do not end the wait, so a short timeout lets the
+    /// loop check for them.
+    /// </summary>
     private void WaitForDatagrams()
     {
         // Poll frequently during a transfer, so that the relay adds little delay to the server's responses.

@@ -26,7 +26,8 @@ internal sealed class FileSender(
     /// message that negotiates the protocol is not encrypted.
     /// </param>
     /// <exception cref="CommandException">
-    /// A file failed or the transfer was canceled. The other results are printed first.
+    /// A file could not be sent, or the transfer was canceled. The results of the other files are printed before the
+    /// exception is thrown.
     /// </exception>
     public void Run(IReadOnlyList<SendItem> items, bool isStopAndWait, FastSendOptions options, CancellationToken stop)
     {
@@ -82,7 +83,7 @@ internal sealed class FileSender(
     }
 
     /// <summary>
-    /// Offers fast mode in a stop-and-wait start message, and uses it for all files if the server accepts.
+    /// Offers fast mode in a stop-and-wait start message. If the server accepts, all files are sent in fast mode.
     /// </summary>
     private void SendFilesWithModeNegotiation(
         IReadOnlyList<SendItem> items,

@@ -20,8 +20,8 @@ internal sealed record SendItem(string LocalPath, string RemoteName, bool IsFrom
         !IsFromFolder && Encoding.UTF8.GetByteCount(RemoteName) > MaxStopAndWaitNameBytes;
 
     /// <summary>
-    /// The name for the stop-and-wait protocol, which has no directories. Overlong paths and files from a directory use
-    /// only the last path component.
+    /// The name for the stop-and-wait protocol, which has no directories. If the path is too long or the file was found
+    /// by scanning a directory, the name is only the last path component.
     /// </summary>
     public string StopAndWaitRemoteName =>
         IsFromFolder || IsTooLongForStopAndWait

@@ -67,7 +67,9 @@ internal sealed class SendResultPrinter(SenderConsole console, bool json)
         }
     }
 
-    /// <summary>Prints the recorded errors, and throws the last one for the CLI to print.</summary>
+    /// <summary>
+    /// Prints all recorded errors except the last. The last error is thrown, so that the CLI prints it.
+    /// </summary>
     /// <exception cref="CommandException">At least one file failed.</exception>
     public void ReportErrorsAndThrowIfAny()
     {

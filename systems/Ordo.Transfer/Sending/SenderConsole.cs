@@ -29,7 +29,7 @@ internal sealed class SenderConsole(bool showStopAndWaitOutput, TextWriter? outp
         }
     }
 
-    /// <summary>Prints a line that is always shown.</summary>
+    /// <summary>Prints a line, even if stop-and-wait status lines are turned off.</summary>
     public void WriteLine(string line)
     {
         ClearProgress();

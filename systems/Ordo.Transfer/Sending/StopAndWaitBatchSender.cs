@@ -25,8 +25,8 @@ internal sealed class StopAndWaitBatchSender(
     private const int MaxConsecutiveFileTimeouts = 3;
 
     /// <summary>
-    /// How many more files may time out without ending the whole transfer. The count starts at zero, so any timeout
-    /// ends the transfer until the server has stored one file.
+    /// How many more files may time out without ending the whole transfer. The count is zero until the server has
+    /// stored a file, so an earlier timeout ends the transfer immediately.
     /// </summary>
     private int _remainingAllowedFileTimeouts;
 

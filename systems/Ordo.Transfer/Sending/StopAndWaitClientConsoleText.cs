@@ -1,8 +1,9 @@
 namespace Ordo.Transfer.Sending;
 
 /// <summary>
-/// The lines that the sender prints for stop-and-wait transfers. They match the client of the university lab that
-/// defined the protocol, including its misspellings, because scripts depend on the exact text.
+/// The lines that the sender prints for stop-and-wait transfers. The protocol comes from a university course project.
+/// The lines copy the output of that project's client, including its misspellings, because scripts depend on the exact
+/// text.
 /// </summary>
 internal static class StopAndWaitClientConsoleText
 {

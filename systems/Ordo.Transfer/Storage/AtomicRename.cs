@@ -43,8 +43,8 @@ internal static partial class AtomicRename
             // The C library has no renameat2, which requires glibc 2.28 or later. Use the fallback below.
         }
 
-        // Without RENAME_NOREPLACE, use a hard link, which also fails atomically if the destination exists. The last
-        // resort is a check followed by a rename, which is not atomic.
+        // The rename with RENAME_NOREPLACE did not work. Try a hard link, which also never replaces an existing file.
+        // If that does not work either, check for the destination and then rename. Those two steps are not atomic.
         if (CreateHardLink(from, to) == 0)
         {
             File.Delete(from);

@@ -11,13 +11,16 @@ internal readonly record struct FileWriteResult(long SessionId, string? StoredNa
 /// Writes stop-and-wait files on a separate thread, so that a slow disk does not block the event loop.
 /// </summary>
 /// <remarks>
-/// One thread submits requests and reads the results. New files and data are rejected above
-/// <see cref="MaxQueuedBytes"/>, but requests to finish or discard a file are always accepted. A file is created only
-/// on its first write or when it is finished, so announcing a file causes no disk I/O.
+/// A single thread must submit the requests and read the results. New files and data are rejected if the queue would
+/// exceed <see cref="MaxQueuedBytes"/>. Requests to finish or discard a file are always accepted. A file is created
+/// only on its first write or when it is finished, so announcing a file causes no disk I/O.
 /// </remarks>
 internal sealed class BackgroundFileWriter : IDisposable
 {
-    /// <summary>The queue limit, including request overhead. It holds about 8 ms of data at 1 GB/s.</summary>
+    /// <summary>
+    /// The maximum size of the queue in bytes, including the overhead of each request. At 1 GB/s, the queue holds about
+    /// 8 ms of data.
+    /// </summary>
     public const int MaxQueuedBytes = 8 << 20;
 
     /// <summary>The estimated size of a request, excluding its data and file name.</summary>

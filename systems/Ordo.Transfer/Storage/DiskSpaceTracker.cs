@@ -1,7 +1,8 @@
 namespace Ordo.Transfer.Storage;
 
 /// <summary>
-/// Reserves disk space for transfers in progress, and keeps a minimum free. This class is thread-safe.
+/// Reserves disk space for transfers in progress, while leaving <see cref="InboxOptions.MinFreeSpace"/> bytes free.
+/// This class is thread-safe.
 /// </summary>
 internal sealed class DiskSpaceTracker(InboxOptions options)
 {
@@ -21,8 +22,8 @@ internal sealed class DiskSpaceTracker(InboxOptions options)
 
     /// <summary>Reserves space for a file until <see cref="AdjustReservation"/> releases it.</summary>
     /// <param name="existingBytes">The bytes that are already on disk and need no reservation.</param>
-    /// <param name="error">The reason for a failure, as a lowercase clause for the local user.</param>
-    /// <param name="peerError">The reason for the sender, without details of this machine.</param>
+    /// <param name="error">The reason for a failure, as a lowercase clause. It is shown on this machine.</param>
+    /// <param name="peerError">The reason that is reported to the sender. It omits details of this machine.</param>
     public bool TryReserve(long size, long existingBytes, out string error, out string peerError)
     {
         if (size > options.MaxFileSize)

@@ -24,10 +24,10 @@ internal readonly partial record struct FileStatus(bool IsRegularFile, ulong Dev
     /// <summary>The offset of stx_ino.</summary>
     private const int StatxInodeOffset = 32;
 
-    /// <summary>The offset of stx_dev_major, which stx_dev_minor follows.</summary>
+    /// <summary>The offset of the device ID, which consists of the fields stx_dev_major and stx_dev_minor.</summary>
     private const int StatxDeviceOffset = 136;
 
-    /// <summary>S_IFMT: the bits of the mode that are the type.</summary>
+    /// <summary>S_IFMT, the mask that extracts the file type from stx_mode.</summary>
     private const int FileTypeMask = 0xF000;
 
     /// <summary>S_IFREG, the file type of a regular file.</summary>
@@ -46,7 +46,8 @@ internal readonly partial record struct FileStatus(bool IsRegularFile, ulong Dev
     }
 
     /// <summary>
-    /// Checks whether a path still refers to an open file. Without statx, checks only that the path exists.
+    /// Checks whether a path and an open handle refer to the same file. If the statx system call is unavailable, this
+    /// method checks only that the path exists.
     /// </summary>
     public static bool IsSameFile(string path, SafeFileHandle file)
     {

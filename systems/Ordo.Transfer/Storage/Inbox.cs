@@ -115,7 +115,7 @@ internal sealed class Inbox
     /// <summary>Moves a complete file to its final path and closes it. Missing directories are created.</summary>
     /// <returns>The relative path, with a suffix such as <c>.1</c> if the requested name already existed.</returns>
     /// <exception cref="IOException">
-    /// The file cannot be renamed, in which case the partial file remains, or a flush failed.
+    /// The file cannot be renamed or flushed to disk. If the rename fails, the partial file remains.
     /// </exception>
     public string CommitPartialFile(PartialFile partial, params ReadOnlySpan<string> components)
     {
@@ -167,8 +167,8 @@ internal sealed class Inbox
         number == 0 ? requestedPath : string.Create(CultureInfo.InvariantCulture, $"{requestedPath}.{number}");
 
     /// <summary>
-    /// Flushes every directory on the path. A power failure would otherwise lose a file whose parent directory is not
-    /// yet durable.
+    /// Flushes every directory on the path to disk. If a parent directory were not flushed, a power failure could lose
+    /// the file.
     /// </summary>
     private void FlushFolders(ReadOnlySpan<string> folders)
     {

@@ -9,8 +9,8 @@ using static Ordo.Transfer.Udp.LinuxSockets;
 namespace Ordo.Transfer.Udp;
 
 /// <summary>
-/// Sends and receives several messages per system call. With segmentation offload, each message holds several datagrams
-/// of the same size and peer.
+/// Sends and receives several messages per system call. If the kernel supports segmentation offload, one message can
+/// hold several datagrams that have the same size and the same peer.
 /// </summary>
 internal sealed unsafe class LinuxBatchingUdpSocket : UdpSocket
 {
@@ -236,7 +236,8 @@ internal sealed unsafe class LinuxBatchingUdpSocket : UdpSocket
     }
 
     /// <summary>
-    /// Combines consecutive datagrams of the same size and peer into one message. The last may be shorter.
+    /// Combines consecutive datagrams that have the same size and destination into one message. The last datagram of
+    /// the message may be shorter than the others.
     /// </summary>
     /// <returns>The index of the first datagram that was not included.</returns>
     private int CoalesceDatagrams(int message, int first)
@@ -305,7 +306,8 @@ internal sealed unsafe class LinuxBatchingUdpSocket : UdpSocket
     }
 
     /// <summary>
-    /// The buffers for one system call. They use native memory because the headers contain pointers to them.
+    /// The buffers for one system call. The message headers point to these buffers, so they are kept in native memory,
+    /// which the garbage collector cannot move.
     /// </summary>
     private sealed class MessageBatch
     {

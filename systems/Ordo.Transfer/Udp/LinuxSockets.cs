@@ -131,7 +131,9 @@ internal static unsafe partial class LinuxSockets
         private readonly uint _messagePadding;
     }
 
-    /// <summary>struct cmsghdr, followed by an integer payload.</summary>
+    /// <summary>
+    /// The C type struct cmsghdr, which is the header of a control message, followed by an integer payload.
+    /// </summary>
     [StructLayout(LayoutKind.Sequential)]
     public struct ControlMessage
     {
@@ -141,7 +143,7 @@ internal static unsafe partial class LinuxSockets
         public int Value;
         private readonly int _padding;
 
-        /// <summary>CMSG_LEN for the 2-byte payload of UDP_SEGMENT.</summary>
+        /// <summary>The length of a control message (CMSG_LEN) with the 2-byte payload of UDP_SEGMENT.</summary>
         public static nuint LengthWithUInt16Payload => (nuint)(sizeof(nuint) + (2 * sizeof(int)) + sizeof(ushort));
     }
 }

@@ -13,8 +13,8 @@ internal abstract class UdpSocket : IDisposable
     public const int MaxDatagramSize = 65_507;
 
     /// <summary>
-    /// The requested kernel buffer size, which covers a 4 ms pause at 1 GB/s. Linux caps the receive buffer at
-    /// net.core.rmem_max.
+    /// The requested size of the kernel's send and receive buffers. At 1 GB/s, each buffer holds 4 ms of data. Linux
+    /// caps the receive buffer at net.core.rmem_max.
     /// </summary>
     private const int SocketBufferSize = 4 << 20;
 
@@ -89,8 +89,8 @@ internal abstract class UdpSocket : IDisposable
     public abstract ReadOnlySpan<byte> GetReceivedDatagram(int index, out PeerEndPoint from);
 
     /// <summary>
-    /// Queues a datagram and returns its buffer, which the caller must fill before using the socket again. It is sent
-    /// by <see cref="Flush"/> or when the batch is full.
+    /// Queues a datagram and returns its buffer. The caller must fill the buffer before using the socket again. The
+    /// datagram is sent when <see cref="Flush"/> is called or the queue is full.
     /// </summary>
     /// <param name="size">The exact size in bytes, at most <see cref="MaxDatagramSize"/>.</param>
     public abstract Span<byte> ReserveOutgoingDatagram(int size, PeerEndPoint to);

@@ -4,7 +4,10 @@ using Ordo.Workers.Grpc;
 
 namespace Ordo.Workers.Commands;
 
-/// <summary><c>ordo work grpc PORT</c>: serves reverse, split and isprime.</summary>
+/// <summary>
+/// Implements <c>ordo work grpc PORT</c>, which serves the gRPC methods <c>reverse</c>, <c>split</c> and
+/// <c>isprime</c>.
+/// </summary>
 internal static class GrpcServerCommand
 {
     public static CliCommand Create()

@@ -6,7 +6,7 @@ using Ordo.Workers.Tcp;
 
 namespace Ordo.Workers.Commands;
 
-/// <summary><c>ordo work tcp-client HOST:PORT</c>: asks a prime server.</summary>
+/// <summary>Implements <c>ordo work tcp-client HOST:PORT</c>, which asks a server whether numbers are prime.</summary>
 internal static class TcpPrimeClientCommand
 {
     public static CliCommand Create()

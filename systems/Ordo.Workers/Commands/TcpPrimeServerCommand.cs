@@ -8,7 +8,7 @@ using Ordo.Workers.Tcp;
 
 namespace Ordo.Workers.Commands;
 
-/// <summary><c>ordo work tcp PORT</c>: the prime server over TCP.</summary>
+/// <summary>Implements <c>ordo work tcp PORT</c>, which runs a TCP server that tests numbers for primality.</summary>
 internal static class TcpPrimeServerCommand
 {
     public static CliCommand Create()

@@ -3,7 +3,10 @@ using Ordo.Workers.ZeroMq;
 
 namespace Ordo.Workers.Commands;
 
-/// <summary><c>ordo work zmq client P1 P2</c>: sends lines to a broker and shows what it publishes.</summary>
+/// <summary>
+/// Implements <c>ordo work zmq client</c>, which sends lines to a broker and prints the messages that the broker
+/// publishes.
+/// </summary>
 internal static class ZmqClientCommand
 {
     public static CliCommand Create()

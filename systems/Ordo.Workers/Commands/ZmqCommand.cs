@@ -2,7 +2,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Workers.Commands;
 
-/// <summary><c>ordo work zmq</c>: a broker, its workers and its clients.</summary>
+/// <summary>Implements <c>ordo work zmq</c>, whose subcommands run a ZeroMQ broker, worker or client.</summary>
 internal static class ZmqCommand
 {
     public static CliCommand Create() =>

@@ -4,7 +4,10 @@ using Ordo.Workers.ZeroMq;
 
 namespace Ordo.Workers.Commands;
 
-/// <summary><c>ordo work zmq primer P3 P4</c> and <c>ordo work zmq gcd P3 P4</c>: the workers of a broker.</summary>
+/// <summary>
+/// Implements <c>ordo work zmq primer</c> and <c>ordo work zmq gcd</c>. Each command runs a worker that handles
+/// requests from a broker.
+/// </summary>
 internal static class ZmqWorkerCommand
 {
     public static CliCommand CreatePrimeCommand() => Create("primer", "isprime N", RequestKeyword.IsPrimeKeyword);

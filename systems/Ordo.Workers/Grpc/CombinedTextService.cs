@@ -32,8 +32,9 @@ internal sealed class CombinedTextService(CancellationToken stopping) : Service.
         );
 
     /// <summary>
-    /// Creates a response that contains field 1 twice, as a number and as a string. Clients disagree on the type of
-    /// that field, and each skips the value with the wire type that it does not expect.
+    /// Creates a response that contains protobuf field 1 twice, once as a number and once as a string. Some clients
+    /// declare that field as a number, and others as a string. Each client reads the value of the type that it expects
+    /// and skips the other.
     /// </summary>
     internal static IsPrimeResponse CreateIsPrimeResponse(int number)
     {

@@ -14,7 +14,9 @@ internal static class DuplexStreamHandler
     private static readonly WriteOptions BufferedWriteOptions = new(WriteFlags.BufferHint);
 
     /// <summary>Responds until the request stream ends. Responses are batched while more requests are ready.</summary>
-    /// <param name="createResponse">Creates a response. It may reuse the same object.</param>
+    /// <param name="createResponse">
+    /// Creates the response to a request. It may return the same object on every call.
+    /// </param>
     /// <param name="clientDisconnected">Canceled when the client disconnects.</param>
     /// <param name="stopping">
     /// Canceled when the server shuts down. The stream then ends with the status UNAVAILABLE.

@@ -7,7 +7,7 @@ namespace Ordo.Workers.Grpc;
 /// <summary>Hosts the gRPC services on one port. This project's docs/TEXT.md describes the protocol.</summary>
 internal sealed class GrpcServer : IAsyncDisposable
 {
-    /// <summary>Limits how long a client that does not read can delay shutdown.</summary>
+    /// <summary>How long shutdown waits by default for clients to read their pending responses.</summary>
     private static readonly TimeSpan DefaultShutdownTimeout = TimeSpan.FromSeconds(2);
 
     private readonly KestrelHost _host;

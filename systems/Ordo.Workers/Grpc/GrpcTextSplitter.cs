@@ -8,7 +8,7 @@ internal static class GrpcTextSplitter
 {
     /// <summary>Returns the parts of a text, including empty ones.</summary>
     /// <exception cref="RpcException">
-    /// There is no delimiter, or there are more than <see cref="GrpcServiceLimits.MaxSplitParts"/> parts.
+    /// The delimiter is empty, or the text has more than <see cref="GrpcServiceLimits.MaxSplitParts"/> parts.
     /// </exception>
     public static string[] Split(string text, string delimiter)
     {

@@ -25,8 +25,8 @@ internal sealed class InteractiveGrpcClient(
     private const string SplitDelimiter = " ";
 
     /// <summary>
-    /// The timeout of reverse and split. Primality tests have no timeout, because other servers may use slow trial
-    /// division.
+    /// The timeout of the <c>reverse</c> and <c>split</c> calls. Primality tests have no timeout, because non-Ordo
+    /// servers may use slow trial division.
     /// </summary>
     private static readonly TimeSpan UnaryCallTimeout = TimeSpan.FromSeconds(30);
 
@@ -68,7 +68,8 @@ internal sealed class InteractiveGrpcClient(
         catch (Exception failure)
             when (failure is OperationCanceledException or RpcException && stop.IsCancellationRequested)
         {
-            // Treat cancellation like `exit`, but end the line of the prompt first.
+            // Treat cancellation like the `exit` command. Print a newline first, because the cursor may still be on the
+            // prompt's line.
             output.WriteLine();
             return true;
         }

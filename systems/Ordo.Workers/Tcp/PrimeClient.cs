@@ -29,8 +29,8 @@ internal static class PrimeClient
     ];
 
     /// <summary>
-    /// The idle time before TCP keep-alive probes start. A client may wait long for a free server thread, so it uses
-    /// these probes instead of a response timeout to detect a dead server.
+    /// The idle time before TCP keep-alive probes start. The probes detect a dead server. A response timeout would not
+    /// work, because a client may have to wait a long time for a free server thread.
     /// </summary>
     private const int KeepAliveIdleSeconds = 5;
 
@@ -114,7 +114,10 @@ internal static class PrimeClient
         return LineSanitizer.Sanitize(text);
     }
 
-    /// <summary>Decides whether the text received so far is only part of the answer. It may wait for more.</summary>
+    /// <summary>
+    /// Returns whether the caller should read more of the response. If the text so far looks incomplete, this method
+    /// may wait to see whether more bytes arrive.
+    /// </summary>
     private static bool WaitIfResponseIncomplete(Socket socket, long number, string text)
     {
         if (text.Length == 0)

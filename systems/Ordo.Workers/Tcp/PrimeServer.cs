@@ -25,7 +25,8 @@ internal sealed class PrimeServer : IDisposable
     private static readonly TimeSpan AcceptRetryDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// A client that does not read one batch of responses, about 16 KB, in this time is disconnected.
+    /// The timeout for sending one batch of responses, which holds up to about 16 KB. A client that reads too slowly is
+    /// disconnected.
     /// </summary>
     private const int SendTimeoutMs = 30_000;
 
@@ -227,7 +228,9 @@ internal sealed class PrimeServer : IDisposable
         PrintUnlessStopped($"{name} disconnected", stop);
     }
 
-    /// <summary>Prints a line. The lock ensures that it cannot appear after "Shutting down".</summary>
+    /// <summary>
+    /// Prints a line unless the server is stopping. The lock ensures that the line cannot appear after "Shutting down".
+    /// </summary>
     private void PrintUnlessStopped(string line, CancellationToken stop)
     {
         lock (_consoleLock)

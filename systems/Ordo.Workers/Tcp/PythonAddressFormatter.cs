@@ -8,10 +8,10 @@ namespace Ordo.Workers.Tcp;
 /// </summary>
 internal static class PythonAddressFormatter
 {
-    /// <summary>For example <c>('127.0.0.1', 7700)</c>.</summary>
+    /// <summary>Formats an endpoint as a tuple, such as <c>('127.0.0.1', 7700)</c>.</summary>
     public static string Format(IPEndPoint address) =>
         Format($"{(address.Address.IsIPv4MappedToIPv6 ? address.Address.MapToIPv4() : address.Address)}", address.Port);
 
-    /// <summary>For example <c>('127.0.0.1', 7700)</c>.</summary>
+    /// <summary>Formats a host and a port as a tuple, such as <c>('127.0.0.1', 7700)</c>.</summary>
     public static string Format(string host, int port) => $"('{host}', {port})";
 }

@@ -13,8 +13,9 @@ namespace Ordo.Workers.ZeroMq;
 internal sealed class BrokerClient : IDisposable
 {
     /// <summary>
-    /// How long to wait after connecting before sending a line, so that the client's subscription reaches the broker
-    /// and the result is not missed. A fixed delay is needed, because ZeroMQ does not confirm subscriptions.
+    /// How long to wait between connecting and sending the first line. The client misses any result that is published
+    /// before its subscription reaches the broker. ZeroMQ does not confirm subscriptions, so the client waits for a
+    /// fixed time.
     /// </summary>
     private static readonly TimeSpan SubscriptionPropagationDelay = TimeSpan.FromMilliseconds(300);
 
@@ -39,7 +40,7 @@ internal sealed class BrokerClient : IDisposable
     private Instant _lastActivityAt;
     private bool _hasInputEnded;
 
-    /// <summary>Connects to a broker, or waits for one.</summary>
+    /// <summary>Starts connecting to a broker in the background. The broker does not have to be running yet.</summary>
     /// <param name="inputEndpoint">The broker's client_inputs endpoint.</param>
     /// <param name="outputEndpoint">The broker's client_outputs endpoint.</param>
     public BrokerClient(
@@ -70,7 +71,8 @@ internal sealed class BrokerClient : IDisposable
             : Instant.DistantFuture;
 
     /// <summary>
-    /// The time of the next send. While the socket is full, the loop waits for it to become writable instead.
+    /// The time at which the next line may be sent. No time is scheduled while the socket's send queue is full, because
+    /// the event loop wakes up when the queue has space again.
     /// </summary>
     private Instant NextSendTime =>
         (_unacknowledgedLine is null && _inputReader.IsQueueEmpty) || _requestConnection.PollSource.IsWaitingToSend
@@ -78,7 +80,8 @@ internal sealed class BrokerClient : IDisposable
             : GetEarliestSendTime() ?? Instant.DistantFuture;
 
     /// <summary>
-    /// Runs until <see cref="Stop"/> is called, or until the input has ended and the final wait is over.
+    /// Runs until <see cref="Stop"/> is called or the input ends. After the input ends, the client waits a limited time
+    /// for outstanding acknowledgments and results.
     /// </summary>
     public void Run()
     {
@@ -122,7 +125,8 @@ internal sealed class BrokerClient : IDisposable
     }
 
     /// <summary>
-    /// Returns when a line may be sent or resent, or null while waiting for a connection or an acknowledgment.
+    /// Returns the earliest time at which a line may be sent or resent. Returns null while the client waits for a
+    /// connection or an acknowledgment.
     /// </summary>
     private Instant? GetEarliestSendTime() =>
         _requestConnection.ConnectedSince is { } connectedSince && connectedSince != _connectedSinceAtLastSend

@@ -4,7 +4,8 @@ using Ordo.Workers.Core.Broker;
 namespace Ordo.Workers.ZeroMq;
 
 /// <summary>
-/// A worker of a broker. It handles one request at a time, and only while its response can be delivered.
+/// A worker that handles requests from a broker, one at a time. It pauses while the broker is not subscribed to its
+/// responses.
 /// </summary>
 internal sealed class BrokerWorker : IDisposable
 {
@@ -18,7 +19,7 @@ internal sealed class BrokerWorker : IDisposable
     private bool _isConnectedToBroker;
     private volatile bool _isStopRequested;
 
-    /// <summary>Connects to a broker, or waits for one.</summary>
+    /// <summary>Starts connecting to a broker in the background. The broker does not have to be running yet.</summary>
     /// <param name="inputEndpoint">The broker's worker_inputs endpoint.</param>
     /// <param name="outputEndpoint">The broker's worker_outputs endpoint.</param>
     public BrokerWorker(
@@ -69,8 +70,8 @@ internal sealed class BrokerWorker : IDisposable
     private ZmqSocket CreateResponseSocket()
     {
         var socket = new ZmqSocket(_loop.Context, ZmqSocketType.XPublisher);
-        // With this option, the socket reports an unsubscribe when the connection breaks, so the worker holds its
-        // response until the broker has reconnected and subscribed again.
+        // With this option, the socket reports a broken connection as the end of the broker's subscription. The worker
+        // then keeps its response until the broker has subscribed again.
         socket.SetOption(ZmqSocketOption.Immediate, 1);
         socket.SetOption(ZmqSocketOption.Linger, ZmqLimits.LingerMs);
         _isBrokerSubscribed = false;
@@ -113,7 +114,8 @@ internal sealed class BrokerWorker : IDisposable
     private void HandleBrokerSubscriptionChange(byte[][] message) => _isBrokerSubscribed = message is [[1, ..], ..];
 
     /// <summary>
-    /// Publishes the response if the broker is subscribed. Otherwise, it pauses the receipt of requests.
+    /// Publishes the pending response if the broker is subscribed. While the broker is not subscribed, the worker stops
+    /// reading requests.
     /// </summary>
     private void PublishPendingResponse()
     {

@@ -29,7 +29,7 @@ internal sealed class ClientConsole(TextWriter output, bool isTerminal)
         }
     }
 
-    /// <summary>Shows a text on a line of its own, and the prompt again.</summary>
+    /// <summary>Prints text on its own line, and then shows the prompt again.</summary>
     public void WriteLine(string text)
     {
         ClearPrompt();
@@ -37,7 +37,10 @@ internal sealed class ClientConsole(TextWriter output, bool isTerminal)
         ShowPrompt();
     }
 
-    /// <summary>Leaves the cursor at the beginning of a line.</summary>
+    /// <summary>
+    /// Erases the prompt, so that the next output starts at the beginning of a line. If the console is not a terminal,
+    /// a newline is printed instead.
+    /// </summary>
     public void ClearPrompt()
     {
         if (_isPromptVisible)

@@ -8,7 +8,7 @@ namespace Ordo.Workers.ZeroMq;
 /// </summary>
 internal static class LibzmqLoader
 {
-    /// <summary>The file names of ABI version 5 on Linux, on macOS and in Homebrew.</summary>
+    /// <summary>The file names of libzmq (ABI version 5) on Linux, on macOS and in a Homebrew installation.</summary>
     private static readonly IReadOnlyList<string> LibraryNames =
     [
         "libzmq.so.5",

@@ -2,7 +2,9 @@ using Ordo.Primitives;
 
 namespace Ordo.Workers.ZeroMq;
 
-/// <summary>A connection to a broker that reconnects after any failure, and logs one warning per outage.</summary>
+/// <summary>
+/// A connection to a broker. The connection is reopened after any failure, and one warning is logged per outage.
+/// </summary>
 /// <remarks>
 /// libzmq normally reconnects by itself. It gives up permanently if the peer has an incompatible socket type or sends
 /// an oversized frame, so this class replaces a socket that stays disconnected.

@@ -37,7 +37,9 @@ internal sealed class ZmqEventLoop : IDisposable
 
     /// <summary>Runs until <see cref="Stop"/>.</summary>
     /// <param name="step">Called before each wait, to handle timers and work from other threads.</param>
-    /// <param name="getNextDeadline">Returns when the next step is due if no message arrives.</param>
+    /// <param name="getNextDeadline">
+    /// Returns the time at which the next step must run, even if no message arrives.
+    /// </param>
     public void Run(Action step, Func<Instant> getNextDeadline)
     {
         while (!_isStopRequested)

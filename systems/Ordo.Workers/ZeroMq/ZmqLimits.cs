@@ -4,21 +4,26 @@ namespace Ordo.Workers.ZeroMq;
 internal static class ZmqLimits
 {
     /// <summary>
-    /// The maximum size of one frame of a message. It limits a full queue for one slow subscriber to about 64 MB.
+    /// The maximum size of one frame of a message. With this limit, the queue for a slow subscriber holds at most about
+    /// 64 MB.
     /// </summary>
     public const int MaxFrameBytes = 64 * 1024;
 
     /// <summary>
-    /// The maximum number of frames that are kept of a received message. Further frames are discarded. Valid messages
-    /// have far fewer frames.
+    /// The maximum number of frames in a received message. Further frames are discarded. Valid messages have far fewer
+    /// frames.
     /// </summary>
     public const int MaxFramesPerMessage = 32;
 
-    /// <summary>The queue capacity per peer and direction, in messages. A publisher drops messages beyond it.</summary>
+    /// <summary>
+    /// How many messages each peer's send queue and receive queue can hold. A publisher drops further messages while
+    /// the send queue is full.
+    /// </summary>
     public const int HighWaterMark = 1000;
 
     /// <summary>
-    /// Caps the reconnect backoff, which starts at 100 ms, so that peers find a restarted broker quickly.
+    /// The longest delay between reconnect attempts. The delay starts at 100 ms and grows up to this limit. The limit
+    /// is low, so that clients and workers find a restarted broker quickly.
     /// </summary>
     public const int MaxReconnectIntervalMs = 500;
 

@@ -6,10 +6,10 @@ namespace Ordo.Workers.ZeroMq;
 [StructLayout(LayoutKind.Sequential)]
 internal struct ZmqPollItem
 {
-    /// <summary>Something can be received.</summary>
+    /// <summary>ZMQ_POLLIN, which means that a message can be received without blocking.</summary>
     public const short PollIn = 1;
 
-    /// <summary>Something can be sent.</summary>
+    /// <summary>ZMQ_POLLOUT, which means that a message can be sent without blocking.</summary>
     public const short PollOut = 2;
 
     public nint Socket;

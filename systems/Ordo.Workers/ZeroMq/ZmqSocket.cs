@@ -159,8 +159,8 @@ internal sealed class ZmqSocket : SafeHandle
     }
 
     /// <summary>
-    /// Returns true if the last call could not proceed, or false if a signal interrupted it and it should be retried.
-    /// Throws for any other error.
+    /// Returns true if the last call would have blocked or its peer was unreachable. Returns false if a signal
+    /// interrupted the call, which should then be retried. Throws for any other error.
     /// </summary>
     private static bool LastErrorMeansWouldBlock(string operation)
     {

@@ -1,6 +1,6 @@
 namespace Ordo.Workers.ZeroMq;
 
-/// <summary>The options of a socket that are used here, with libzmq's numbers.</summary>
+/// <summary>The socket options that this project uses. The values match the constants of libzmq.</summary>
 internal enum ZmqSocketOption
 {
     /// <summary>Subscribes to messages that start with the given bytes.</summary>
@@ -43,8 +43,8 @@ internal enum ZmqSocketOption
     Immediate = 39,
 
     /// <summary>
-    /// Enables IPv6. Host names then resolve to IPv6 first, although the broker listens on IPv4 by default. Set it only
-    /// for IPv6 addresses.
+    /// Enables IPv6. Set this option only for IPv6 addresses. It makes host names resolve to IPv6 first, which would
+    /// miss a broker that listens on the default IPv4 address.
     /// </summary>
     IPv6 = 42,
 }

@@ -1,6 +1,6 @@
 namespace Ordo.Workers.ZeroMq;
 
-/// <summary>The kinds of sockets that are used here, with libzmq's numbers.</summary>
+/// <summary>The socket types that this project uses. The values match the constants of libzmq.</summary>
 internal enum ZmqSocketType
 {
     /// <summary>PAIR connects to exactly one peer.</summary>

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Ordo.Architecture.Tests.Docs;
 
-/// <summary>Finds the links with which a page names the test that shows a claim.</summary>
+/// <summary>Finds the links from a Markdown page to the tests that verify its claims.</summary>
 internal static partial class MarkdownTestLinkParser
 {
     /// <summary>

@@ -35,7 +35,8 @@ public sealed partial class ModuleIsolationTests
     [Fact]
     public void Event_loop_and_waiting_reads_know_no_feature_module() =>
         Assert.Equal(
-            ["CommandLatencyRecorder", "FeatureMetrics"], // They give the features their names in metrics and traces.
+            // These two types are exempt, because they choose each feature's name in metrics and traces.
+            ["CommandLatencyRecorder", "FeatureMetrics"],
             FindUsersOfFeatures(
                 ProjectAssembly.Load("Ordo.Server").GetTypes().Where(type => type.Namespace == "Ordo.Server.Runtime")
             )

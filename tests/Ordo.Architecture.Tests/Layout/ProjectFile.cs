@@ -50,7 +50,8 @@ internal sealed record ProjectFile(
     }
 
     /// <summary>
-    /// Returns the projects that one reference names. The only wildcard in use stands for all reference systems.
+    /// Returns the names of the projects that a ProjectReference element refers to. The repository uses only one
+    /// wildcard pattern, which matches all reference systems.
     /// </summary>
     private static IEnumerable<string> ResolveProjectNames(string include)
     {

@@ -43,8 +43,8 @@ public sealed class ServerLayerTests
         Assert.Contains(used, type => IsInNamespace(type, "Ordo.Server.Operations"));
         Assert.DoesNotContain(used, type => IsRuntimeOrBackend(type) || IsInNamespace(type, "Ordo.Replication"));
 
-        // Only these state machine types may be used here. The list deliberately contains no commands, command results
-        // or state types.
+        // Front ends may use only these types from Ordo.StateMachine. The list deliberately contains no commands,
+        // command results or state types.
         string[] allowed = ["AccessUser", "CsvFormulaEscaper", "Permission"];
         Assert.Empty(
             used.Where(type => IsInNamespace(type, "Ordo.StateMachine")).Select(type => type.Name).Except(allowed)

@@ -4,8 +4,9 @@ using System.Reflection.Emit;
 namespace Ordo.Architecture.Tests.Purity;
 
 /// <summary>
-/// Finds the types and members that a set of types references in signatures, fields, locals and method bodies. Rules
-/// for a part of an assembly need this scan, because metadata lists references only for the whole assembly.
+/// Finds the types and members that a set of types references in signatures, fields, locals and method bodies. An
+/// assembly's metadata lists references only for the assembly as a whole. This scanner lets a test check a part of an
+/// assembly, such as one namespace.
 /// </summary>
 internal sealed class ILReferenceScanner
 {

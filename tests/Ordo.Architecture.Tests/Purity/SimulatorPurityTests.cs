@@ -3,7 +3,7 @@ using Ordo.Architecture.Tests.Layout;
 namespace Ordo.Architecture.Tests.Purity;
 
 /// <summary>
-/// Checks that the simulator runs the production member with only a simulated disk, network and clock.
+/// Checks that the simulator runs the production code of a member, and replaces only the disk, network and clock.
 /// </summary>
 public sealed class SimulatorPurityTests
 {

@@ -9,9 +9,9 @@ internal sealed record ScriptResult(int ExitCode, string StandardOutput, string 
 internal sealed class ScriptSandbox : IDisposable
 {
     /// <summary>
-    /// The collection that makes tests which start processes run serially. Otherwise, a child forked by one test can
-    /// inherit the handle of an executable that another test is writing. Running that executable then fails with "text
-    /// file busy".
+    /// The name of the xUnit collection for tests that start processes. These tests must run one at a time. If they ran
+    /// in parallel, one test's child process could inherit the handle of an executable that another test is writing.
+    /// Running that executable would then fail with "text file busy".
     /// </summary>
     public const string SerialProcessTestCollectionName = "processes";
 
@@ -61,7 +61,7 @@ internal sealed class ScriptSandbox : IDisposable
     public Process StartScript(params string[] arguments) =>
         StartScript(GetFullPath(_scriptPath), RootDirectory, arguments);
 
-    /// <summary>Starts the script by another path or from another folder.</summary>
+    /// <summary>Starts the script with the given path and working directory.</summary>
     public Process StartScript(string path, string workingDirectory, params string[] arguments)
     {
         var startInfo = new ProcessStartInfo(path, arguments)

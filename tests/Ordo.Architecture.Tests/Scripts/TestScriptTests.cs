@@ -1,7 +1,8 @@
 namespace Ordo.Architecture.Tests.Scripts;
 
 /// <summary>
-/// Checks that <c>./test</c> cannot report success after a failure. A fake <c>dotnet</c> plays the test run.
+/// Checks that <c>./test</c> cannot report success after a failure. A fake <c>dotnet</c> executable simulates the test
+/// run.
 /// </summary>
 [Collection(ScriptSandbox.SerialProcessTestCollectionName)]
 [Tier(TestTier.Integration)]

@@ -3,7 +3,7 @@ namespace Ordo.Chord.Tests.EndToEnd;
 /// <summary>Runs <c>ordo chord</c> as a child process.</summary>
 internal static class ChordCliRunner
 {
-    /// <summary>Creates an environment that selects the node when no argument specifies one.</summary>
+    /// <summary>Creates the environment variables that tell the CLI which node to connect to by default.</summary>
     public static Dictionary<string, string> CreateNodeAddressEnvironment(string node) =>
         new() { ["ORDO_CHORD_NODE"] = node };
 

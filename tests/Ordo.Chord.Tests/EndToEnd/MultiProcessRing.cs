@@ -84,7 +84,7 @@ internal sealed class MultiProcessRing : IAsyncDisposable
             )
         );
 
-    /// <summary>Finds the base of a range of free ports.</summary>
+    /// <summary>Reserves a range of free ports for a ring, and returns its base port.</summary>
     public static int AllocateBasePort(int nodeCount) =>
         TestPortAllocator.AllocateTcpRange(PortsPerNode * (nodeCount + 1));
 

@@ -42,8 +42,7 @@ internal sealed class PythonAndOrdoRingHarness(HostAndPort registry) : IAsyncDis
     }
 
     /// <summary>
-    /// Waits until every registered node reports the finger table that follows from the registry's current list of
-    /// nodes.
+    /// Waits until every registered node reports the correct finger table for the current set of nodes.
     /// </summary>
     /// <param name="nodeCount">The expected number of nodes.</param>
     public async Task WaitUntilStableAsync(int nodeCount)

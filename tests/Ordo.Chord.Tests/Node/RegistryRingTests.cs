@@ -188,7 +188,8 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
             () => "The registry is back, and keys are unreadable."
         );
 
-        // Each outage and each recovery is reported once. On a busy machine, a slow response can add another pair.
+        // The lines must alternate between an outage and a recovery. Their number is not checked, because a slow
+        // response on a busy machine can be reported as another outage.
         Assert.All(ring.Nodes.SelectMany(node => node.ErrorLines.Index()), line =>
             Assert.StartsWith(
                 line.Index % 2 == 0 ? unreachableMessage : recoveredMessage,

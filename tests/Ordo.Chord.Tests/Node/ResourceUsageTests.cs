@@ -49,8 +49,9 @@ public sealed class ResourceUsageTests(ITestOutputHelper output) : IDisposable
             $"{steps} event loop steps on 6 nodes and {(Environment.CpuUsage.TotalTime - initialCpuTime).TotalMilliseconds} ms of processor in 2 s, other tests included"
         );
 
-        // Each node sends four finger requests and two neighbor requests per second, and answers as many. Each takes a
-        // few event loop steps, whereas a runaway timer would take thousands.
+        // Each node sends four finger requests and two neighbor requests per second, and answers the same number. Each
+        // request takes a few event loop steps. A timer that fired continuously would cause thousands of steps and
+        // exceed this limit.
         Assert.InRange(steps, 1, 6 * 2 * 200);
     }
 

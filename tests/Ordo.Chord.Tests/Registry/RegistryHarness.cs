@@ -96,7 +96,9 @@ internal sealed class RegistryHarness : IAsyncDisposable
                 .WaitAsync(CallTimeout, TestContext.Current.CancellationToken)
         )?.Line;
 
-    /// <summary>Registers a node on port 5001 + n. Nothing needs to listen on that port.</summary>
+    /// <summary>
+    /// Registers a node on port 5001 + <paramref name="index"/>. Nothing needs to listen on that port.
+    /// </summary>
     public async Task<int> RegisterNodeAsync(int index) =>
         (
             await Client.RegisterAsync(

@@ -484,7 +484,9 @@ public sealed class FileServerProcessTests : IAsyncDisposable
         _launchedProcesses.Add(process);
     }
 
-    /// <summary>Starts servers. If a quorum is running then, it also waits until they have a leader.</summary>
+    /// <summary>
+    /// Starts the given servers. If the running servers then form a quorum, waits until they have elected a leader.
+    /// </summary>
     private async Task StartServersAndWaitUntilReadyAsync(params int[] servers)
     {
         foreach (var server in servers)
@@ -549,7 +551,9 @@ public sealed class FileServerProcessTests : IAsyncDisposable
         return Encoding.UTF8.GetString(Convert.FromBase64String(response));
     }
 
-    /// <summary>Repeats the command until the file exists, because an election may outlast a command.</summary>
+    /// <summary>
+    /// Creates a file, and retries until the file exists. An attempt can fail while an election is in progress.
+    /// </summary>
     private Task CreateFileOnServerWithRetryAsync(int server, string file) =>
         Eventually.TrueAsync($"server {server} creates {file}", async () =>
             (await SendCommandOverTcpAsync(server, $"create {file}")).Contains(

@@ -139,7 +139,8 @@ public sealed class FilesNodeTests
         _cluster.KillServer(1, losesDisk: true);
         _cluster.KillServer(2);
 
-        // Servers 0 and 1 are a majority, but neither has the earlier change, so they must not accept commands.
+        // Servers 0 and 1 are a majority, but server 1 has lost its data and must not vote yet. If they elected a
+        // leader, file "a" would be lost, because only server 2 still has it.
         _cluster.StartServersAndSettle(0, 1);
         Assert.Contains("NO QUORUM", _cluster.ExecuteClientCommand(0, "create a"));
 
@@ -174,7 +175,8 @@ public sealed class FilesNodeTests
         _cluster.KillServer(0, losesDisk: true);
         _cluster.KillServer(1, losesDisk: true);
 
-        // Server 2 never takes over, and misses the elections. It only answers the winner's announcements.
+        // Drop the messages that would let server 2 take part in an election or announce itself as the leader. It can
+        // still respond when another server announces that it has won.
         _cluster.DropMessagePredicate = (from, to, message) =>
             (from == 2 && message is CoordinatorMessage) || (to == 2 && message is ElectionRequest);
         _cluster.StartServersAndSettle(0, 1);

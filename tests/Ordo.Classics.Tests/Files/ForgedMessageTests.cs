@@ -104,11 +104,15 @@ public sealed class ForgedMessageTests
         Assert.Contains("READING", cluster.ExecuteClientCommand(0, "read a"));
     }
 
-    /// <summary>Replaces one element in all messages of a kind for a while, and then expects a full recovery.</summary>
+    /// <summary>
+    /// Forges one field in every message of the given kind. The test then stops forging and checks that the cluster
+    /// recovers.
+    /// </summary>
     /// <remarks>
-    /// The elements are numbered from 0, which is the kind. The sender's number is left out, because the host checks
-    /// it. Two false values of a leader cannot be detected and are left out too, namely a moderately higher epoch
-    /// in <c>new_leader</c> and the request ID of a transaction that the follower logs.
+    /// <paramref name="elements"/> lists the indexes of the fields to forge, one at a time. Field 0 is the message
+    /// kind. The sender's server number is not forged, because the host validates it. Two other forgeries are not
+    /// tested, because a follower cannot detect them. One is a moderately higher epoch in <c>new_leader</c>. The other
+    /// is a wrong request ID in a transaction that the follower logs.
     /// </remarks>
     [Theory]
     [InlineData("election", MaxEpochOnWire, 2, 3, 4)]

@@ -40,13 +40,16 @@ internal sealed class SimulatedFilesCluster
     /// <summary>The messages between servers so far, including the lost ones.</summary>
     public List<(int From, int To, Message Message)> SentMessages { get; } = [];
 
-    /// <summary>The server that was established as the leader last.</summary>
+    /// <summary>The ID of the server that most recently became the leader.</summary>
     public int LastEstablishedLeaderId => SentMessages.FindLast(sent => sent.Message is NewLeaderCommit).From;
 
     public static FileCommand ParseCommand(string line) =>
         FileCommand.TryParse(line, out var command) ? command : throw new ArgumentException(line);
 
-    /// <summary>Returns the leader token from the server's most recent announcement that it won an election.</summary>
+    /// <summary>
+    /// Returns the token that the server announced when it last won an election. Followers must present this token to
+    /// the leader.
+    /// </summary>
     public long GetLastAnnouncedLeaderToken(int server) =>
         SentMessages
             .Where(sent => sent.From == server)

@@ -17,7 +17,8 @@ public sealed class ZabTransportTests
     {
         using var stop = new CancellationTokenSource();
 
-        // The loop never runs, so it needs no node and no journal. It only queues what the port posts.
+        // The event loop is never started, so it needs no node or journal. It only queues the inputs from the
+        // transport.
         var loop = new NodeEventLoop<Message>(node: null!, journal: null!, send: (_, _) => { }, print: _ => { });
         var transport = new ZabTransport(
             [new FilesServerConfig(1, "127.0.0.1", 1, 2, 3)],
@@ -38,7 +39,10 @@ public sealed class ZabTransportTests
         await servingReal;
     }
 
-    /// <summary>Returns a connection on which server 1 has sent <c>follower_info</c>, and what it receives.</summary>
+    /// <summary>
+    /// Opens a connection as server 1 and sends <c>follower_info</c>. Returns the connection and a reader for the
+    /// responses.
+    /// </summary>
     private static async Task<(ConnectionContext Connection, PipeReader Responses)> ConnectAndSendFollowerInfoAsync(
         long token
     )

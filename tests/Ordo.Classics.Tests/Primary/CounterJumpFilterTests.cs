@@ -186,8 +186,8 @@ public sealed class CounterJumpFilterTests
         new(View: 1, id, RequestingServerNumber: 1, RequestIds: [], IsCommitted: false);
 
     /// <summary>
-    /// Asserts that the node accepts a much higher ID only after 50 ticks. The ID is 50 times the increase that the
-    /// node allows per tick, and is resent at every tick, as the other servers would do.
+    /// Sends the same high ID once per tick, as the other servers would. The ID is 50 times the increase that the node
+    /// allows per tick. Asserts that the node stores the ID only on the 50th attempt.
     /// </summary>
     private void AssertNodeCatchesUpAfter50Jumps(Action<long> sendId)
     {

@@ -3,7 +3,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Classics.Tests.Primary;
 
-/// <summary>Reading <c>config.json</c>.</summary>
+/// <summary>Tests how <c>config.json</c> is read.</summary>
 public sealed class PrimaryBackupConfigTests : IDisposable
 {
     private readonly TemporaryFolder _tempFolder = new();

@@ -4,7 +4,9 @@ using Ordo.Primitives;
 
 namespace Ordo.Classics.Tests.Primary;
 
-/// <summary>Drives one node by hand, through the cases that random faults rarely reach.</summary>
+/// <summary>
+/// Sends scripted messages to a single node, to test cases that the randomized simulation rarely reaches.
+/// </summary>
 public sealed class PrimaryBackupNodeTests
 {
     private const long NodeIncarnationNumber = 1000;
@@ -24,7 +26,9 @@ public sealed class PrimaryBackupNodeTests
             )
         );
         Assert.Empty(DeliverAndDrainMessages(3, new UpdateAck(view, AcknowledgedId: 1, LastStoredId: 1)));
-        Assert.Empty(DeliverAndDrainMessages(4, new UpdateAck(view, AcknowledgedId: 1, LastStoredId: 1))); // This is a quorum, but server 5 is live.
+        // A quorum has acknowledged the ID after this message. The primary must still wait for server 5, which it
+        // considers live.
+        Assert.Empty(DeliverAndDrainMessages(4, new UpdateAck(view, AcknowledgedId: 1, LastStoredId: 1)));
         Assert.DoesNotContain(AdvanceTimeAndDrainMessages(IdServerNodeSettings.TickInterval), sent =>
             sent is (2, UpdateIdMessage { LastAssignedId: 1 })
         );
@@ -217,8 +221,7 @@ public sealed class PrimaryBackupNodeTests
     }
 
     /// <summary>
-    /// Makes server 1 the primary, with all backups live. Returns the view number, which identifies this primary's
-    /// period in office like a Raft term.
+    /// Makes server 1 the primary, with all backups live. Returns the view number, which corresponds to a Raft term.
     /// </summary>
     private long StartNodeAsEstablishedPrimary(int serverCount)
     {

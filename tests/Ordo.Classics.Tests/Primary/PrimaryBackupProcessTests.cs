@@ -281,7 +281,7 @@ public sealed class PrimaryBackupProcessTests : IAsyncDisposable
         return (response.StatusCode, await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken));
     }
 
-    /// <summary>Translates between the default ports on the page and the free ports of this test.</summary>
+    /// <summary>Translates between the default ports in PRIMARY.md and the ports that this test uses.</summary>
     private string TranslateDocumentedPorts(string line, bool toDocumented)
     {
         (int DocumentedPort, int TestPort)[] ports =

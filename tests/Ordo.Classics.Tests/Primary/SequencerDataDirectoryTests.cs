@@ -34,7 +34,8 @@ public sealed class SequencerDataDirectoryTests : IDisposable
         Assert.Equal(70, state!.LastIssuedId);
         Assert.True(state.View > 6);
 
-        // Servers 2 and 3 are a quorum of the old configuration, so they must not run with it again.
+        // A restart with the old three-server configuration must be rejected, because servers 2 and 3 could form a
+        // quorum without server 1.
         AssertRejected("last used with 1 servers", () =>
             DataDirectory.OpenServerJournal(2, OrderingProtocol.Primary, serverCount: 3, out _)
         );

@@ -21,8 +21,8 @@ public sealed class OrdoAndPythonRaftClusterTests
         await ElectLegacyServerAsync(servers);
         await WaitUntilAllFollowLeaderAsync(servers, LegacyServerId);
 
-        // No value was set, so the Python server must have stored no log entries. With empty logs, its log comparison
-        // cannot make it refuse a vote.
+        // No value was set, so the Python server must not have stored any log entries. It therefore cannot refuse a
+        // vote on the grounds that the candidate's log is out of date.
         Assert.DoesNotContain(servers[LegacyServerId].OutputLines, line =>
             line.StartsWith("Stored", StringComparison.Ordinal)
         );
@@ -98,7 +98,8 @@ public sealed class OrdoAndPythonRaftClusterTests
             servers[LegacyServerId].OutputLines.Where(line => line.StartsWith("Stored", StringComparison.Ordinal))
         );
 
-        // Server 1 then needs the vote of the Python server, which compares the term of the no-op with its own copy.
+        // To win the next election, server 1 needs the Python server's vote. Before it votes, the Python server
+        // compares the term of server 1's last entry (the no-op) with the term that it stored for that entry.
         servers.StartServer(1);
         await AssertReplicatedAsync(servers, "first");
         await servers.KillServerAsync(0);

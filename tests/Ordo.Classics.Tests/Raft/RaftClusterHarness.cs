@@ -63,7 +63,8 @@ internal sealed class RaftClusterHarness : IAsyncDisposable
     }
 
     /// <summary>
-    /// Starts a Python server of the log replication lab (lab7_server.py). It counts among the running servers.
+    /// Starts a Python server (lab7_server.py) that also implements log replication. The harness tracks it like a
+    /// running Ordo server.
     /// </summary>
     public void StartLegacyReplicationServer(int id) =>
         _serverProcessesById[id] = Python.StartScript(

@@ -75,8 +75,8 @@ public sealed class RaftLabNodeTests
 
     [Theory]
     [InlineData(1, 0)] // An entry in another field layout.
-    [InlineData(2, 1)] // It does not follow the previous index.
-    [InlineData(1, 2)] // Its term is later than the leader's.
+    [InlineData(2, 1)] // The entry's index leaves a gap after the previous index.
+    [InlineData(1, 2)] // The entry's term is later than the leader's term.
     public void Invalid_entry_is_rejected_but_counts_as_a_heartbeat(int index, int term)
     {
         Assert.False(SendAppendEntries(term: 1, previous: (0, 0), commit: 1, CreateLogEntry(index, term, "a")));
@@ -151,7 +151,10 @@ public sealed class RaftLabNodeTests
         _node.Tick(_now);
     }
 
-    /// <summary>Elects the server, acknowledges its first request to one follower, and returns those entries.</summary>
+    /// <summary>
+    /// Makes the server win an election, and acknowledges its first AppendEntries request on behalf of one follower.
+    /// Returns the entries in that request.
+    /// </summary>
     private List<Entry> WinElectionAndGetSentEntries()
     {
         AdvanceToNextTick();

@@ -35,7 +35,8 @@ public sealed class RaftLabProcessTests
     public async Task Published_client_session_produces_the_published_output()
     {
         await using var servers = new RaftClusterHarness(3);
-        await servers.KillServerAsync(((await servers.WaitForLeaderAsync()).Id + 1) % 3); // C
+        // The published session uses three servers, A, B and C. Kill one follower, which takes the role of C.
+        await servers.KillServerAsync(((await servers.WaitForLeaderAsync()).Id + 1) % 3);
         await using var client = TestChildProcess.StartOrdo(servers.FolderPath, "classic", "raft", "client");
         await client.WaitForNextOutputLineAsync(line => line == "The client starts");
 
@@ -223,7 +224,8 @@ public sealed class RaftLabProcessTests
             await servers.CallRpcViaPythonClientAsync(0, "RaftService/GetLeader")
         );
 
-        // If the server's election timeout expires between the two calls, it rejects the second. Try a later term then.
+        // The server rejects the second of the two calls below if its election timeout expires between them. In that
+        // case, retry with a later term.
         var term = 0;
         await Eventually.TrueAsync("the server votes for server 2 and follows it", async () =>
         {

@@ -5,7 +5,9 @@ using static Ordo.Classics.Core.Sequencer.SequencerMessage;
 
 namespace Ordo.Classics.Tests.Sequencer;
 
-/// <summary>The state machines, driven step by step. The sequencer has the servers A and B.</summary>
+/// <summary>
+/// Tests the state machines of the sequencer and its servers one input at a time. The two servers are called A and B.
+/// </summary>
 public sealed class SequencerAndServerNodeTests
 {
     private static readonly Address ServerAAddress = Address.ForNode(7000);
@@ -41,7 +43,7 @@ public sealed class SequencerAndServerNodeTests
         DeliverAndGetSentMessages(ClientAddress, Request);
         Assert.Equal([(ClientAddress, Response(2))], DeliverAndGetSentMessages(ServerAAddress, Acknowledgment(2)));
 
-        // B is still one ID behind the clients.
+        // Server B acknowledges only ID 1, although the client has already received ID 2.
         DeliverAndGetSentMessages(ServerBAddress, Acknowledgment(1));
         DeliverAndGetSentMessages(ClientAddress, Request);
         Assert.Equal([(ClientAddress, Response(3))], DeliverAndGetSentMessages(ServerAAddress, Acknowledgment(3)));

@@ -229,8 +229,8 @@ public sealed partial class SequencerProcessTests : IDisposable
         List<Socket> flood = [];
         try
         {
-            // Open more connections, each with an out-of-order ID, than the server can queue or keep open. The server
-            // must close some of the connections.
+            // First send more out-of-order IDs than the server can queue, each on its own connection. Then open enough
+            // idle connections to exceed the connection limit. The server must close some of the connections.
             for (var offset = 0; offset <= DeliveryServerNode.MaxHoldBackQueueLength; offset++)
             {
                 flood.Add(await ConnectAndSendAsync(GetServerPort(0), $"{long.MaxValue - offset}"));

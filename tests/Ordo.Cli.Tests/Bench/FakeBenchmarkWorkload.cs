@@ -21,8 +21,8 @@ internal sealed class FakeBenchmarkWorkload : IBenchmarkWorkload
     public long FailAtId { get; init; }
 
     /// <summary>
-    /// The number of requests that complete immediately. Later requests are delayed, so that a test on a busy machine
-    /// does not fill its recorder before it ends the run.
+    /// The number of requests that complete immediately. Later requests are delayed. Without the delay, the benchmark's
+    /// result buffer could fill up before a slow test ends the run.
     /// </summary>
     public int RequestCountBeforeSlowdown { get; set; } = 1_000;
 

@@ -59,7 +59,10 @@ public sealed class IdRequestLoopTests : IDisposable
         _stopWatchLoopTokenSource.Dispose();
     }
 
-    /// <summary>Starts a watch that receives ID 7, and cancels it while it waits for the next ID.</summary>
+    /// <summary>
+    /// Starts the loop of <c>ordo next --watch</c>, lets it receive ID 7, and cancels it while it waits for the next
+    /// ID.
+    /// </summary>
     private async Task<Task> StartAndCancelWatchAsync(IdRequestStatistics statistics)
     {
         var requestCount = 0;

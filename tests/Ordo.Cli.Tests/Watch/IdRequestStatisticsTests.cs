@@ -4,7 +4,7 @@ using Ordo.Client;
 
 namespace Ordo.Cli.Tests.Watch;
 
-/// <summary>Tests how a watch collects and formats its statistics.</summary>
+/// <summary>Tests how <c>ordo next --watch</c> collects and formats its statistics.</summary>
 public sealed class IdRequestStatisticsTests
 {
     private readonly FakeTimeProvider _clock = new();

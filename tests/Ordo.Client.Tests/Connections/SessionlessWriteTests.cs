@@ -80,7 +80,9 @@ public sealed class SessionlessWriteTests
         Assert.Equal(2, harness.FakeMembers.Sum(member => member.TotalAcceptedConnectionCount));
     }
 
-    /// <summary>Starts members that together answer the first writes with these failures.</summary>
+    /// <summary>
+    /// Starts fake members. The first writes fail with the given errors, regardless of which member receives them.
+    /// </summary>
     private async Task<ClientHarness> StartAsync(params RpcException[] failures)
     {
         var remaining = new ConcurrentQueue<RpcException>(failures);

@@ -9,7 +9,9 @@ using System.Text.Json.Serialization;
 
 namespace Ordo.Client.Tests.Replicas;
 
-/// <summary>A state is either restored exactly or rejected with the name of the field at fault.</summary>
+/// <summary>
+/// Tests that a checkpoint either restores a state exactly, or fails with an error that names the problematic field.
+/// </summary>
 public sealed class CheckpointCodecTests
 {
     [Fact]

@@ -101,7 +101,8 @@ public sealed class MemberFailureTests
         );
         member.NextIdHandlingSelector = _ => NextIdRequestHandling.ReplyUnavailable;
 
-        // The client draws its backoff after a rejection, so no attempt is in flight when the deadline passes.
+        // The client calls NextDouble to choose its backoff delay after a rejection. Advancing the clock in this
+        // callback makes the deadline pass while no attempt is in flight.
         random.OnNextDouble = () =>
             clock.Advance(Interlocked.Increment(ref rejections) == 2 ? ClientHarness.LongTimeout : TimeSpan.Zero);
         await Assert.ThrowsAsync<OrdoUnavailableException>(async () => await client.GetSequence("orders").NextAsync());

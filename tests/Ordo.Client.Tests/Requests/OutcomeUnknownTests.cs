@@ -184,9 +184,9 @@ public sealed class OutcomeUnknownTests
         Assert.All(calls, call => Assert.IsAssignableFrom<OrdoException>(call.Exception!.InnerException));
         Assert.NotEqual(0, Volatile.Read(ref creates));
 
-        // The exact count varies, because a write that is sent just before its deadline may never reach the member, and
-        // one write may be sent twice. At least one write must time out unsent. This shows that the timeout starts when
-        // the call is made, and not when the write leaves the queue.
+        // At least one write must time out before it is sent. This shows that the timeout starts when the call is made,
+        // and not when the write leaves the queue. The exact count is not compared with the number of writes that the
+        // member received. A write may be sent twice, or be sent too late to arrive.
         var outcomeUnknownCount = calls.Count(call => call.Exception!.InnerException is OrdoOutcomeUnknownException);
         Assert.InRange(outcomeUnknownCount, 1, calls.Count - 1);
     }

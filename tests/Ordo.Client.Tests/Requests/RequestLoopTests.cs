@@ -219,7 +219,8 @@ public sealed class RequestLoopTests
         harness.FakeMembers[0].NextIdHandlingSelector = _ => NextIdRequestHandling.ApplyWithoutReply;
         var orders = harness.Client.GetSequence("orders");
 
-        // NextAsync is bypassed because it returns an ordinary task while another test listens to the telemetry.
+        // Enqueue the request directly. NextAsync would wrap it in an ordinary task whenever a concurrent test has a
+        // telemetry listener attached.
         var request = harness.Client.EnqueueNextIdRequest(
             (SequenceHandle)orders,
             1,

@@ -227,7 +227,7 @@ public sealed class BootstrapMachineTests
     [InlineData(1, 1, false)]
     [InlineData(2, 2, false)]
     [InlineData(3, 3, true)]
-    [InlineData(3, 1, true)] // The last one is a learner.
+    [InlineData(3, 1, true)] // The corrupt member is a learner.
     public void Corrupt_member_requests_replacement_only_if_the_others_are_a_quorum(
         int memberCount,
         int voterCount,

@@ -3,7 +3,9 @@ using Ordo.StateMachine;
 
 namespace Ordo.Replication.Tests;
 
-/// <summary>A member delivers the events of a change before any reply or read that can show the change.</summary>
+/// <summary>
+/// Tests that a member notifies its listener of a state change before any reply or read reveals that change.
+/// </summary>
 public sealed class MemberEventTests
 {
     private static readonly PublishCommand Publish = new("news", [new MessageContent(new byte[1])]);

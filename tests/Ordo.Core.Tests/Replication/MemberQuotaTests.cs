@@ -51,8 +51,9 @@ public sealed class MemberQuotaTests
         Run(Enumerable.Range(0, 2000).Select(key => new NextIdsCommand("ids", IdempotencyKey: $"key-{key}")));
         var snapshots = _cluster.TotalSnapshotsTaken;
 
-        // The total size of these commands is about 30 times the configured snapshot interval. It is still smaller than
-        // the state, so the commands must not cause frequent snapshots.
+        // These commands add about 30 times the configured snapshot interval to the log. However, the effective
+        // interval grows with the state, which is larger than all these commands together. They must therefore cause
+        // very few snapshots.
         for (var round = 0; round < 30; round++)
         {
             Run(Enumerable.Repeat(new NextIdsCommand("ids"), 20));

@@ -4,8 +4,8 @@ using Ordo.Replication.Wire;
 namespace Ordo.Replication.Tests;
 
 /// <summary>
-/// Machines that exchange handshakes as members do. A machine's address is its member number, and a cluster has a
-/// leader whenever a quorum of its voters can reach each other.
+/// Simulates machines that exchange the bootstrap handshakes of members. A machine's address is its member number. A
+/// cluster is assumed to have a leader whenever a quorum of its voters can reach each other.
 /// </summary>
 internal sealed class SimulatedBootstrapNetwork
 {
@@ -40,7 +40,7 @@ internal sealed class SimulatedBootstrapNetwork
         return StartHost(host, new DirectoryIdentity(new MemberId(address), Guid.NewGuid(), Configuration: null));
     }
 
-    /// <summary>Starts a machine from the stored form of a data directory.</summary>
+    /// <summary>Starts a machine whose data directory contains the given identity.</summary>
     public Host StartHost(Host host, DirectoryIdentity identity)
     {
         var stored = new ByteWriter();
@@ -196,7 +196,7 @@ internal sealed class SimulatedBootstrapNetwork
         return rejection;
     }
 
-    /// <summary>Whether the machine is part of a quorum, and so issues numbers.</summary>
+    /// <summary>Returns whether the machine is part of a quorum, which means that it could issue IDs.</summary>
     public bool IsHostInQuorum(Host host)
     {
         if (host.State != BootstrapState.Bootstrapped)
@@ -204,8 +204,8 @@ internal sealed class SimulatedBootstrapNetwork
             return false;
         }
 
-        // In a cluster that bootstraps from its name, a member that lost its data can get the same directory ID as
-        // before. Its peers reject that directory as an outdated copy, so the member does not count toward the quorum.
+        // If the cluster has a configured name, a member that lost its data can get the same directory ID as before.
+        // Its peers reject that directory as an outdated copy, so the member does not count toward the quorum.
         var configuration = host.BootstrapMachine.Identity.Configuration!;
         var reachableVoters = _runningHosts.Values.Count(other =>
             other.State == BootstrapState.Bootstrapped

@@ -86,7 +86,7 @@ internal sealed class ThreeMemberCluster
 
     public long NowMicroseconds { get; private set; } = 1_000_000;
 
-    /// <summary>Members whose messages are lost, both ways.</summary>
+    /// <summary>The members whose incoming and outgoing messages are all dropped.</summary>
     public HashSet<MemberId> IsolatedMemberIds { get; } = [];
 
     /// <summary>Members whose flushes never complete.</summary>

@@ -213,7 +213,7 @@ public sealed class CommandCodecTests
     [InlineData("0102030000" + "00" + "01" + "01C3" + "01" + "00" + "00")] // not ASCII
     [InlineData("0102030000" + "00" + "01" + "0161" + "00" + "00" + "00")] // count 0
     [InlineData("0102030000" + "00" + "01" + "0161" + "A18D06" + "00" + "00")] // count 100,001
-    [InlineData("0102030000" + "00" + "01" + "0161" + "01" + "02" + "00")] // create neither 0 nor 1
+    [InlineData("0102030000" + "00" + "01" + "0161" + "01" + "02" + "00")] // a "create" flag that is neither 0 nor 1
     [InlineData("0102030000" + "00" + "01" + "0161" + "01" + "00" + "0120")] // a space as key
     [InlineData("0102030000" + "00" + "02" + "0161" + "FFFFFFFFFFFFFFFFFF01" + "01" + "00")] // start above 2^63 - 1
     [InlineData("0102030000" + "00" + "02" + "0161" + "00" + "00" + "00")] // step 0
@@ -224,8 +224,10 @@ public sealed class CommandCodecTests
     [InlineData("0102030000" + "00" + "2000" + "02")] // unsupported feature level
     [InlineData("0102030000" + "00" + "37" + "0161")] // a trim command without its fields
     [InlineData("0102030000" + "00" + "30" + "0161" + "00" + "01" + "00" + "00")] // no message
-    [InlineData("0102030000" + "00" + "30" + "0161" + "00" + "01" + "00" + "02" + "00" + "00")] // one message of two
-    [InlineData("0102030000" + "00" + "30" + "0161" + "00" + "01" + "00" + "01" + "010A" + "00")] // a new line as type
+    // two messages declared, one present
+    [InlineData("0102030000" + "00" + "30" + "0161" + "00" + "01" + "00" + "02" + "00" + "00")]
+    // a newline as content type
+    [InlineData("0102030000" + "00" + "30" + "0161" + "00" + "01" + "00" + "01" + "010A" + "00")]
     [InlineData("0102030000" + "00" + "33" + "0161" + "00" + "01" + "00" + "00")] // empty consumer name
     [InlineData("0102030000" + "00" + "34" + "0161" + "00" + "00")] // offset 0
     [InlineData("0102030000" + "00" + "10" + "0161")] // a target name on a command that has none
@@ -271,7 +273,9 @@ public sealed class CommandCodecTests
         Assert.Equal(new CommandEnvelope(new Origin(new MemberId(1), 2, 3), 1000, sessionRequestId, command), decoded);
     }
 
-    /// <summary>Compares the bytes, since some commands hold lists.</summary>
+    /// <summary>
+    /// Compares two commands by their encoded bytes, because record equality would compare their lists by reference.
+    /// </summary>
     private static bool HaveSameTypeAndEncoding(CommandEnvelope left, CommandEnvelope right) =>
         left.Command.GetType() == right.Command.GetType() && Encode(left).AsSpan().SequenceEqual(Encode(right));
 

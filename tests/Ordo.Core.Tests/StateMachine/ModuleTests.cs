@@ -4,7 +4,8 @@ using Ordo.Simulation;
 namespace Ordo.StateMachine.Tests;
 
 /// <summary>
-/// Tests that a module can add commands, results, events, reads and a snapshot section without changes to the kernel.
+/// Tests that a module can add commands, results, events, reads and a snapshot section without changes to the core of
+/// the state machine.
 /// </summary>
 public sealed class ModuleTests
 {

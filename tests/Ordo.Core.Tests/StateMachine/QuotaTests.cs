@@ -24,7 +24,8 @@ public sealed class QuotaTests
     public static TheoryData<string> FloodScenarioNames => [.. FloodScenarios.Keys];
 
     /// <summary>
-    /// Ways in which a writer can use up a resource. Each function returns the command with a given number.
+    /// The ways in which a writer can exhaust a quota. Each function takes a number n and returns the nth command to
+    /// send.
     /// </summary>
     private static Dictionary<string, (QuotaResource Resource, Func<int, Command> Command)> FloodScenarios { get; } =
         new()
@@ -87,8 +88,8 @@ public sealed class QuotaTests
             FloodUntilRejected(Principal.System, FloodScenarios[flood].Command).Rejection.ExhaustedScope
         );
 
-        // Measure a copy that is loaded from a snapshot. The copy has no temporary buffers that would distort the
-        // result, although it stores equal strings separately.
+        // Measure a copy of the state that is loaded from a snapshot, because the copy has no temporary buffers. The
+        // measurement is still approximate, because the copy does not share equal strings.
         var heap =
             MeasureHeapBytes(SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes())) - heapBefore;
         var estimate = _driver.State.Quotas.TotalUsedBytes - estimateBefore;

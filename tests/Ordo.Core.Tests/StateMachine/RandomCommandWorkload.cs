@@ -32,7 +32,9 @@ internal sealed class RandomCommandWorkload(ulong seed, bool topicsOnly = false)
             MaxSessionsExpiredPerCommand = 1,
         };
 
-    /// <summary>Whether the stream has commands of feature level 2, which need <see cref="CounterModule"/>.</summary>
+    /// <summary>
+    /// Whether the workload includes commands of feature level 2, which need <see cref="CounterModule"/>.
+    /// </summary>
     public bool UsesCounterModule { get; init; }
 
     public string NextSequenceName() => ((char)('a' + _random.Next(6))).ToString();

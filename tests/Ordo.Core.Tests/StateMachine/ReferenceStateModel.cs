@@ -16,7 +16,7 @@ internal sealed class ReferenceStateModel(StateLimits limits)
 
     public Dictionary<string, ModelSequence> Sequences { get; } = [];
 
-    /// <summary>The removed names and the IDs that would have come next, in the order of removal.</summary>
+    /// <summary>The name and next unissued ID of each removed sequence, in the order of removal.</summary>
     public List<(string Name, long NextId)> RemovedSequenceTombstones { get; } = [];
 
     public ReferenceTopicTableModel Topics { get; } = new(limits);

@@ -28,7 +28,8 @@ public sealed class ReferenceStateModelTests
     }
 
     /// <summary>
-    /// The model has no users, restores or registers, and its commands are small and carry no topic IDs.
+    /// Returns whether the reference model can never produce this status. The model has no users, restores or
+    /// registers. Its commands are small and carry no topic IDs.
     /// </summary>
     private static bool IsOutsideModel(CommandStatus status) =>
         status

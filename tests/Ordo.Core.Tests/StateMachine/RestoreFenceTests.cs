@@ -1,8 +1,8 @@
 namespace Ordo.StateMachine.Tests;
 
 /// <summary>
-/// Tests that after a restore, every sequence and register period refuses to issue numbers (is fenced) until an
-/// operator's release command unblocks it.
+/// Tests the fences that a restore sets. A fence stops a sequence or a register's period from issuing numbers until an
+/// operator releases the fence.
 /// </summary>
 public sealed class RestoreFenceTests
 {
@@ -295,7 +295,9 @@ public sealed class RestoreFenceTests
         BackUpAndRestoreState();
         ApplyAndReloadFromSnapshot(ReleaseFenceForNewNamesCommand);
         ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("inv") { AllowNewNamesOrPeriods = true });
-        ReleaseFenceWithLastNumbers("INV-202601-002"); // January begins on the same day as the year below.
+        // Release the period January 2026. It has the same start date as the yearly period of the register that is
+        // created below, but the yearly period must stay fenced.
+        ReleaseFenceWithLastNumbers("INV-202601-002");
         ApplyAndReloadFromSnapshot(new ArchiveNumbersCommand("inv", "", _driver.State.Position));
         Assert.Equal(CommandStatus.Ok, ApplyAndReloadFromSnapshot(new RemoveSequenceCommand("inv")));
         ApplyAndReloadFromSnapshot(new RemoveSequenceCommand("ids"));

@@ -93,8 +93,8 @@ public sealed class RestoreTests
     }
 
     /// <summary>
-    /// Checks that no ID is repeated if the operator unblocks a restored sequence by stating its last used ID, whether
-    /// or not the backup contains the sequence.
+    /// Checks that no ID is repeated after the operator unblocks each sequence by stating its last used ID. This must
+    /// also hold for sequences that are missing from the backup.
     /// </summary>
     [Fact]
     public void No_ID_is_issued_twice_after_restoring_a_stale_backup()

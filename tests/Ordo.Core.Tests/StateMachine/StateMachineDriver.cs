@@ -168,7 +168,10 @@ internal static class StateInspectionExtensions
     }
 }
 
-/// <summary>Short names for payloads. Each throws if the result has a payload of another type.</summary>
+/// <summary>
+/// Provides shortcuts for reading the payload of a command result. Each shortcut throws if the payload has a different
+/// type.
+/// </summary>
 internal static class ResultExtensions
 {
     extension(CommandResult result)

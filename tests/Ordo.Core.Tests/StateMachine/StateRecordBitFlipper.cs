@@ -12,7 +12,10 @@ internal static class StateRecordBitFlipper
     private const BindingFlags InstanceFieldBindingFlags =
         BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
-    /// <summary>Returns the type of each record, and an action that flips the bit that its argument selects.</summary>
+    /// <summary>
+    /// Returns the type of each record, and an action that flips one bit in that record. The action's argument selects
+    /// the bit.
+    /// </summary>
     public static List<(Type Type, Action<int> FlipBit)> FindFlippableRecords(OrdoState state)
     {
         var found = new List<(Type, Action<int>)>();

@@ -140,8 +140,8 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
             .GetInt64();
 
     /// <summary>
-    /// Returns whether old log entries under <c>ordo/</c> have been deleted. This means that the floor (the etcd
-    /// revision from which the log is retained) has advanced, and that no log key is older than the floor.
+    /// Returns whether old log entries have been deleted from etcd. The key <c>ordo/floor</c> holds the revision from
+    /// which the log is retained. The log counts as trimmed if that revision has advanced and no log key is older.
     /// </summary>
     public async Task<bool> IsOrdoLogTrimmedAsync()
     {

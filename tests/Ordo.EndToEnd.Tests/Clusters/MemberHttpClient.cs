@@ -63,7 +63,7 @@ internal sealed class MemberHttpClient(int id, string address) : IDisposable
         catch (Exception failure)
             when (failure is HttpRequestException or IOException or OperationCanceledException or SocketException)
         {
-            // The bare SocketException comes from HttpClient when a connection is reset right after it was made.
+            // HttpClient throws an unwrapped SocketException if a connection is reset right after it is established.
             return null;
         }
     }

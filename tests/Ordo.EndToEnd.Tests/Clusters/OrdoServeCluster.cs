@@ -32,7 +32,8 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
         {
             ["cluster"] = new { members = entries, discoveryMs = 0 },
 
-            // A member fails its requests when a flush takes twice this long, so allow for a busy machine.
+            // A member fails its requests when a flush takes twice the election timeout. Use a long timeout, because
+            // flushes can be slow on a busy machine.
             ["election"] = new { timeoutMaxMs = 1000 },
         };
         if (storage is not null)
@@ -88,7 +89,8 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
         });
 
     /// <summary>
-    /// Whether a log line is a warning, other than the one about a peer that is slow to start on a busy machine.
+    /// Returns whether a log line is an unexpected warning. The warning about a peer that is slow to start is expected
+    /// on a busy machine.
     /// </summary>
     public static bool IsUnexpectedWarningLogLine(string line) =>
         line.Contains(" warn: ", StringComparison.Ordinal)

@@ -141,7 +141,8 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
     [Fact]
     public async Task Every_program_reports_unavailable_without_a_quorum()
     {
-        // The member must reject the request well before the programs' own deadline, which includes their start-up.
+        // Use a short server deadline, so that the member rejects the request before the programs time out. Their
+        // timeout also includes their startup time.
         await using var cluster = await OrdoServeCluster.StartAsync(3, prepare: cluster =>
             cluster.SetConfigSection("requests", new JsonObject { ["deadlineMs"] = 1000 })
         );

@@ -4,8 +4,9 @@ using Ordo.EndToEnd.Tests.Clusters;
 namespace Ordo.EndToEnd.Tests.Docs;
 
 /// <summary>
-/// Runs the commands in docs/guides/migration that lock the old system's counter against the real system.
-/// <see cref="DocumentedCommandsTests"/> covers the Ordo commands on those pages.
+/// Tests the commands in docs/guides/migration that lock a counter in the old system, such as PostgreSQL or etcd. The
+/// commands run against a real instance of that system. <see cref="DocumentedCommandsTests"/> covers the Ordo commands
+/// on those pages.
 /// </summary>
 public sealed partial class MigrationGuideTests
 {

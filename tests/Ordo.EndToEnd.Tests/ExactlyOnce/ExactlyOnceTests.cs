@@ -11,8 +11,8 @@ public sealed class ExactlyOnceTests
     private const string SequenceName = "once";
 
     /// <summary>
-    /// The longest valid sequence name, which makes the log grow quickly. Together with the longest idempotency key,
-    /// about 20,000 requests fill a 9 MiB log segment.
+    /// The longest valid sequence name, which makes the log grow quickly. About 20,000 requests with this name and the
+    /// longest idempotency key fill a 9 MiB log segment.
     /// </summary>
     private static readonly string LongSequenceName = new('n', 200);
 

@@ -46,7 +46,8 @@ internal sealed class CallHistory(IReadOnlyList<IdCallRecord> calls)
     }
 
     /// <summary>
-    /// Returns the time from a kill to the first completion of a call that started after the process exited.
+    /// Returns the time from the leader's kill until the first call completed. Only calls that started after the
+    /// leader's process exited are considered.
     /// </summary>
     public TimeSpan GetFailoverTime(long killedAt, long exitedAt) =>
         Stopwatch.GetElapsedTime(

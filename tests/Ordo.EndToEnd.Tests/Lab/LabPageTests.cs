@@ -78,7 +78,8 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
 
         await Expect(page.Locator("#members .down")).ToHaveCountAsync(1);
         await Expect(page.Locator("#invariants .violated")).ToHaveCountAsync(0);
-        // This page resumed from copies of the members' state, whereas a new page replays from the start.
+        // The open page continued from saved copies of the members' state. A new page replays the simulation from the
+        // start, and must reach the same state.
         await AssertUrlReproducesStateAsync(page);
         browserErrors.AssertNoErrors();
     }

@@ -152,7 +152,9 @@ public sealed class NuGetPackageTests : IDisposable
         WriteMsBuildPropsFiles(folder);
     }
 
-    /// <summary>Lets the projects in a folder restore the packed packages, without any download.</summary>
+    /// <summary>
+    /// Configures the projects in a folder to restore the locally built Ordo packages, without downloading anything.
+    /// </summary>
     private void WriteMsBuildPropsFiles(string folder)
     {
         File.Copy(Repository.GetFullPath("Directory.Packages.props"), Path.Combine(folder, "Directory.Packages.props"));

@@ -122,7 +122,7 @@ public sealed class MultiTenancyTests
             ConfigureOptions = options => options with { FirstAdminToken = token },
         };
 
-        // Two members form a quorum, but users can be created only after the third member has been seen.
+        // Two members form a quorum, but users cannot be created until the third member has connected at least once.
         await Task.WhenAll(cluster.StartMemberAsync(1), cluster.StartMemberAsync(2));
         await Eventually.TrueAsync("only the first admin is missing", async () =>
             (await cluster.CreateApiClient(1).GetAsync("/health/ready")).BodyText.Contains(
@@ -157,8 +157,8 @@ public sealed class MultiTenancyTests
         };
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
 
-        // These six unfinished requests of about 1 MB each exceed the limit of 4 MiB, so the member cannot accept all
-        // of them.
+        // Each of these six unfinished requests holds about 1 MB. Together they exceed the limit of 4 MiB, so the
+        // member cannot accept all of them.
         var calls = Enumerable
             .Range(0, 6)
             .Select(_ => new HttpRequestMessage(HttpMethod.Post, "/ordo.v1.Topics/Publish")

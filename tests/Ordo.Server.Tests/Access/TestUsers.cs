@@ -7,7 +7,10 @@ namespace Ordo.Server.Tests.Access;
 internal static class TestUsers
 {
     /// <summary>Creates a user with a permission on all names, and returns that user's authorization header.</summary>
-    /// <remarks>It retries, because a new cluster cannot have users until its members have seen each other.</remarks>
+    /// <remarks>
+    /// This method retries, because a new cluster cannot create users until all its members have connected to each
+    /// other.
+    /// </remarks>
     public static async Task<(string, string)> CreateUserAndGetAuthHeaderAsync(
         TestApiClient api,
         string user,

@@ -36,7 +36,7 @@ public sealed class ClientContractFixture : IAsyncLifetime
     internal IOrdoClient GetClient(Transport transport) =>
         transport == Transport.Network ? _networkClient : EmbeddedHostHarness.GetOrdoClient(_host);
 
-    /// <summary>Returns the client of the other transport, which stands for a second process.</summary>
+    /// <summary>Returns the client that uses the other transport. Tests use it to simulate a second process.</summary>
     internal IOrdoClient GetOtherClient(Transport transport) =>
         GetClient(transport == Transport.Network ? Transport.InProcess : Transport.Network);
 

@@ -2,7 +2,9 @@ using Ordo.Client;
 
 namespace Ordo.Server.Tests.ClientContract;
 
-/// <summary>Cancellation, disposal, outages and restarts. Each test has its own member.</summary>
+/// <summary>
+/// Tests how clients handle cancellation, disposal, outages and restarts. Each test has its own member.
+/// </summary>
 public sealed class FailureContractTests : IAsyncLifetime
 {
     private readonly ClientContractFixture _clients = new();

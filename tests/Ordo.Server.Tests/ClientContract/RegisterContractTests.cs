@@ -2,7 +2,7 @@ using Ordo.Client;
 
 namespace Ordo.Server.Tests.ClientContract;
 
-/// <summary>Issuing and voiding formatted numbers.</summary>
+/// <summary>Tests issuing and voiding formatted numbers over both transports.</summary>
 public sealed class RegisterContractTests(ClientContractFixture clients) : IClassFixture<ClientContractFixture>
 {
     private static readonly DateOnly LastDayOfYear = new(2026, 12, 31);

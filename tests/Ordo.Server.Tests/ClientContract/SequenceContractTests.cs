@@ -4,7 +4,7 @@ using Ordo.Client;
 
 namespace Ordo.Server.Tests.ClientContract;
 
-/// <summary>Sequences, argument checks and telemetry. Each test has its own member.</summary>
+/// <summary>Tests sequences, argument validation and telemetry. Each test has its own member.</summary>
 public sealed class SequenceContractTests : IAsyncLifetime
 {
     private readonly ClientContractFixture _clients = new();

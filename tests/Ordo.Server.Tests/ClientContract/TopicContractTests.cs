@@ -3,7 +3,7 @@ using Ordo.Client;
 
 namespace Ordo.Server.Tests.ClientContract;
 
-/// <summary>Publishing, reading, consumers and checkpoints.</summary>
+/// <summary>Tests publishing, reading, consumers and checkpoints over both transports.</summary>
 public sealed class TopicContractTests(ClientContractFixture clients) : IClassFixture<ClientContractFixture>
 {
     private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;

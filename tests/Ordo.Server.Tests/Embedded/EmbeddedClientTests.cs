@@ -81,7 +81,7 @@ public sealed class EmbeddedClientTests : IAsyncDisposable
         return (long)reply.Quotas.Single(quota => quota.Resource == "sessions").Count;
     }
 
-    /// <summary>Starts a host whose calls would outlast the test if they waited for their timeout.</summary>
+    /// <summary>Starts a host with a very long call timeout, so that no call times out during the test.</summary>
     private Task<IHost> StartPatientHostAsync() =>
         _hosts.StartHostAsync(configure: options => options.Timeout = TimeSpan.FromMinutes(10));
 

@@ -235,8 +235,8 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         var exitCode = Environment.ExitCode;
         disk.InjectFlushFailure();
 
-        // If the request's own flush fails, its outcome is unknown. If an earlier flush fails first, the request is
-        // unavailable.
+        // Two exceptions are possible. If the flush of this request fails, the client reports an unknown outcome. If an
+        // earlier flush fails first, the client reports that the member is unavailable.
         var failure = await Assert.ThrowsAnyAsync<OrdoException>(async () =>
             await orders.NextAsync(TestCancellationToken)
         );

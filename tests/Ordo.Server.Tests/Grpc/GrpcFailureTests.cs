@@ -217,7 +217,8 @@ public sealed class GrpcFailureTests
         using var channel = CreateChannel(cluster, leader);
         using (var call = CreateSequencesClient(channel).NextStream(cancellationToken: TestCancellationToken))
         {
-            // The reply to the item over the limit shows that the other items are pending.
+            // Send more items than the member allows to be pending. The reply to the excess item shows that the earlier
+            // items have arrived and are pending.
             await call.RequestStream.WriteAsync(
                 new NextFrame
                 {
@@ -259,8 +260,9 @@ public sealed class GrpcFailureTests
     private static Sequences.SequencesClient CreateSequencesClient(GrpcChannel channel) => new(channel);
 
     /// <summary>
-    /// Creates two members with a long election timeout. A leader without a quorum steps down after that timeout, so it
-    /// must outlast the test's requests on a busy machine. This also delays the first election.
+    /// Creates two members with a long election timeout. A leader without a quorum steps down after that timeout. The
+    /// timeout must therefore be longer than the test's requests take on a busy machine. As a side effect, the first
+    /// election is delayed.
     /// </summary>
     private static TestCluster CreateClusterWithLongElectionTimeout(TimeSpan deadline) =>
         new(2)

@@ -7,7 +7,9 @@ using Ordo.Server.Http;
 
 namespace Ordo.Server.Tests.Hosting;
 
-/// <summary>Fails a test that receives an error which its route does not declare for the OpenAPI document.</summary>
+/// <summary>
+/// Fails the test if a route returns an error that is not declared for that route in the OpenAPI document.
+/// </summary>
 internal sealed class DocumentedErrorHandler(HttpMessageHandler inner) : DelegatingHandler(inner)
 {
     private const string DocumentedErrorsHeader = "Test-Documented-Errors";

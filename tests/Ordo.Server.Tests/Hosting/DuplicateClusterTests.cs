@@ -195,7 +195,9 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
 
     private MemberHost GetMemberHost(int id) => _runningServers[id].MemberHost;
 
-    /// <summary>Starts a member with <c>bootstrap</c> on, whose configuration lists the first few members.</summary>
+    /// <summary>
+    /// Starts a member with <c>bootstrap</c> enabled. Its configuration lists only the requested number of members.
+    /// </summary>
     private async Task StartMemberAsync(
         int id,
         int configuredMembers,
@@ -269,7 +271,10 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
         Assert.NotNull((await GetMemberHost(id).ReadAsync(_ => true, local: true, Eventually.DefaultTimeout)).Failure);
     }
 
-    /// <summary>Sends, without TLS, the handshake of an older cluster that has a leader and lists the member.</summary>
+    /// <summary>
+    /// Sends a member an unencrypted handshake that appears to come from an older cluster. The handshake claims that
+    /// the older cluster has a leader and includes this member.
+    /// </summary>
     private async Task SendHandshakeOfOlderClusterAsync(int id)
     {
         var (from, to) = (new MemberId(9), new MemberId(id));

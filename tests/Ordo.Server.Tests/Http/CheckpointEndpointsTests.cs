@@ -56,7 +56,8 @@ public sealed class CheckpointEndpointsTests
         );
         await cluster.CreateApiClient(1).PutAsync("/v1/topics/full", "{}");
 
-        // Kestrel drains a rejected body for only 5 seconds, so the client waits for the response before sending it.
+        // After rejecting a request, Kestrel keeps reading its body for only 5 seconds. With "Expect: 100-continue",
+        // the client receives the rejection before it sends the body.
         client.DefaultRequestHeaders.ExpectContinue = true;
         Assert.Equal(
             HttpStatusCode.RequestEntityTooLarge,

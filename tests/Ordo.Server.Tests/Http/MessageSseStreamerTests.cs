@@ -114,7 +114,8 @@ public sealed class MessageSseStreamerTests
 
     [Theory]
     [InlineData("")]
-    [InlineData("a-token-that-is-long-enough-for-an-admin")] // The access check then needs a quorum, too.
+    // With an admin token configured, the access check also needs a quorum.
+    [InlineData("a-token-that-is-long-enough-for-an-admin")]
     public async Task Stream_sends_a_reconnect_delay_when_there_is_no_quorum(string firstAdminToken)
     {
         await using var cluster = new TestCluster(2)

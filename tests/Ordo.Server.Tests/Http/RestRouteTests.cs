@@ -8,7 +8,7 @@ using Ordo.Server.Tests.Hosting;
 namespace Ordo.Server.Tests.Http;
 
 /// <summary>
-/// Checks that hold for every route. The routes and their parameters come from the OpenAPI document.
+/// Tests the rules that apply to every route. The routes and their parameters come from the OpenAPI document.
 /// </summary>
 public sealed class RestRouteTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
 {
@@ -23,14 +23,18 @@ public sealed class RestRouteTests(SingleMemberFixture member) : IClassFixture<S
     [Fact]
     public void Every_operation_has_a_route()
     {
-        // Each key is an operation that needs no REST route, because the operation that it maps to offers the same
-        // feature and has a route.
+        // Some operations have no REST route. This dictionary maps each of them to an equivalent operation that has
+        // one.
         var equivalents = new Dictionary<Operation, Operation>
         {
-            [SequenceOperations.NextStream] = SequenceOperations.Next, // Batches requests on a duplex stream.
-            [MessageOperations.PublishStream] = MessageOperations.Publish, // Likewise.
-            [SequenceOperations.GetKey] = SequenceOperations.DescribeKey, // Fails for a voided number.
-            [CheckpointOperations.LoadCheckpoint] = CheckpointOperations.DownloadCheckpoint, // Returns one part.
+            // NextStream and PublishStream only batch requests on a duplex stream, so the unary operations are
+            // equivalent.
+            [SequenceOperations.NextStream] = SequenceOperations.Next,
+            [MessageOperations.PublishStream] = MessageOperations.Publish,
+            // Both operations look up an idempotency key, but GetKey fails if the number was voided.
+            [SequenceOperations.GetKey] = SequenceOperations.DescribeKey,
+            // LoadCheckpoint returns one part of a checkpoint, whereas DownloadCheckpoint returns all parts.
+            [CheckpointOperations.LoadCheckpoint] = CheckpointOperations.DownloadCheckpoint,
         };
         var routed = GetApiEndpoints()
             .SelectMany(endpoint => endpoint.Metadata.GetRequiredMetadata<RestRoute>().Operations);

@@ -8,7 +8,7 @@ namespace Ordo.Server.Tests.Operations;
 public sealed class ClientCoverageTests
 {
     /// <summary>
-    /// Maps each RPC that the client library does not call to the RPC that the library uses for the same purpose.
+    /// Lists the RPCs that the client library does not call. Each one maps to the RPC that the library calls instead.
     /// </summary>
     private static readonly Dictionary<string, string> Equivalents = new()
     {

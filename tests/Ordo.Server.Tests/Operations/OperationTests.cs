@@ -513,7 +513,7 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
                 Number = 3,
                 Name = "expected",
                 ExpectOffset = 3,
-            }, // Asks for an ID.
+            }, // Without a message, this item requests an ID, so ExpectOffset is invalid.
         ];
         await stream.RequestStream.WriteAsync(new NextFrame { Items = { items } }, Cancellation);
         await stream.RequestStream.CompleteAsync();

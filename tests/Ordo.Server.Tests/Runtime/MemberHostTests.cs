@@ -556,8 +556,8 @@ public sealed class MemberHostTests : IDisposable
         );
 
     /// <summary>
-    /// Creates a handshake from member 2. It reports the latest process start and log record of member 1 that member 2
-    /// has seen, which lets member 1 detect that its own data is outdated.
+    /// Creates a handshake from member 2 to member 1. The handshake contains the last incarnation (process start) and
+    /// log record number that member 2 saw from member 1. Member 1 uses them to detect that its own data is outdated.
     /// </summary>
     private static Handshake CreatePeerHandshake(MemberHost host, IncarnationRecord lastKnownIncarnation)
     {

@@ -50,7 +50,7 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
 
     private long Revision { get; set; } = 7;
 
-    /// <summary>How many puts arrived when their key had been written already.</summary>
+    /// <summary>The number of puts that overwrote an existing key.</summary>
     public long OverwritingPutCount { get; private set; }
 
     public Action<MemberEffects> StartDriver(MemberProcess process, RecoveredState recovered) =>
@@ -160,7 +160,8 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
         }
 
         /// <summary>
-        /// Protects the last batch of the member's snapshot from trimming, and checks that it still exists.
+        /// Prevents the trimming of the last command batch that the member's snapshot covers, and checks that this
+        /// batch still exists in etcd.
         /// </summary>
         private Action RegisterMember()
         {
@@ -254,8 +255,8 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
         }
 
         /// <summary>
-        /// Renews the lease, whose holder advances cluster time. It also exchanges member statuses and reports which
-        /// keys may be trimmed.
+        /// Renews the lease, exchanges member statuses and reports which keys may be trimmed. The member that holds the
+        /// lease advances the cluster time.
         /// </summary>
         private void RenewLeaseAndSyncClusterState() => _etcd.SimulateRequestWithRetries(_memberProcess, () =>
             {

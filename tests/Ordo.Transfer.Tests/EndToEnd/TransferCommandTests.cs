@@ -80,7 +80,7 @@ public sealed class TransferCommandTests : IDisposable
         await using var receiver = await StartReceiverAsync(port);
         using var client = new UdpClient("127.0.0.1", int.Parse(port, CultureInfo.InvariantCulture));
 
-        // If the machine stalls for longer than the session lasts, the attempt is repeated with another file.
+        // The receiver's session can expire if the machine stalls. In that case, retry with another file.
         var attempt = 0;
         await Eventually.TrueAsync("a duplicate is acknowledged", async () =>
             await TrySendAndAwaitResponseAsync(client, $"s | 0 | f{attempt++} | 1")
@@ -176,8 +176,9 @@ public sealed class TransferCommandTests : IDisposable
         Assert.SkipWhen(OperatingSystem.IsWindows(), "needs ulimit");
         var port = AllocatePort();
 
-        // With SIGXFSZ ignored, ulimit simulates a file system's size limit. W^X is disabled because the runtime would
-        // otherwise map a file that exceeds the limit.
+        // ulimit simulates a file system's size limit. SIGXFSZ is ignored, so that an oversized write fails instead of
+        // killing the process. .NET's write-xor-execute protection is disabled, because it maps a file that exceeds the
+        // limit.
         await using var receiver = TestChildProcess.StartShellCommand(
             _sourceFolder.Path,
             $"trap '' XFSZ; ulimit -f 2048; DOTNET_EnableWriteXorExecute=0 exec ./ordo transfer receive {port} --dir '{_destinationFolder.Path}' --classic"
@@ -214,8 +215,9 @@ public sealed class TransferCommandTests : IDisposable
     [Fact]
     public async Task Exceeding_the_file_size_limit_fails_only_that_fast_mode_file()
     {
-        // With SIGXFSZ ignored, ulimit simulates a file system's size limit. W^X is disabled because the runtime would
-        // otherwise map a file that exceeds the limit.
+        // ulimit simulates a file system's size limit. SIGXFSZ is ignored, so that an oversized write fails instead of
+        // killing the process. .NET's write-xor-execute protection is disabled, because it maps a file that exceeds the
+        // limit.
         var port = AllocatePort();
         await using var receiver = TestChildProcess.StartShellCommand(
             _destinationFolder.Path,

@@ -59,8 +59,8 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
     }
 
     /// <summary>
-    /// The sender exhausts its packet window before the loss timer fires. By then, no packet is in flight to trigger
-    /// another acknowledgment.
+    /// On a very fast link, the sender can use up its packet window before its loss detection timer fires. No packet is
+    /// then in flight to trigger another acknowledgment. The transfer must still complete.
     /// </summary>
     [Theory]
     [InlineData(2)]

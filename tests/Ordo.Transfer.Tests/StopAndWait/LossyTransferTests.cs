@@ -60,8 +60,8 @@ public sealed class LossyTransferTests
     }
 
     /// <summary>
-    /// Runs a transfer and checks the content. A small file may be stored twice, because late duplicates of all its
-    /// messages look like a new transfer.
+    /// Runs a transfer and checks the received content. The receiver may store a small file twice. This happens if
+    /// every message is duplicated and the duplicates arrive late, so that they look like a new transfer.
     /// </summary>
     private static void SimulateAndAssertFileIntact(ulong seed, byte[] content, int bufferSize)
     {

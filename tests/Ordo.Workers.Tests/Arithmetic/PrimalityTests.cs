@@ -8,7 +8,8 @@ namespace Ordo.Workers.Tests.Arithmetic;
 public sealed class PrimalityTests
 {
     /// <summary>
-    /// An independent set of bases. The first twelve primes suffice up to 3.18 · 10²³ (Sorenson and Webster 2015).
+    /// The Miller-Rabin bases for cross-checking the code under test. The first twelve primes give exact results for
+    /// numbers up to 3.18 · 10²³ (Sorenson and Webster 2015).
     /// </summary>
     private static readonly ulong[] ReferenceMillerRabinBases = [2, 3, 5, 7, 11, 13, 17, 19, 23, 29, 31, 37];
 
@@ -44,7 +45,7 @@ public sealed class PrimalityTests
             { "18446744073709551616", false },
             { "18446744073709551629", true },
             { "18446744030759878681", false }, // 4294967291²
-            { "340282366920938460843936948965011886881", false }, // the product of the two largest primes of 64 bit
+            { "340282366920938460843936948965011886881", false }, // the product of the two largest 64-bit primes
             { "170141183460469231731687303715884105727", true }, // 2¹²⁷ − 1
             { "340282366920938463463374607431768211455", false }, // 2¹²⁸ − 1
             { "162259276829213363391578010288127", true }, // 2¹⁰⁷ − 1

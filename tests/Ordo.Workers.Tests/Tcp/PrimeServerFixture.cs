@@ -11,8 +11,8 @@ namespace Ordo.Workers.Tests.Tcp;
 internal sealed class PrimeServerFixture : IAsyncDisposable
 {
     /// <summary>
-    /// A server normally stops within a second. This allows for a busy machine, but is shorter than the send timeout,
-    /// so a server that waits for its clients still fails the test.
+    /// The maximum time to wait for the server to stop, which normally takes less than a second. The value allows for a
+    /// busy machine. It is shorter than the send timeout, so a server that waits for its clients still fails the test.
     /// </summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(20);
 
@@ -89,6 +89,6 @@ internal static class TestSocketExtensions
         Assert.Equal(expected, Encoding.Latin1.GetString(received));
     }
 
-    /// <summary>Waits for the end of the connection; nothing may come before it.</summary>
+    /// <summary>Asserts that the server closes the connection without sending more data.</summary>
     public static void ExpectEndOfStream(this Socket client) => Assert.Equal(0, client.Receive(new byte[1]));
 }

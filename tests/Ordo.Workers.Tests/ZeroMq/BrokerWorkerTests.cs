@@ -31,7 +31,8 @@ public sealed class BrokerWorkerTests
         );
         var brokerTask = InProcessHostRunner.RunOnDedicatedThread(() =>
         {
-            Assert.Equal("\u0001isprime", Encoding.UTF8.GetString(requests.Receive()[0])); // It subscribes.
+            // The first message from the worker is its subscription to "isprime" requests.
+            Assert.Equal("\u0001isprime", Encoding.UTF8.GetString(requests.Receive()[0]));
             requests.Send("isprime 7"u8);
             responses.Subscribe([]);
             responses.Bind(outputEndpoint);

@@ -1,6 +1,6 @@
 namespace Ordo.Workers.Tests.ZeroMq;
 
-/// <summary>What happens to a request when a worker dies after it has received it.</summary>
+/// <summary>Tests what happens to a request when the worker that received it crashes.</summary>
 [Tier(TestTier.Integration)]
 public sealed class WorkerCrashTests
 {

@@ -7,8 +7,8 @@ namespace Ordo.Workers.Tests.ZeroMq;
 internal sealed class ZmqProcessHarness : IAsyncDisposable
 {
     /// <summary>
-    /// Lines are resent because a publisher drops messages until a subscription has reached it, and ZeroMQ does not
-    /// confirm subscriptions.
+    /// The interval at which the harness resends an input line. Resending is necessary because a ZeroMQ publisher drops
+    /// messages until it has received a subscription, and subscriptions are not confirmed.
     /// </summary>
     private static readonly TimeSpan ResendInterval = TimeSpan.FromMilliseconds(100);
 

@@ -56,7 +56,10 @@ internal sealed record ChartAxis(string Label, double Min, double Max, IReadOnly
         return new ChartAxis(label, 0, steps * step, ticks);
     }
 
-    /// <summary>Returns the smallest step of 1, 2 or 5 times a power of ten that stays within the tick limit.</summary>
+    /// <summary>
+    /// Returns the smallest tick spacing that divides the axis into at most <see cref="MaxTicks"/> steps. The spacing
+    /// is 1, 2 or 5 times a power of ten.
+    /// </summary>
     private static double ComputeTickStep(double maxValue)
     {
         var power = Math.Pow(10, Math.Floor(Math.Log10(maxValue / MaxTicks)));

@@ -11,7 +11,9 @@ namespace Ordo.Chord.Simulator;
 /// </summary>
 internal static class KeyLinearizabilityChecker
 {
-    /// <summary>The step limit, after which the result for a key is inconclusive.</summary>
+    /// <summary>
+    /// The maximum number of search steps for one key. If the search needs more, its result is inconclusive.
+    /// </summary>
     private const int MaxSearchSteps = 4_000_000;
 
     /// <summary>Throws if the history of any key is not linearizable.</summary>

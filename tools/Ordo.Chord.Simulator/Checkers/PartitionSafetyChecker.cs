@@ -5,8 +5,9 @@ using Ordo.Simulation;
 namespace Ordo.Chord.Simulator;
 
 /// <summary>
-/// Checks the guarantees that survive a network partition. Writes acknowledged before the partition are not lost, and
-/// values overwritten or removed before it do not reappear. Every value was written by a client.
+/// Checks the guarantees that hold despite a network partition. Writes that were acknowledged before the partition must
+/// not be lost. Values that were overwritten or removed before the partition must not reappear. Every value that is
+/// read must have been written by a client.
 /// </summary>
 internal static class PartitionSafetyChecker
 {

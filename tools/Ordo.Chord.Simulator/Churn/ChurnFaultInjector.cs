@@ -218,7 +218,9 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
             KillHost(host, resetsConnections: true);
         });
 
-    /// <summary>Crashes adjacent hosts simultaneously, always fewer than the replication factor.</summary>
+    /// <summary>
+    /// Crashes adjacent hosts simultaneously. The number of crashed hosts is less than the replication factor.
+    /// </summary>
     private void CrashAdjacentHosts(List<SimulatedChordHost> hosts)
     {
         var maxFailures = GetMaxConcurrentFailures(hosts);
@@ -257,8 +259,8 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
     }
 
     /// <summary>
-    /// Returns how many hosts may fail at once. On an unreliable network, one failure is reserved for a live node that
-    /// is wrongly suspected.
+    /// Returns how many hosts may fail at once. The limit is one lower on an unreliable network, because the ring may
+    /// also mistake a live node for a failed one.
     /// </summary>
     private int GetMaxConcurrentFailures(List<SimulatedChordHost> hosts)
     {
@@ -356,7 +358,8 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
     }
 
     /// <summary>
-    /// Gives each joining node a new seed node, as an operator would, because its previous seed node may have crashed.
+    /// Restarts each unfinished join through a randomly chosen active host, as an operator would. The host that the
+    /// node first tried to join through may have crashed.
     /// </summary>
     public void RetryPendingJoins()
     {

@@ -4,15 +4,20 @@ namespace Ordo.Chord.Simulator;
 internal enum ChurnMode
 {
     /// <summary>
-    /// Nodes join, leave and crash. Messages arrive promptly and in order, so no live node is suspected.
+    /// Nodes join, leave and crash. Messages arrive promptly and in order, so no live node is mistaken for a failed
+    /// one.
     /// </summary>
     Reliable,
 
     /// <summary>
-    /// In addition, messages are lost or delayed, and processes can pause for longer than any timeout.
+    /// Includes the faults of <see cref="Reliable"/>. Messages can also be lost or delayed, and processes can pause for
+    /// longer than any timeout.
     /// </summary>
     Lossy,
 
-    /// <summary>In addition, the network splits into two sides that operate independently.</summary>
+    /// <summary>
+    /// Includes the faults of <see cref="Lossy"/>. The network can also split into two sides that operate
+    /// independently.
+    /// </summary>
     Partitioned,
 }

@@ -69,11 +69,11 @@ internal sealed class ChurnRun
         $"seed {Seed} ({Profile.Summary}) at {SimulatedTime.TotalSeconds:F6} s, event {ExecutedEventCount}: "
         + $"{Violation!.Message}";
 
-    /// <summary>Runs a seed.</summary>
+    /// <summary>Runs one simulation with a profile that is derived from the random seed.</summary>
     public static ChurnRun Run(ulong seed, ChurnMode? mode = null, TextWriter? trace = null) =>
         Run(seed, ChurnProfile.CreateRandom(seed, mode), trace);
 
-    /// <summary>Runs a seed with a given profile.</summary>
+    /// <summary>Runs one simulation with the given random seed and profile.</summary>
     public static ChurnRun Run(ulong seed, ChurnProfile profile, TextWriter? trace = null)
     {
         var run = new ChurnRun(seed, profile, trace);
@@ -143,8 +143,8 @@ internal sealed class ChurnRun
     }
 
     /// <summary>
-    /// Waits for the ring to converge before the next fault. If the network loses messages, it waits for pending joins
-    /// and leaves and then for a fixed time instead.
+    /// Waits for the ring to converge before the next fault. On a network that loses messages, this method does not
+    /// check the routing tables. It waits until all joins and departures have finished, and then for a fixed time.
     /// </summary>
     private void WaitForTopologyConvergence() =>
         WaitForConvergence(RingCheckers.AsSpan(0, Profile.NetworkProfile.LossChance > 0 ? 0 : 2).ToArray());

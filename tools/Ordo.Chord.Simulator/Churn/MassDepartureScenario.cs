@@ -8,12 +8,14 @@ namespace Ordo.Chord.Simulator;
 /// <summary>A short scenario in which all hosts, or all but one, leave at the same instant.</summary>
 /// <remarks>
 /// <para>
-/// A churn run contains at most one such departure, after minutes of other faults. This scenario starts from a finished
-/// ring and has no clients, so it tries many more departures in the same time, and on worse networks.
+/// A <see cref="ChurnRun"/> contains at most one mass departure, after minutes of other faults. This scenario is much
+/// faster, because it starts from a converged ring and has no clients. It also uses higher rates of message loss and
+/// delay.
 /// </para>
 /// <para>
-/// No key may be lost silently. Each must end up on the host that stays, on the last node if no host stays, or on a
-/// node that reports a failed handover. Such a report is allowed only if messages are lost or late.
+/// No key may be lost silently. Every key must end up on the host that stays. If no host stays, every key must end up
+/// on the last node to leave. The only exception is a key on a node that reports a failed handover. A handover may fail
+/// only if the network loses or delays messages.
 /// </para>
 /// </remarks>
 internal static class MassDepartureScenario
@@ -21,10 +23,13 @@ internal static class MassDepartureScenario
     private static readonly TimeSpan ConvergenceTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>The probabilities with which a message is lost, and with which it is late.</summary>
+    /// <summary>
+    /// The fault rates from which each run picks one. The rate is used as the probability of both message loss and
+    /// message delay.
+    /// </summary>
     private static readonly double[] NetworkFaultRates = [0, 0.01, 0.01, 0.05];
 
-    /// <summary>Runs a seed.</summary>
+    /// <summary>Runs the scenario once with the given random seed.</summary>
     /// <returns>Whether every handover succeeded.</returns>
     /// <exception cref="InvariantViolationException">An invariant was violated.</exception>
     public static bool Run(ulong seed, TextWriter? trace = null)
@@ -93,7 +98,9 @@ internal static class MassDepartureScenario
         return name;
     }
 
-    /// <summary>Adds a host and returns as soon as its nodes are in the ring, when few other nodes know them.</summary>
+    /// <summary>
+    /// Adds a host and returns as soon as its nodes have joined. At that point, few other nodes know about them.
+    /// </summary>
     private static void AddHostAndWaitUntilJoined(ChordSimulationWorld world, int virtualNodes)
     {
         var address = ChordSimulationWorld.GetHostAddress(world.Hosts.Count);

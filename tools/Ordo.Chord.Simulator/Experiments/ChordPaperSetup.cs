@@ -3,8 +3,8 @@ using Ordo.Chord.Core;
 namespace Ordo.Chord.Simulator.Experiments;
 
 /// <summary>
-/// Configures rings to resemble those in the Chord paper. Nodes use SHA-1, stabilize and refresh one finger every 30 s,
-/// and do not retry unanswered requests.
+/// Configures rings to resemble those in the Chord paper. Nodes use SHA-1 and do not retry unanswered requests. About
+/// every 30 s, each node runs stabilization and refreshes one finger.
 /// </summary>
 internal static class ChordPaperSetup
 {
@@ -15,7 +15,8 @@ internal static class ChordPaperSetup
     public static readonly TimeSpan MessageLatency = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
-    /// Returns 2·log₂N. With this many successors, one survives with high probability when half of all nodes fail.
+    /// Returns the successor list length for a ring of N nodes, which is 2·log₂N. If half of all nodes fail, a list of
+    /// this length very likely still contains a live node.
     /// </summary>
     public static int GetSuccessorListLength(int nodes) => (int)Math.Round(2 * Math.Log2(nodes));
 

@@ -11,12 +11,15 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
 {
     private const int PaperNodeCount = 500;
 
-    /// <summary>The paper uses one lookup per second. A higher rate reveals rare failures.</summary>
+    /// <summary>
+    /// The lookup rate in the 500-node ring. It is higher than the Chord paper's one lookup per second, in order to
+    /// reveal rare failures.
+    /// </summary>
     private const double LookupsPerSecond = 5;
 
     private const double LargeRingLookupsPerSecond = 20;
 
-    /// <summary>The highest rate of the paper.</summary>
+    /// <summary>The highest churn rate that the Chord paper measures, in joins per second.</summary>
     private const double MaxPaperChurnRate = 0.10;
 
     private static readonly TimeSpan PaperDuration = TimeSpan.FromHours(2);

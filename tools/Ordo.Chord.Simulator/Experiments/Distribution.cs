@@ -14,7 +14,7 @@ internal sealed class Distribution
     /// <summary>The mean, or 0 if there are no values.</summary>
     public double Mean => Count == 0 ? 0 : _sum / Count;
 
-    /// <summary>How often each number occurs, the smallest number first.</summary>
+    /// <summary>The number of occurrences of each value, sorted by value in ascending order.</summary>
     public IReadOnlyDictionary<int, long> CountsByValue => _countsByValue;
 
     public void Add(int value)

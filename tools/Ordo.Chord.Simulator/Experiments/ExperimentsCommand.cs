@@ -13,7 +13,7 @@ internal static class ExperimentsCommand
 
     private const string DefaultOutputFolder = "systems/Ordo.Chord/docs";
 
-    /// <summary>All experiments, in the order of the page.</summary>
+    /// <summary>All experiments, in the order in which they appear in the report.</summary>
     public static IReadOnlyList<IExperiment> AllExperiments { get; } =
     [
         new PathLengthExperiment(),

@@ -9,7 +9,10 @@ internal sealed class KeysPerNodeExperiment : IExperiment
     private const int KeysPerNodeIncrement = 10;
     private const int RepetitionCount = 20;
 
-    /// <summary>The step whose distribution is shown: 5·10⁵ keys on 10⁴ nodes.</summary>
+    /// <summary>
+    /// Selects which of the measured key counts is shown as a histogram. At the default ring size, the fifth
+    /// measurement has 500,000 keys on 10,000 nodes.
+    /// </summary>
     private const int HistogramKeyCountStep = 5;
 
     /// <inheritdoc/>

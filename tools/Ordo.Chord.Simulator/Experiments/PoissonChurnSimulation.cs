@@ -135,7 +135,9 @@ internal sealed class PoissonChurnSimulation
 
     private SimulatedChordNode PickRandomRingMember() => _sortedRingMembers[_random.Next(_sortedRingMembers.Count)];
 
-    /// <summary>Counts the nodes that have become members since the last call.</summary>
+    /// <summary>
+    /// Moves the nodes that have finished joining to the list of ring members, and adds them to the join count.
+    /// </summary>
     private void MoveJoinedNodesToMembers()
     {
         for (var i = _joiningNodes.Count - 1; i >= 0; i--)

@@ -101,9 +101,9 @@ internal sealed class ChordSimulationWorld
     }
 
     /// <summary>Terminates a host without a graceful leave.</summary>
-    /// <param name="host">The process.</param>
+    /// <param name="host">The host to terminate.</param>
     /// <param name="resetsConnections">
-    /// Whether peers see a connection reset. Otherwise, they detect the failure by timeout.
+    /// Whether peers see a connection reset. If false, they detect the failure by timeout.
     /// </param>
     public void KillHost(SimulatedChordHost host, bool resetsConnections)
     {

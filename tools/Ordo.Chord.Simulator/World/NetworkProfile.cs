@@ -18,8 +18,8 @@ internal sealed record NetworkProfile
     public TimeSpan MaxSpikeLatency { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// Whether messages from one host to another arrive in the order in which they were sent. It costs memory for each
-    /// pair of hosts that talk.
+    /// Whether messages from one host to another arrive in the order in which they were sent. Preserving the order uses
+    /// memory for each pair of hosts that exchange messages.
     /// </summary>
     public bool PreservesOrder { get; init; } = true;
 }

@@ -26,7 +26,8 @@ internal sealed class SimulatedChordHost(ChordSimulationWorld world, int number,
     public bool IsPaused { get; private set; }
 
     /// <summary>
-    /// Whether a message to the terminated process causes a connection reset. Otherwise, it is dropped silently.
+    /// Whether a message to the terminated process causes a connection reset. If false, the message is dropped
+    /// silently.
     /// </summary>
     public bool ResetsConnectionsWhenDown { get; private set; }
 

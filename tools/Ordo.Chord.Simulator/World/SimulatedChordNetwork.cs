@@ -9,7 +9,10 @@ namespace Ordo.Chord.Simulator;
 /// </summary>
 internal sealed class SimulatedChordNetwork(ChordSimulationWorld world, NetworkProfile profile, SeededRandom random)
 {
-    /// <summary>Exceeds any host count, so that each pair of hosts has a unique link key.</summary>
+    /// <summary>
+    /// The factor that combines two host indexes into one dictionary key. It exceeds any host count, so each pair of
+    /// hosts gets a unique key.
+    /// </summary>
     private const long LinkKeyMultiplier = 1_000_003;
 
     private static readonly TimeSpan LoopbackLatency = TimeSpan.FromMicroseconds(20);
@@ -34,7 +37,7 @@ internal sealed class SimulatedChordNetwork(ChordSimulationWorld world, NetworkP
     /// <summary>An optional observer of every sent message.</summary>
     public Action<Envelope>? OnMessageSent { get; set; }
 
-    /// <summary>Returns whether two hosts are on the same side of any partition.</summary>
+    /// <summary>Returns true unless a network partition separates the two hosts.</summary>
     public static bool CanCommunicate(SimulatedChordHost from, SimulatedChordHost to) =>
         from == to || from.PartitionSide == to.PartitionSide;
 

@@ -5,12 +5,12 @@ namespace Ordo.Simulation;
 /// <summary>
 /// Checks that cluster time, the replicated clock of the state machine, follows real time even if a minority of the
 /// members' clocks is wrong. Cluster time must never run faster than the fastest monotonic clock, and may stall only
-/// during faults. A cluster of one member has only its own clock, so its speed is not limited.
+/// during faults. The upper limit is not checked in a cluster of one member, which must trust its only clock.
 /// </summary>
 /// <param name="memberCount">The number of members.</param>
 /// <param name="isRestored">
-/// Whether the cluster is restored. Faults then strike before its first commit, so the first command can take effect
-/// seconds after it got its time. The pace is therefore measured from the start of the run.
+/// Whether the cluster was restored from a backup. In such a run, faults can delay the first command for seconds after
+/// it gets its timestamp. Elapsed time is then measured from the start of the run instead of from the first command.
 /// </param>
 internal sealed class ClusterTimeChecker(int memberCount, bool isRestored = false)
 {

@@ -20,7 +20,8 @@ internal sealed class ExactlyOnceChecker
     > _atMostOnceRequestCounts = [];
 
     /// <summary>
-    /// Counts the outcomes of the requests without an idempotency key or session that one member process received.
+    /// Counts the outcomes of requests at one member process. Only requests without an idempotency key or session
+    /// count.
     /// </summary>
     private sealed class AtMostOnceRequestCounts
     {
@@ -132,8 +133,8 @@ internal sealed class ExactlyOnceChecker
     }
 
     /// <summary>
-    /// Checks that every acknowledged request was applied, and that every other applied request ended with an unknown
-    /// outcome for its client.
+    /// Checks the requests without an idempotency key or session. At least as many must have been applied as were
+    /// acknowledged. The surplus must not exceed the number of requests with an unknown outcome.
     /// </summary>
     public void CheckFinalState()
     {

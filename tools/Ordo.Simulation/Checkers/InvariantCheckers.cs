@@ -26,7 +26,9 @@ internal sealed class InvariantCheckers
     /// <param name="usesLocalLog">
     /// Whether the members keep the log, so that each entry must be on a majority of their disks.
     /// </param>
-    /// <param name="restored">What the cluster starts with, if it is restored from a backup.</param>
+    /// <param name="restored">
+    /// The initial configuration and state of a restored cluster, or null for a new cluster.
+    /// </param>
     public InvariantCheckers(
         IReadOnlyList<MemberId> members,
         bool usesLocalLog,

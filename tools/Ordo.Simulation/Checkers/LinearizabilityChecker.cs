@@ -2,8 +2,8 @@ namespace Ordo.Simulation;
 
 /// <summary>
 /// Checks that commands and reads are linearizable (Herlihy and Wing, 1990). They are ordered by position, which is the
-/// number of commands that the state machine has executed. A command must take effect after every command that was
-/// acknowledged before it began. A read must see all commands that were acknowledged before the read began.
+/// number of commands that the state machine has executed. If command A was acknowledged before command B was sent, B
+/// must take effect after A. A read must see all commands that were acknowledged before the read began.
 /// </summary>
 internal sealed class LinearizabilityChecker
 {

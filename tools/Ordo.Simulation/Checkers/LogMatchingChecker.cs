@@ -5,7 +5,8 @@ namespace Ordo.Simulation;
 
 /// <summary>
 /// Checks Log Matching (Raft paper, figure 3). Logs that have an entry with the same index and term are equal up to
-/// that entry. By induction, it is enough that such entries are equal and follow entries of the same term.
+/// that entry. The checker compares only the content of the two entries and the terms of their predecessors. The
+/// equality of all earlier entries follows by induction.
 /// </summary>
 internal sealed class LogMatchingChecker
 {

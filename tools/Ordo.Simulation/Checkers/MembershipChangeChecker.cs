@@ -18,8 +18,8 @@ internal sealed class MembershipChangeChecker(Membership initial)
         : this(new Membership(members)) { }
 
     /// <summary>
-    /// The committed membership and the observed ones that may follow it. A leader uses the newest membership in its
-    /// log, even before it is committed.
+    /// The committed membership, and each membership seen in a log that could be committed next. A leader uses the
+    /// newest membership in its log without waiting for the commit.
     /// </summary>
     public IEnumerable<Membership> PossiblyActiveMemberships =>
         [_committedMembership, .. _observedMemberships.Where(_committedMembership.DiffersByAtMostOneVoter)];

@@ -3,11 +3,13 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Checks that the sequences that <see cref="CommandGenerator"/> never removes do not repeat a number, either in the
-/// original cluster or in any cluster restored from its backups. It also checks that a register period that is closed
-/// in a backup issues no numbers until the period is reopened.
+/// Checks that permanent sequences, which <see cref="CommandGenerator"/> never removes, do not repeat a number. The
+/// check spans the original cluster and all clusters restored from its backups. In addition, a closed register period
+/// must issue no numbers until it is reopened.
 /// </summary>
-/// <remarks>This is also the operator's own record of the numbers in use, which outlives every cluster.</remarks>
+/// <remarks>
+/// The checker outlives each cluster. After a restore, the simulated operator looks up the last issued numbers here.
+/// </remarks>
 internal sealed class NumberUniquenessChecker
 {
     private readonly Dictionary<SequencePeriodKey, (long Last, ulong Position)> _lastIssuedBySequencePeriod = [];
@@ -32,8 +34,8 @@ internal sealed class NumberUniquenessChecker
         _lastIssuedBySequencePeriod.GetValueOrDefault(new SequencePeriodKey(name, date)).Last;
 
     /// <summary>
-    /// Returns whether the simulated operator has given the restored cluster the last issued number of every sequence
-    /// that has been used but is missing from the backup.
+    /// Checks the sequences that issued numbers but are missing from the backup. Returns whether the restored cluster
+    /// has been given a last issued number for each of them.
     /// </summary>
     public bool CoversSequencesCreatedAfterBackup(IStateView state) =>
         _lastIssuedBySequencePeriod
@@ -42,8 +44,8 @@ internal sealed class NumberUniquenessChecker
             .All(counters => counters.Any(counter => StateCoversLastIssuedNumber(state, counter)));
 
     /// <summary>
-    /// Returns whether the simulated operator has given the restored cluster the last issued number of every period of
-    /// this register that has been used but is missing from the backup.
+    /// Checks the periods of a register that issued numbers but are missing from the backup. Returns whether the
+    /// restored cluster has been given the last issued number of each of them.
     /// </summary>
     public bool CoversPeriodsCreatedAfterBackup(IStateView state, string name) =>
         _lastIssuedBySequencePeriod

@@ -3,8 +3,9 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Checks that a topic deletes a message only if the older of its last two checkpoints already includes the message's
-/// effect. A topic without checkpoints may delete messages only if it has had a retention limit.
+/// Checks that a topic does not delete messages too early. A topic with checkpoints may delete only messages that its
+/// second newest checkpoint covers. If there is just one checkpoint, that checkpoint sets the limit. A topic without
+/// checkpoints may delete messages only if a retention limit was set at some time.
 /// </summary>
 /// <remarks>A replica that loads a checkpoint therefore finds all messages after it.</remarks>
 internal sealed class RetentionChecker

@@ -8,9 +8,9 @@ namespace Ordo.Simulation;
 /// exactly as the original state does.
 /// </summary>
 /// <remarks>
-/// Two more states apply every command beside the reference state. One is read all the time and never reloaded, which
-/// exposes a read that writes. The other is replaced by its own snapshot again and again, which exposes a field that is
-/// not saved or not rebuilt.
+/// The checker applies every command to two copies of the state, and compares them with the reference state. The first
+/// copy is read often and never reloaded, which exposes a read that modifies the state. The second copy is repeatedly
+/// saved to a snapshot and loaded again, which exposes a field that is not saved or not rebuilt.
 /// </remarks>
 /// <param name="createState">Returns a new copy of the initial state.</param>
 /// <param name="random">Chooses the reads, and when to reload.</param>
@@ -77,8 +77,8 @@ internal sealed class SnapshotEquivalenceChecker(Func<OrdoState> createState, Se
         _reloadedState.CreateSnapshot().VerifyAndWriteInChunks(loader.LoadChunk);
         _reloadedState = loader.VerifyCompleteAndGetState();
 
-        // Run the reads after only a quarter of the reloads. A read could fill a cache, which would hide a bug in which
-        // a command relies on a cache that the reload left empty.
+        // Run the reads after only a quarter of the reloads. A command might wrongly rely on a cache that is empty
+        // after a reload. A read could fill that cache and hide the bug.
         foreach (var read in random.NextBool(0.25) ? StateReads.All : [])
         {
             var seed = random.NextUInt64();

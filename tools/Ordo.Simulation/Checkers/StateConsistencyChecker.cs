@@ -13,7 +13,8 @@ internal sealed class StateConsistencyChecker(ulong initialPosition = 0)
     private readonly List<StateHash> _referenceHashes = [];
 
     /// <summary>
-    /// Records the expected state hash. Call this once for the initial state, and then after each executed command.
+    /// Records the expected state hash. Call this once for the initial state, and then after each executed command and
+    /// each configuration change.
     /// </summary>
     public void AddReferenceHash(StateHash hash) => _referenceHashes.Add(hash);
 

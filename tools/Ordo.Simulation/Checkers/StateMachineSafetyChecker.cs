@@ -52,7 +52,7 @@ internal sealed class StateMachineSafetyChecker
     /// </summary>
     /// <param name="member">The member.</param>
     /// <param name="term">The term it leads.</param>
-    /// <param name="snapshotIndex">The entries up to here are in its snapshot.</param>
+    /// <param name="snapshotIndex">The last index that the leader has compacted into a snapshot.</param>
     /// <param name="termAt">Returns the term of an entry in its log, or null past the end.</param>
     public void OnBecameLeader(MemberId member, Term term, LogIndex snapshotIndex, Func<LogIndex, Term?> termAt)
     {

@@ -3,8 +3,8 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// A client that reads, as a named consumer, a topic whose old messages are deleted. The client commits its offset to
-/// the cluster, and sometimes resumes from the stored offset.
+/// A client that reads a topic as a named consumer, while retention limits delete the topic's old messages. The client
+/// commits its offset to the cluster, and sometimes resumes from the stored offset.
 /// </summary>
 internal sealed class ConsumerClient(SimulationWorld world, int number, string topic)
     : TopicReaderClient(world, number, topic)

@@ -3,8 +3,8 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Numbers documents around New Year, using a skewed clock. It sometimes voids a number, archives the register, or
-/// temporarily closes the old year.
+/// A client that requests document numbers while the year changes. It takes the document dates from a skewed clock. The
+/// client sometimes voids a number, archives the register, or temporarily closes the old year.
 /// </summary>
 internal sealed class DocumentNumberingClient : SimulatedClient
 {
@@ -90,8 +90,8 @@ internal sealed class DocumentNumberingClient : SimulatedClient
     /// Retries until it gets a result. The same key must return the same numbers even if the date changes.
     /// </summary>
     /// <param name="startPosition">
-    /// The number of the latest command that any client had seen in a response when the first attempt began, or 0 if an
-    /// earlier request already received the document numbers.
+    /// The number of the latest command that any client had seen in a response when the first attempt began. Pass 0
+    /// when repeating a request that has already succeeded.
     /// </param>
     private void IssueNumbersWithRetries(IssueNumbersCommand command, ulong startPosition)
     {

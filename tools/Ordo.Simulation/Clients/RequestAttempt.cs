@@ -48,7 +48,9 @@ internal abstract class RequestAttempt(SimulationWorld world, SimulatedHost targ
 
     protected abstract MemberInput CreateMemberInput(Instant deadline);
 
-    /// <summary>Handles a target on which no member with the required feature level is running.</summary>
+    /// <summary>
+    /// Handles a refused connection. Either the target's member is not running, or it lacks the required feature level.
+    /// </summary>
     protected abstract void OnConnectionRefused();
 
     /// <summary>Handles a timeout or a lost connection.</summary>

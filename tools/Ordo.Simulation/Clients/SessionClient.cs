@@ -171,8 +171,8 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
         };
 
     /// <summary>
-    /// Makes every third publish command conditional on the topic's current next offset. The command is then rejected
-    /// if another publish to the topic is applied first.
+    /// Makes a publish command conditional on the topic's current next offset, if the request number is a multiple of
+    /// three. The command is then rejected if another publish to the topic is applied first.
     /// </summary>
     private PublishCommand ExpectOffsetEveryThirdTime(PublishCommand publish) =>
         _lastRequestNumber % 3 == 0

@@ -8,7 +8,10 @@ namespace Ordo.Simulation;
 /// A replica whose state is a hash of a topic's messages. It sometimes saves a checkpoint, or discards its state and
 /// loads the newest checkpoint.
 /// </summary>
-/// <remarks>It cannot apply messages that begin with <c>!</c>, and has them skipped.</remarks>
+/// <remarks>
+/// A message that begins with <c>!</c> simulates a message that cannot be applied. The replica asks the cluster to mark
+/// such a message as skipped.
+/// </remarks>
 internal sealed class TopicReplicaClient(SimulationWorld world, int number)
     : TopicReaderClient(world, number, CheckpointedTopicName)
 {

@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Logs the events of a run, one per line. It is enabled when a seed is replayed, and otherwise costs one comparison
-/// per line.
+/// Logs the events of a run, one per line. Tracing is enabled when a seed is replayed. While tracing is disabled, no
+/// text is formatted, so the calls cost almost nothing.
 /// </summary>
 public sealed class SimulationTrace(TextWriter? sink, EventQueue events)
 {

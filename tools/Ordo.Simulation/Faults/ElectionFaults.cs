@@ -67,8 +67,9 @@ internal static class ElectionFaults
     }
 
     /// <summary>
-    /// Crashes each new leader after a short delay, before its first entries reach a follower, or when it first applies
-    /// an entry. A series of these crashes produces the scenario in figure 8 of the Raft paper.
+    /// Crashes each new leader at one of three randomly chosen moments. The crash comes after a short delay, or before
+    /// the leader's first entries reach a follower, or when the leader first applies an entry. A series of these
+    /// crashes produces the scenario in figure 8 of the Raft paper.
     /// </summary>
     private static Action CrashNewLeaders(FaultContext context)
     {

@@ -3,8 +3,8 @@ using Ordo.Primitives;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// A set of fault kinds that a run favors, so that rare schedules appear within few seeds. Most themes also include the
-/// other kinds.
+/// A set of fault kinds that a run injects more often than others. This makes rare combinations of faults occur after
+/// fewer runs. Most themes also inject the other kinds occasionally.
 /// </summary>
 internal sealed record FaultTheme(string Name, params IReadOnlyList<string> FaultKindNames)
 {

@@ -9,7 +9,9 @@ namespace Ordo.Simulation;
 /// Faults that replace a disk or remove a member, after which a simulated operator adds the member again. Also includes
 /// bit rot, which the cluster must repair without an operator.
 /// </summary>
-/// <remarks>These faults use their own random stream, so they do not affect seeds that run without them.</remarks>
+/// <remarks>
+/// These faults use their own random number generator, so they do not change the random choices of runs without them.
+/// </remarks>
 internal sealed class MembershipFaults(SimulationWorld world)
 {
     public static IReadOnlyList<FaultKind> Kinds { get; } =

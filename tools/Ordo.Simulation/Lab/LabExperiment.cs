@@ -16,7 +16,7 @@ internal sealed class LabExperiment
     /// <summary>The size of the smallest cluster that tolerates a failure.</summary>
     public const int MinMembers = 3;
 
-    /// <summary>The size of the largest cluster that fits on the page.</summary>
+    /// <summary>The size of the largest cluster that fits on the lab's web page.</summary>
     public const int MaxMembers = 7;
 
     private Queue<(Instant Time, Action InjectFault)> _scheduledFaults = [];

@@ -122,8 +122,9 @@ internal static class ManualFaults
     }
 
     /// <summary>
-    /// Cuts a host's power. A disk that ignored flushes is rolled back to its last real flush, but only if the peers
-    /// can detect that. Otherwise it keeps its data, because the invariants do not cover an undetectable rollback.
+    /// Cuts a host's power. A disk that ignored flushes is rolled back to its last real flush. If the peers could not
+    /// detect that rollback, the disk keeps its data instead, because Ordo's guarantees do not cover an undetectable
+    /// rollback.
     /// </summary>
     private static void LosePower(SimulationWorld world, SimulatedHost host)
     {

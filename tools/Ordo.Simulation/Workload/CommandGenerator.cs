@@ -11,11 +11,16 @@ internal sealed record GeneratedRequest(Command Command, SessionRequestId? Sessi
 
 /// <summary>Generates random commands of every kind, administrative ones included.</summary>
 /// <remarks>
-/// <para>Commands use few names, keys and dates, so that they collide. All names start with <see cref="GeneratedNamePrefix"/>, which
-/// keeps them apart from those of the clients that predict their results.</para>
-/// <para>Permanent sequences are never removed, so <see cref="NumberUniquenessChecker"/> can require that they never repeat a
-/// number. New permanent names and new dates keep appearing, so every backup misses some. Temporary sequences are
-/// removed and created again with other settings.</para>
+/// <para>
+/// Commands use few names, keys and dates, so that they often affect the same data. All names start with
+/// <see cref="GeneratedNamePrefix"/>. The prefix keeps these commands away from the data of the other clients, which
+/// expect specific results.
+/// </para>
+/// <para>
+/// Permanent sequences are never removed, so <see cref="NumberUniquenessChecker"/> can require that they never repeat a
+/// number. The generator keeps introducing new permanent sequences and dates, so that some are missing from each
+/// backup. Temporary sequences are removed and created again with other settings.
+/// </para>
 /// </remarks>
 internal sealed class CommandGenerator
 {
@@ -135,7 +140,9 @@ internal sealed class CommandGenerator
     public static string PickIdempotencyKey(SeededRandom random) => $"key-{random.Next(12)}";
 
     /// <summary>Generates a request.</summary>
-    /// <param name="state">A recent state, from which arguments are chosen that are likely to be accepted.</param>
+    /// <param name="state">
+    /// A recent state. The generator uses it to choose arguments that are likely to be accepted.
+    /// </param>
     public GeneratedRequest GenerateNextRequest(IStateView state)
     {
         _generatedRequestCount++;
@@ -202,7 +209,9 @@ internal sealed class CommandGenerator
 
     private byte[] PickPayload() => new byte[PickOneOf(1, 1, 20)];
 
-    /// <summary>One of the generator's recent client sessions, or one that never exists.</summary>
+    /// <summary>
+    /// Picks the ID of a recently opened client session. If none was opened yet, returns an ID that does not exist.
+    /// </summary>
     private ulong PickSessionId() =>
         _sessionIds.Count == 0 ? ulong.MaxValue : _sessionIds[Math.Max(0, _sessionIds.Count - 1 - _random.Next(3))];
 
@@ -325,8 +334,8 @@ internal sealed class CommandGenerator
     }
 
     /// <summary>
-    /// Generates a feature level command that does not enable any new commands. Only a member may really raise the
-    /// level, because a client does not know which levels all members support.
+    /// Generates a command that sets the feature level to its current value. Only a member may raise the level, because
+    /// a client does not know which levels all members support.
     /// </summary>
     private static RaiseFeatureLevelCommand GenerateRaiseFeatureLevel(IStateView state) =>
         new(state.ClusterFeatureLevel);

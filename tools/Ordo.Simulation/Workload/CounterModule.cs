@@ -5,8 +5,9 @@ namespace Ordo.Simulation;
 
 /// <summary>A module that exists only in tests and in the simulator. It holds one counter.</summary>
 /// <remarks>
-/// Its command requires feature level 2, which no product feature does yet, so it keeps rolling upgrades tested. It is
-/// also the smallest example of a module: it has a command, a payload, an event, a view and a snapshot section.
+/// The module's command requires feature level 2. No production feature needs that level yet, so tests of rolling
+/// upgrades rely on this module. The module is also a minimal example, with a command, a payload, an event, a view and
+/// a snapshot section.
 /// </remarks>
 internal sealed class CounterModule(ModuleServices services) : StateModule, ICounterView
 {

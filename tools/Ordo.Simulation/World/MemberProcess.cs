@@ -344,9 +344,8 @@ internal sealed class MemberProcess
                 ExitAfterFailure(report.Failure);
                 if (wasQuarantining)
                 {
-                    // A real member moves its old files aside (quarantine). The simulator replaces the whole disk at
-                    // once, because the fault injection code could not classify a disk with only some files moved as
-                    // either old or new.
+                    // The failure interrupted the move of the old files into the quarantine folder. The fault injection
+                    // code cannot classify such a disk as either old or new, so replace the disk with an empty one.
                     Host.KillProcessAndReplaceDisk();
                 }
 
@@ -355,9 +354,9 @@ internal sealed class MemberProcess
     }
 
     /// <summary>
-    /// Ends the process if its member can no longer run, and otherwise schedules the next life cycle timer. A real
-    /// process would keep running and reject requests. The simulated process exits so that the injected fault can
-    /// proceed to its repair.
+    /// Ends the process if its member can no longer run. If the member can run, schedules the next life cycle timer. A
+    /// real process would stay up and reject requests. The simulated process exits instead, and is restarted when the
+    /// injected fault is repaired.
     /// </summary>
     private void ExitOrArmLifecycleTimer()
     {
@@ -590,8 +589,8 @@ internal sealed class MemberProcess
             _logWorker!.EnqueueWrite(record);
         }
 
-        // Skip messages to this member's own number. They are addressed to the member as it was with another data
-        // directory, and the network has no link from a host to itself.
+        // Skip messages to this member's own number. Their recipient is another generation of this member, with a
+        // different data directory. The network has no link from a host to itself.
         foreach (var (to, message) in effects.MessagesToSend.Where(message => message.To.Value != MemberId.Value))
         {
             _world.Network[MemberId, to.WithoutGeneration].Send(this, to, message);

@@ -48,7 +48,7 @@ internal sealed class SimulationCounters
     public long ReadsDuringLeaderFault;
     public long ReadsAfterLeaderFault;
 
-    /// <summary>The client operations of all kinds.</summary>
+    /// <summary>The total number of command attempts and sequence reads.</summary>
     public long ClientOperations => CommandAttempts + LinearizableReadAttempts + LocalReads;
 
     /// <summary>Adds what another run counted.</summary>

@@ -17,7 +17,7 @@ internal sealed record SimulationProfile
     /// </summary>
     private const int MaxCommandBytes = 512;
 
-    /// <summary>How many members vote: 1, 3 or 5.</summary>
+    /// <summary>The number of voters. A random profile has 1, 3 or 5.</summary>
     public required int MemberCount { get; init; }
 
     /// <summary>
@@ -61,7 +61,7 @@ internal sealed record SimulationProfile
     /// <summary>Whether followers send hints that help the leader find where their logs diverge.</summary>
     public required bool UseConflictHints { get; init; }
 
-    /// <summary>Whether a closed connection of the leader starts an election at once.</summary>
+    /// <summary>Whether followers start an early election when their connection to the leader closes.</summary>
     public required bool FastElectionOnDisconnect { get; init; }
 
     /// <summary>The latency and reliability of the network while no fault is injected.</summary>
@@ -105,9 +105,9 @@ internal sealed record SimulationProfile
     public required FaultTheme FaultTheme { get; init; }
 
     /// <summary>
-    /// The highest network delay at which a run may disable conflict hints, with which a follower tells the leader
-    /// where their logs diverge. Without hints, the leader goes back one entry per round trip, which would take minutes
-    /// on a slower network.
+    /// The highest network delay at which a run may disable conflict hints. A hint tells the leader where a follower's
+    /// log diverges. Without hints, the leader goes back one entry per round trip, which would take minutes on a slower
+    /// network.
     /// </summary>
     private static readonly TimeSpan MaxNetworkDelayWithoutConflictHints = TimeSpan.FromMilliseconds(2);
 

@@ -3,7 +3,7 @@ using Ordo.Replication;
 
 namespace Ordo.Simulation;
 
-/// <summary>What a restored cluster starts with.</summary>
+/// <summary>The initial configuration and state of a restored cluster.</summary>
 /// <param name="Configuration">Its first configuration, in which only member 1 votes.</param>
 /// <param name="Backup">Its first state.</param>
 internal sealed record RestoredClusterInitialState(ClusterConfiguration Configuration, InMemoryBackup Backup);
@@ -54,7 +54,8 @@ internal sealed partial class SimulationWorld
     }
 
     /// <summary>
-    /// Loses the whole cluster and restores a backup, and then does the same to the restored cluster.
+    /// Simulates the loss of the whole cluster, and restores a new cluster from a backup. Then repeats both steps with
+    /// the restored cluster.
     /// </summary>
     private void RunBackupRestoreCycles(CommandGenerator generator, NumberUniquenessChecker uniquenessChecker)
     {
@@ -111,7 +112,9 @@ internal sealed partial class SimulationWorld
         }
     }
 
-    /// <summary>Runs a restored cluster, whose other members join with empty directories while faults strike.</summary>
+    /// <summary>
+    /// Runs a restored cluster while faults are injected. All members except the first join with empty directories.
+    /// </summary>
     private void RunRestoredCluster(
         RestoredClusterInitialState initialState,
         CommandGenerator generator,

@@ -6,8 +6,9 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// One run: a cluster of the product's members over simulated network, disks and clocks, with clients, faults and
-/// checkers. Everything happens on one thread and follows from the seed and the code.
+/// One simulation run. The members run production code on a simulated network, with simulated disks and clocks. The run
+/// also includes clients, faults and checkers. Everything happens on one thread, and the same seed always produces the
+/// same run.
 /// </summary>
 internal sealed partial class SimulationWorld
 {
@@ -32,7 +33,9 @@ internal sealed partial class SimulationWorld
         : this(seed, SimulationProfile.CreateRandom(CreateNamedRandom(seed, "profile"), theme), trace) { }
 
     /// <param name="externalLogBackend">The service that stores the log, or null if the members run Raft.</param>
-    /// <param name="restored">What the cluster starts with, if it is restored from a backup.</param>
+    /// <param name="restored">
+    /// The initial configuration and state of a restored cluster, or null for a new cluster.
+    /// </param>
     public SimulationWorld(
         ulong seed,
         SimulationProfile profile,
@@ -252,9 +255,9 @@ internal sealed partial class SimulationWorld
 
     /// <summary>Waits until every replaced member has caught up and votes, while the clients continue.</summary>
     /// <remarks>
-    /// One profile cannot guarantee this. If each message carries one entry and the network reorders messages, a
-    /// follower rejects almost the whole pipeline, and may gain entries more slowly than the clients add them. That
-    /// member must still catch up after the clients have stopped, which <see cref="WaitForConvergence"/> checks.
+    /// The wait may time out without a violation if each message carries one entry and the network reorders messages. A
+    /// follower then rejects most pipelined messages, and may gain entries more slowly than the clients add them. That
+    /// follower must still catch up after the clients have stopped, which <see cref="WaitForConvergence"/> checks.
     /// </remarks>
     /// <returns>Whether all members vote.</returns>
     private bool WaitUntilReplacedMembersAreVoters()
@@ -310,8 +313,9 @@ internal sealed partial class SimulationWorld
 
     /// <summary>Keeps running while clients get no results and a member is still receiving a snapshot.</summary>
     /// <remarks>
-    /// That member cannot be part of a quorum yet, and small chunks on a reordering network can take many seconds. The
-    /// disk stays hung meanwhile. A transfer that stops or never ends therefore still fails the check that follows.
+    /// A member cannot acknowledge entries until it has the whole snapshot. The transfer can take many seconds if
+    /// chunks are small and the network reorders them. The hung disk is not repaired during this wait. If the transfer
+    /// stalls or times out, clients still get no results, and the caller's liveness check fails.
     /// </remarks>
     private void WaitWhileSnapshotTransferBlocksQuorum()
     {

@@ -6,7 +6,9 @@ using System.Reflection;
 
 namespace Ordo.Client;
 
-/// <summary>Takes a framework collection apart and rebuilds it through its public API.</summary>
+/// <summary>
+/// Describes how to read the contents of a .NET collection and rebuild it, using only its public API.
+/// </summary>
 /// <remarks>
 /// The private fields of a collection cannot be saved. They hold hash codes that differ between processes, and they
 /// change between versions of .NET.
@@ -18,7 +20,9 @@ internal sealed record CollectionShape
     /// <summary>The types of the values that <see cref="CreateEmptyCollection"/> needs: comparers, or an array's lengths.</summary>
     public Type[] ConstructorArgumentTypes { get; init; } = [];
 
-    /// <summary>Gets the values for <see cref="CreateEmptyCollection"/>. A default comparer is null.</summary>
+    /// <summary>
+    /// Gets the arguments for <see cref="CreateEmptyCollection"/>. The default comparer is represented as null.
+    /// </summary>
     public Func<object, object?[]> GetConstructorArguments { get; init; } = _ => [];
 
     /// <summary>Gets the items in the order in which <see cref="AddItems"/> expects them.</summary>
@@ -44,14 +48,14 @@ internal sealed record CollectionShape
     public bool UsesComparer { get; init; }
 
     /// <summary>
-    /// For a hash table, finds the item whose key equals that of a given item. The result is null if the collection
-    /// has no such item. The property is null for collections whose order is defined.
+    /// Creates a lookup function for a hash table. Given an item, the function returns the table's item with the same
+    /// key, or null if there is none. This property is null for collections that have a defined order.
     /// </summary>
     public Func<object, Func<object?, object?>>? CreateItemLookupByKey { get; init; }
 
     /// <summary>
-    /// Looks up an item in a set or dictionary, and is null for other collections. It is used to verify that a restored
-    /// collection can still find all of its items.
+    /// Checks whether a set or dictionary contains an item. It is used to verify that a restored collection can still
+    /// find all of its items. This property is null for other collections.
     /// </summary>
     public Func<object, object?, bool>? ContainsItem { get; init; }
 

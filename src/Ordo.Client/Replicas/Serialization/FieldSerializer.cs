@@ -20,12 +20,12 @@ internal sealed partial class FieldSerializer
     private const string ItemsPropertyName = "$items";
 
     /// <summary>
-    /// The nesting depth from which an object's fields are written separately, after the root object. This keeps long
-    /// chains of references from overflowing the stack.
+    /// The maximum depth of inline objects. At this depth or deeper, an object's fields are written separately, after
+    /// the root object. This keeps long chains of references from overflowing the stack.
     /// </summary>
     private const int MaxInlineDepth = 32;
 
-    /// <summary>The limit for collections and structs that are nested directly in each other.</summary>
+    /// <summary>The maximum nesting depth of collections and structs, which are always written inline.</summary>
     private const int MaxDepth = 256;
 
     /// <summary>
@@ -56,7 +56,9 @@ internal sealed partial class FieldSerializer
     private readonly Dictionary<object, string> _staticNamesByInstance = new(ReferenceEqualityComparer.Instance);
 
     /// <param name="rootType">The declared type of the values to save.</param>
-    /// <param name="applicationAssembly">An assembly whose types may appear in addition to those that the root uses.</param>
+    /// <param name="applicationAssembly">
+    /// An additional assembly whose types may be serialized. The assemblies that the root type uses are always allowed.
+    /// </param>
     public FieldSerializer(Type rootType, Assembly applicationAssembly)
     {
         _rootType = rootType;
@@ -64,7 +66,9 @@ internal sealed partial class FieldSerializer
         RegisterAndValidateType(rootType, owner: null);
     }
 
-    /// <summary>Names the first field whose declared type cannot be saved, or is null.</summary>
+    /// <summary>
+    /// An error message for the first field whose declared type cannot be saved, or null if there is no such field.
+    /// </summary>
     public string? UnsupportedTypeError { get; private set; }
 
     /// <exception cref="NotSupportedException">A value cannot be saved. The message names its field.</exception>

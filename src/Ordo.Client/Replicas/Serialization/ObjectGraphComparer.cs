@@ -7,8 +7,8 @@ namespace Ordo.Client;
 
 /// <summary>Compares an object graph with its deserialized copy, field by field.</summary>
 /// <remarks>
-/// The comparison uses neither a serializer nor the application's <c>Equals</c>, because both can overlook the very
-/// field that was lost. It is iterative, so the depth of the graph does not matter.
+/// The comparison uses neither a serializer nor the application's <c>Equals</c>, because either could ignore a field
+/// that serialization has lost. It does not use recursion, so a deep graph cannot overflow the stack.
 /// </remarks>
 internal sealed class ObjectGraphComparer
 {
@@ -137,7 +137,7 @@ internal sealed class ObjectGraphComparer
 
     /// <summary>
     /// Marks a pair of objects as visited, and returns whether their contents still need to be compared. It records a
-    /// difference if one mutable object became two in the copy, or two became one.
+    /// difference if deserialization duplicated a shared mutable object, or merged two separate objects into one.
     /// </summary>
     private bool TryVisit(object original, object copy, TypeShape shape, StateField? owner)
     {
@@ -225,8 +225,8 @@ internal sealed class ObjectGraphComparer
             return;
         }
 
-        // A hash table has no defined order, so its items are paired by key. Keys that are compared by reference are
-        // not found in the copy, and are paired by position.
+        // A hash table has no defined order, so match each original item with the copied item that has the same key.
+        // That lookup fails if keys are compared by reference. In that case, match the items by position.
         if (collection?.CreateItemLookupByKey?.Invoke(copy) is { } find)
         {
             var found = originals.ConvertAll(item => find(item));

@@ -15,7 +15,10 @@ internal sealed class TypeShape
 
     private static readonly ConcurrentDictionary<Type, TypeShape> Cache = new();
 
-    /// <summary>Framework types, apart from tuples, that only wrap values and whose field names are stable.</summary>
+    /// <summary>
+    /// The .NET types that can be saved field by field, because they only wrap values and their field names are stable.
+    /// Tuples also qualify, but are detected separately.
+    /// </summary>
     private static readonly HashSet<Type> SupportedFrameworkWrapperTypes =
     [
         typeof(object),
@@ -71,7 +74,9 @@ internal sealed class TypeShape
 
     public CollectionShape? CollectionShape { get; }
 
-    /// <summary>All instance fields, including private and inherited ones, unless they are excluded.</summary>
+    /// <summary>
+    /// All instance fields, including private and inherited ones, except those marked <c>[NonSerialized]</c>.
+    /// </summary>
     public StateField[] SerializedFields { get; } = [];
 
     /// <summary>
@@ -111,8 +116,8 @@ internal sealed class TypeShape
     public StateField? FindField(string name) => _fieldsByName.GetValueOrDefault(name);
 
     /// <summary>
-    /// Creates an instance whose fields are about to be overwritten. The parameterless constructor runs if there is
-    /// one, so that fields that a checkpoint does not contain get their initial values.
+    /// Creates an instance for deserialization. The parameterless constructor runs if there is one. A field that is
+    /// missing from the checkpoint therefore keeps its initial value.
     /// </summary>
     public object CreateInstance() =>
         _parameterlessConstructor?.Invoke(null) ?? RuntimeHelpers.GetUninitializedObject(Type);
@@ -175,7 +180,10 @@ internal sealed record StateField(FieldInfo FieldInfo, string SerializedName)
             )
             .Any(member => member.IsDefined(typeof(JsonIgnoreAttribute)));
 
-    /// <summary>Returns the name in the source code: that of the property or parameter for a generated field.</summary>
+    /// <summary>
+    /// Returns the field's name as it appears in source code. For a compiler-generated field, this is the name of the
+    /// corresponding property or parameter.
+    /// </summary>
     public static string GetNameInSourceCode(FieldInfo field) =>
         field.Name.StartsWith('<') && field.Name.IndexOf('>') is > 1 and var end ? field.Name[1..end] : field.Name;
 

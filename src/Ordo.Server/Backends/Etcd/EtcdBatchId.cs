@@ -4,12 +4,13 @@ using Ordo.Primitives;
 namespace Ordo.Server.Backends.Etcd;
 
 /// <summary>
-/// Identifies a batch of commands by the member that proposed it, that member's incarnation (a number that increases
-/// with each start), and the number that the member gave to the first command.
+/// Identifies a batch of commands. The ID consists of the proposing member, its incarnation, and the number of the
+/// first command. The incarnation is a counter that increases each time the member starts.
 /// </summary>
 /// <remarks>
-/// The etcd key begins with this ID, so the keys of a member sort in the order of its commands. The key ends with a
-/// hash of the value, so a repeated put changes neither the value nor the create revision.
+/// The etcd key of a batch begins with this ID, so a member's keys sort in the order of its commands. The key ends with
+/// a hash of the value, so the same key always has the same value. Retrying a put is safe, because it changes neither
+/// the value nor the key's create revision.
 /// </remarks>
 internal readonly record struct EtcdBatchId(MemberId Member, ulong Incarnation, ulong FirstCommandNumber)
 {

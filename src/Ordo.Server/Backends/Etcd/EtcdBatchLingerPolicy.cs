@@ -33,7 +33,9 @@ internal sealed class EtcdBatchLingerPolicy
     public void OnBatchSent(Instant now, int commands, bool wasFull) =>
         (_lastBatchSize, _lastSentAt) = (wasFull ? 0 : commands, now);
 
-    /// <summary>Records that the last batch was delivered, and starts the wait for the next one.</summary>
+    /// <summary>
+    /// Records that the last batch was read back from etcd. The next batch now starts to wait for commands.
+    /// </summary>
     public void OnBatchCommitted(Instant now, int pendingCount) =>
         (_expectedCommandCount, _lingerUntil) = (
             _lastBatchSize + pendingCount,

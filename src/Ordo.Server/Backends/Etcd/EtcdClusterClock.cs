@@ -7,9 +7,9 @@ namespace Ordo.Server.Backends.Etcd;
 /// value read from etcd plus the local time that has elapsed since.
 /// </summary>
 /// <remarks>
-/// The member whose lease holds the <c>age</c> key advances the cluster time by writing its estimate to etcd every
-/// second. Every batch carries the estimate of its sender. Otherwise, the first command after an idle period would get
-/// an outdated time, and its idempotency key would expire early.
+/// One elected member advances the cluster time by writing its estimate to etcd every second. Every batch of commands
+/// also carries its sender's estimate. Without that estimate, the first command after an idle period would get an
+/// outdated time, and its idempotency key would expire early.
 /// </remarks>
 internal sealed class EtcdClusterClock
 {
@@ -35,7 +35,8 @@ internal sealed class EtcdClusterClock
     }
 
     /// <summary>
-    /// Returns the estimate, or null if the last observation is so old that other members may be far ahead.
+    /// Returns the estimated cluster time. Returns null if the time has not been read from etcd recently, because the
+    /// estimate could then be far too low.
     /// </summary>
     public long? EstimateClusterTimeMs(Instant now) =>
         now < _freshUntil

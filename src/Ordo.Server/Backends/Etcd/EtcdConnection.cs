@@ -307,7 +307,8 @@ internal sealed partial class EtcdConnection : IDisposable
         || failure.Status.Detail is "etcdserver: revision of auth store is old" or "etcdserver: too many requests";
 
     /// <summary>
-    /// Creates the headers for all calls. They carry the token, and make a server without a leader fail the call.
+    /// Creates the headers for all calls. The "hasleader" header makes an etcd server fail the call if it has no
+    /// leader. If an etcd user is configured, this method also logs in and adds the resulting token.
     /// </summary>
     private async Task<Metadata> AuthenticateAndCreateHeadersAsync(ServerSelection selection)
     {
@@ -367,7 +368,10 @@ internal sealed partial class EtcdConnection : IDisposable
     [LoggerMessage(EventId = 61, Level = LogLevel.Warning, Message = "Reconnected to {Name}.")]
     private partial void LogOutageEnded(string name);
 
-    /// <summary>The server that receives all calls, with a token source that is canceled at the next switch.</summary>
+    /// <summary>
+    /// The etcd server that currently receives all calls. The token source is canceled when the connection switches to
+    /// another server.
+    /// </summary>
     private sealed record ServerSelection(
         int ServerIndex,
         CallInvoker Invoker,

@@ -42,7 +42,10 @@ internal sealed class EtcdDriver : ILogBackendDriver
         TaskCreationOptions.RunContinuationsAsynchronously
     );
 
-    /// <summary>Is complete while the member follows the log, and incomplete while it waits for a snapshot.</summary>
+    /// <summary>
+    /// Completes when the member has caught up and is watching the log. It is replaced by an incomplete signal when the
+    /// member has to wait for a snapshot.
+    /// </summary>
     private volatile TaskCompletionSource _logCaughtUpSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _hasFailed;
     private Task _serveSnapshotsAndTrimTask = Task.CompletedTask;
@@ -224,7 +227,10 @@ internal sealed class EtcdDriver : ILogBackendDriver
         return true;
     }
 
-    /// <summary>Checks that etcd still holds what the member saw last.</summary>
+    /// <summary>
+    /// Checks that etcd still has the last batch that this member received. If etcd has acknowledged a batch that this
+    /// member has not read back yet, that batch must exist too.
+    /// </summary>
     /// <remarks>
     /// The check runs after the watch is created. If etcd is restored from a backup later, the watch ends and the check
     /// runs again for the next watch. No restore can therefore go unnoticed.
@@ -238,7 +244,10 @@ internal sealed class EtcdDriver : ILogBackendDriver
             && (pendingKey is null || result[pendingKey] is not null);
     }
 
-    /// <summary>Delivers the log from the member's last batch on.</summary>
+    /// <summary>
+    /// Reads the batches that the member lacks from etcd, and delivers them. If they have been trimmed, installs
+    /// another member's snapshot instead.
+    /// </summary>
     /// <returns>The revision that was reached, or null if the call must be repeated.</returns>
     private async Task<long?> CatchUpAsync()
     {
@@ -290,8 +299,8 @@ internal sealed class EtcdDriver : ILogBackendDriver
     }
 
     /// <summary>
-    /// Delivers the batches that a rolled-back etcd still has after the member's snapshot. The member saves them before
-    /// it stops, so that a recovered cluster includes them.
+    /// After etcd was rolled back, delivers any surviving batches that are newer than the member's snapshot. The member
+    /// saves a new snapshot before it stops, so a cluster that is rebuilt from its data includes these batches.
     /// </summary>
     private async Task SalvageLogAfterDataLossAsync()
     {
@@ -308,7 +317,8 @@ internal sealed class EtcdDriver : ILogBackendDriver
     }
 
     /// <summary>
-    /// Reads the batches from a create revision on, in order. Returns null if etcd was compacted meanwhile.
+    /// Reads the batches whose create revision is at least <paramref name="from"/>, oldest first. Returns null if etcd
+    /// has already compacted <paramref name="revision"/>, at which the read takes place.
     /// </summary>
     private async Task<List<EtcdKeyValue>?> ReadLogAsync(long from, long revision)
     {
@@ -328,8 +338,8 @@ internal sealed class EtcdDriver : ILogBackendDriver
     }
 
     /// <summary>
-    /// Delivers batches no faster than the member applies them. Decoded commands take about twenty times as much memory
-    /// as their keys in etcd.
+    /// Delivers batches to the member, and pauses while its inbox holds too many entries. This limits memory use,
+    /// because a decoded batch is about twenty times as large as its encoded form.
     /// </summary>
     private async ValueTask DeliverBatchesToMemberAsync(IEnumerable<EtcdKeyValue> batches)
     {
@@ -378,7 +388,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
 
     private async Task RunMaintenanceAsync()
     {
-        // The status comes first, because it is the only call that a full etcd is certain to answer.
+        // Request etcd's status first. An etcd that is out of space still answers this call, but may reject the others.
         var freeBytes = await RefreshEtcdFreeSpaceAsync();
 
         // If the background work has completed by now, the following read reflects all of its writes.

@@ -4,7 +4,7 @@ using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Backends.Etcd;
 
-/// <summary>The reasons why etcd cannot serve a member, in the order of their importance.</summary>
+/// <summary>The reasons why etcd cannot serve a member, from the most severe to the least severe.</summary>
 internal enum EtcdProblem
 {
     /// <summary>The member is about to stop.</summary>
@@ -13,17 +13,19 @@ internal enum EtcdProblem
     /// <summary>No quorum of etcd has answered for several seconds.</summary>
     Unreachable,
 
-    /// <summary>The member waits to be enrolled, or for a snapshot.</summary>
+    /// <summary>The member is waiting to register itself in etcd, or to receive another member's snapshot.</summary>
     NotCaughtUp,
 
-    /// <summary>etcd has raised its NOSPACE alarm, or holds more than Ordo's own limit.</summary>
+    /// <summary>etcd has raised its NOSPACE alarm, or its database exceeds the setting <c>etcd:maxBytes</c>.</summary>
     NoSpace,
 
     /// <summary>etcd rejects the current batch.</summary>
     PutRejected,
 }
 
-/// <summary>Collects what the driver's tasks observe, and reports each change of health to the member.</summary>
+/// <summary>
+/// Collects the problems that <see cref="EtcdDriver"/> detects, and reports each change to the member.
+/// </summary>
 internal sealed partial class EtcdHealthTracker(LogBackendContext context)
 {
     private readonly Lock _lock = new();
@@ -56,7 +58,8 @@ internal sealed partial class EtcdHealthTracker(LogBackendContext context)
             _problems[problem] = reason;
             ReportHealth();
 
-            // A fatal error is logged when the member stops. An outage is logged once, although its details vary.
+            // Do not log a fatal error here, because it is logged when the member stops. Log an outage only once, even
+            // if its error text changes.
             if (problem != EtcdProblem.Fatal && !(isKnown && problem == EtcdProblem.Unreachable))
             {
                 LogProblem(context.Logger, context.LocalHandshake.From.Value, reason);

@@ -7,9 +7,9 @@ namespace Ordo.Server.Backends.Etcd;
 
 /// <summary>The log backend in which an existing etcd cluster orders and stores the commands.</summary>
 /// <remarks>
-/// This is the part that runs in the member's event loop, and it is pure. No member leads, and every entry that arrives
-/// is already committed and durable. The backend talks to its <see cref="EtcdSequencer"/> through
-/// <see cref="EtcdRequest"/> and <see cref="EtcdInput"/>, which are neither lost nor reordered.
+/// This class runs in the member's event loop and performs no I/O. There is no leader among the members, and every
+/// entry that arrives is already committed and durable. The class sends <see cref="EtcdRequest"/> messages to its
+/// <see cref="EtcdSequencer"/> and receives <see cref="EtcdInput"/> messages. No message is lost or reordered.
 /// </remarks>
 internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
 {

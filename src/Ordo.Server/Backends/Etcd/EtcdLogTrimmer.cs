@@ -43,8 +43,8 @@ internal sealed class EtcdLogTrimmer(PrefixedEtcdStore keys, LogBackendContext c
         {
             for (var from = page.FindIndex(IsTrimmable); from >= 0; )
             {
-                // Delete consecutive old keys as one range. If a late put has landed in that range, the condition
-                // fails, and the keys are deleted when the floor rises again.
+                // Delete consecutive old keys as one range. If a delayed put has written a key in that range since the
+                // read, the condition fails and nothing is deleted. The next trim, at a higher floor, tries again.
                 var count = page.Skip(from).TakeWhile(IsTrimmable).Count();
                 var range = new EtcdKeyRange(
                     page[from].RelativeKey,

@@ -10,7 +10,8 @@ using Ordo.Storage;
 namespace Ordo.Server.Backends.Etcd;
 
 /// <summary>
-/// Verifies that a member's data directory and the keys below a prefix belong to the same cluster and history.
+/// Registers (enrolls) a member in etcd. It also verifies that the member's data directory and the keys in etcd belong
+/// to the same cluster, and that neither has been rolled back.
 /// </summary>
 internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendContext context)
 {
@@ -85,7 +86,8 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
 
             EnsureSameCluster(others, isRestored);
 
-            // The cluster time of a new cluster starts at the first member's wall clock, so it resembles a date.
+            // Start the cluster time of a new cluster at the current Unix time, so that its values resemble real dates.
+            // A restored cluster continues from the time in its backup.
             RequestOp[] bootstrapOps =
                 others.Count > 0
                     ? []
@@ -135,7 +137,8 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
 
     /// <summary>Returns an error if etcd was rolled back before the member started, or null otherwise.</summary>
     /// <remarks>
-    /// If the last recorded batch is newer than the snapshot, it must still be in etcd unless it was trimmed.
+    /// The marker file names the last batch that the member received. If that batch is newer than the member's snapshot
+    /// and has not been trimmed, etcd must still have it.
     /// </remarks>
     public async Task<MemberInvariantException?> DetectEtcdDataLossAsync(long revision)
     {

@@ -20,7 +20,10 @@ internal sealed class EtcdMemberPresence(EtcdConnection etcd, PrefixedEtcdStore 
     private readonly Dictionary<string, long> _seenHandshakeRevisionByKey = [];
     private long _leaseId;
 
-    /// <summary>Passes the handshakes and statuses of the peers to the member, as peer connections would.</summary>
+    /// <summary>
+    /// Passes the peers' handshakes and statuses from etcd to the member. With the Raft backend, the same inputs arrive
+    /// over peer connections.
+    /// </summary>
     public void PostPeerStatusToMember(EtcdReadResult result)
     {
         foreach (

@@ -41,7 +41,9 @@ internal abstract record EtcdInput : LogBackendInput
     /// <summary>The commands of one batch that etcd has committed.</summary>
     public sealed record EntriesCommitted(RaftEntry[] Entries) : EtcdInput;
 
-    /// <summary>The reads of a barrier may run once the entry at this index is applied.</summary>
+    /// <summary>
+    /// Confirms a read barrier. The reads that wait for it may run once the entry at the given index is applied.
+    /// </summary>
     public sealed record ReadBarrierConfirmed(long BarrierId, LogIndex Index) : EtcdInput;
 
     /// <summary>A part of another member's snapshot, which replaces entries that have been trimmed.</summary>

@@ -11,8 +11,8 @@ namespace Ordo.Server.Backends.Etcd;
 internal static class EtcdPeerProbe
 {
     /// <summary>
-    /// Returns null if every configured peer is unreachable or serves no cluster. Otherwise, returns the reason to
-    /// wait, as text that continues "There is no cluster, but".
+    /// Returns why this member must not bootstrap a cluster, or null if no reachable peer may belong to one. The reason
+    /// is a sentence fragment, which the caller appends to "There is no cluster ..., but".
     /// </summary>
     public static async Task<string?> FindObstacleToBootstrapAsync(LogBackendContext context)
     {

@@ -7,10 +7,10 @@ namespace Ordo.Server.Backends.Etcd;
 
 /// <summary>Turns the commands of one member into etcd keys, and the keys of all members into log entries.</summary>
 /// <remarks>
-/// Each batch of commands is one key, and the create revisions of the keys define the total order. The term of an entry
-/// encodes its place in etcd: the create revision of its batch, and its offset in that batch. A snapshot therefore
-/// names the key at which it ends, which reveals an etcd whose history has changed. The class is pure.
-/// <see cref="EtcdDriver"/> and the simulator perform its I/O.
+/// Each batch of commands is one key, and the create revisions of the keys define the total order. The term field of a
+/// log entry holds the create revision of its batch and the entry's offset in that batch. A snapshot stores the term of
+/// its last entry, so it identifies its last batch. The member looks for that batch to detect a rollback of etcd. This
+/// class performs no I/O. <see cref="EtcdDriver"/> or the simulator does that.
 /// </remarks>
 internal sealed class EtcdSequencer
 {
@@ -19,7 +19,9 @@ internal sealed class EtcdSequencer
 
     private const int BatchOffsetBits = 16;
 
-    /// <summary>How many entries may wait in the member's inbox. They take a few megabytes.</summary>
+    /// <summary>
+    /// The most log entries that may wait in the member's inbox. That many entries use a few megabytes of memory.
+    /// </summary>
     private const int MaxUnacknowledgedEntries = 1 << 16;
 
     /// <summary>
@@ -67,7 +69,9 @@ internal sealed class EtcdSequencer
         }
     }
 
-    /// <summary>The output for the member. The driver posts it in order and clears the list.</summary>
+    /// <summary>
+    /// The messages that are waiting to be passed to the member. The driver posts them in order and clears the list.
+    /// </summary>
     public List<EtcdInput> InputsForMember { get; } = [];
 
     /// <summary>The status that the member has published last, or null before its first step.</summary>
@@ -82,8 +86,8 @@ internal sealed class EtcdSequencer
     public EtcdKeyValue? LastBatch { get; private set; }
 
     /// <summary>
-    /// The key of this member's batch whose put etcd has acknowledged, but which has not been read back yet. Null if
-    /// there is no such batch. If this key is missing from etcd, then etcd has lost data.
+    /// The key of a batch that this member has stored in etcd but has not read back yet, or null if there is none. etcd
+    /// has acknowledged the put, so a missing key means that etcd has lost data.
     /// </summary>
     public string? StoredUndeliveredBatchKey => _isPutInFlight ? null : _inFlightBatchKey;
 
@@ -99,7 +103,10 @@ internal sealed class EtcdSequencer
     /// <summary>Whether the member must acknowledge entries before more are delivered.</summary>
     public bool IsMemberLagging => _lastIndex - _acknowledgedIndex > MaxUnacknowledgedEntries;
 
-    /// <summary>When to call <see cref="DequeueBatchToPut"/> again even if nothing happens.</summary>
+    /// <summary>
+    /// The time at which the next batch stops waiting for more commands. Call <see cref="DequeueBatchToPut"/> again at
+    /// that time.
+    /// </summary>
     public Instant LingerUntil { get; private set; } = Instant.DistantFuture;
 
     /// <summary>
@@ -149,7 +156,7 @@ internal sealed class EtcdSequencer
         ResetToSnapshot(part.Index, part.Term);
         _hasReceivedPeerSnapshot = true;
 
-        // The snapshot may cover the batch in flight, which would then never be delivered.
+        // Stop waiting for the batch in flight. If the snapshot includes that batch, it will never be delivered.
         _inFlightBatchKey = null;
         _firstUncommittedCommandNumber = FirstUnbatchedCommandNumber;
         if (part.Offset == 0)
@@ -198,9 +205,10 @@ internal sealed class EtcdSequencer
     public void OnBatchStored() => _isPutInFlight = false;
 
     /// <summary>
-    /// Checks that etcd still has the member's last batch, and not another one that got its revision after a restore.
+    /// Checks that etcd still has the member's last batch. Comparing revisions is not enough, because an etcd that was
+    /// restored from a backup can assign the same revision to a different batch.
     /// </summary>
-    /// <param name="first">The oldest batch from <see cref="LastBatchRevision"/> on.</param>
+    /// <param name="first">The oldest batch whose create revision is at least <see cref="LastBatchRevision"/>.</param>
     public bool MatchesLastBatch(EtcdKeyValue? first) =>
         LastBatchRevision <= RestoredStateRevision
         || (
@@ -214,14 +222,15 @@ internal sealed class EtcdSequencer
         );
 
     /// <summary>
-    /// Delivers batches in the order of their create revisions. Those that the member has are skipped.
+    /// Delivers batches to the member, and skips those that it already has. The batches must be sorted by create
+    /// revision.
     /// </summary>
     /// <exception cref="MemberInvariantException">A batch is invalid, or comes from a copy of this member.</exception>
     public void AppendBatches(IEnumerable<EtcdKeyValue> batches, Instant now)
     {
         foreach (var batch in batches)
         {
-            // A repeated put appears in the watch again, with the create revision of the first one.
+            // Skip duplicates. A retried put causes a second watch event with the same create revision.
             if (batch.CreateRevision > _lastAppendedRevision)
             {
                 AppendBatch(batch, now);

@@ -20,8 +20,8 @@ internal sealed class EtcdSnapshotTransfer(
     private string SnapshotRequestKey => $"wanted/{_selfId}";
 
     /// <summary>
-    /// Writes the revision at which the member's snapshot ends to etcd, even if etcd holds a higher value for this
-    /// member. Also deletes the member's snapshot request and the parts that were uploaded in response.
+    /// Records in etcd the last revision that the member's snapshot includes, even if this lowers the recorded value.
+    /// Also deletes the member's snapshot request and the parts that were uploaded in response.
     /// </summary>
     public Task PublishRevisionAndClearRequestAsync() =>
         keys.WriteAsync(
@@ -79,7 +79,8 @@ internal sealed class EtcdSnapshotTransfer(
         {
             if ((await keys.ReadAsync($"snapshot/{_selfId}/{sender}/{offset:x16}")).KeyValues is not [var stored])
             {
-                // A sender deletes its upload if the response to its final transaction is lost. Request a new one.
+                // The part is missing, so request a new upload. This happens if the response to the sender's final
+                // transaction was lost. The sender then assumes that another member was faster, and deletes its upload.
                 await keys.WriteAsync(keys.CreatePutOp(SnapshotRequestKey, ""));
                 return false;
             }

@@ -44,9 +44,9 @@ internal sealed class PrefixedEtcdStore(EtcdConnection etcd, string prefix)
 
     /// <summary>Reads the log in pages, in key order. Revision 0 selects the current revision.</summary>
     /// <remarks>
-    /// The caller sorts and filters by create revision, because etcd would load the whole log for each page to do so.
-    /// etcd loads the values even for a keys-only request, so they are always fetched, and their size determines the
-    /// length of the next page.
+    /// The caller must sort and filter by create revision. If etcd did that, it would load the whole log for each page.
+    /// Values are always fetched, because etcd loads them even for a keys-only request. The size of each page
+    /// determines how many keys are requested for the next page.
     /// </remarks>
     public async IAsyncEnumerable<List<EtcdKeyValue>> ReadLogPagesAsync(long revision)
     {
@@ -94,7 +94,8 @@ internal sealed class PrefixedEtcdStore(EtcdConnection etcd, string prefix)
 
     /// <summary>Writes a batch. The write is idempotent, as <see cref="EtcdBatchId"/> explains.</summary>
     /// <remarks>
-    /// The put is unconditional, because every etcd server would copy its write buffer to evaluate a condition.
+    /// The put has no condition, because conditions are slow. Every etcd server copies its write buffer to evaluate
+    /// one.
     /// </remarks>
     public Task PutAsync(string name, ReadOnlyMemory<byte> value) =>
         etcd.CallWithRetryAsync(

@@ -13,7 +13,7 @@ internal sealed class BindingException(OperationError error) : Exception(error.M
 
     public static BindingException Invalid(string message) => new(OperationError.Invalid(message));
 
-    /// <param name="allowed">Completes the sentence "Use ...".</param>
+    /// <param name="allowed">Describes the allowed values. The message inserts this text after the word "Use".</param>
     public static BindingException InvalidValue(string name, string? value, string allowed) =>
         Invalid($"Invalid {name} {ClientInputText.QuoteAndTruncate(value)}. Use {allowed}.");
 }

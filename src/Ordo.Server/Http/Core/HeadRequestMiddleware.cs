@@ -4,7 +4,8 @@ using Microsoft.AspNetCore.Http;
 namespace Ordo.Server.Http;
 
 /// <summary>
-/// Answers HEAD wherever GET is allowed. Only routing sees the request as GET, and Kestrel drops the body.
+/// Lets every GET route also answer HEAD requests. The method is changed to GET for routing, and is then changed back
+/// to HEAD so that Kestrel omits the response body.
 /// </summary>
 internal static class HeadRequestMiddleware
 {

@@ -8,10 +8,13 @@ using Microsoft.AspNetCore.Http.Metadata;
 
 namespace Ordo.Server.Http;
 
-/// <summary>A parameter of a route that holds its JSON body. An empty body counts as an empty object.</summary>
+/// <summary>
+/// A route handler parameter that holds the request's JSON body. An empty body is treated as <c>{}</c>.
+/// </summary>
 /// <remarks>
-/// The framework's body binding does not fit the contract. It cannot reserve memory, it rejects the content type that
-/// <c>curl -d</c> sends, and its errors name .NET types instead of the allowed values.
+/// ASP.NET Core's own body binding is not used, for three reasons. It cannot count a body against the member's memory
+/// limit. It rejects the content type that <c>curl -d</c> sends. Its errors name .NET types instead of the allowed
+/// values.
 /// </remarks>
 internal sealed class JsonBody<T>(T value) : IEndpointParameterMetadataProvider
     where T : class
@@ -20,7 +23,9 @@ internal sealed class JsonBody<T>(T value) : IEndpointParameterMetadataProvider
     private static readonly bool AllowsNulls = typeof(T).IsDefined(typeof(AllowsNullMembersAttribute));
     private static readonly Member[] Members = [.. TypeInfo.Properties.Select(ToMember)];
 
-    /// <summary>The value of an empty body, which all requests share, or null if some member is required.</summary>
+    /// <summary>
+    /// The instance that all requests with an empty body share. Null if the type has a required field.
+    /// </summary>
     private static readonly JsonBody<T>? Empty = Array.Exists(Members, member => member.IsRequired)
         ? null
         : new(JsonSerializer.Deserialize("{}", TypeInfo)!);
@@ -104,6 +109,9 @@ internal sealed class JsonBody<T>(T value) : IEndpointParameterMetadataProvider
     private sealed record Member(string Name, bool IsRequired, ValueRule Rule);
 }
 
-/// <summary>Lets a client write an absent member of this body as null. Other bodies reject null.</summary>
+/// <summary>
+/// Marks a request body in which a field with the value null is treated as omitted. Bodies without this attribute
+/// reject null.
+/// </summary>
 [AttributeUsage(AttributeTargets.Class)]
 internal sealed class AllowsNullMembersAttribute : Attribute;

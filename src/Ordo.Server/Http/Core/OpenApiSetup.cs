@@ -10,7 +10,9 @@ using Ordo.Client;
 
 namespace Ordo.Server.Http;
 
-/// <summary>Adds to the generated OpenAPI document what the framework cannot infer from the handlers.</summary>
+/// <summary>
+/// Completes the generated OpenAPI document with details that ASP.NET Core cannot infer from the route handlers.
+/// </summary>
 internal static class OpenApiSetup
 {
     private const string BearerScheme = "bearerToken";
@@ -33,7 +35,7 @@ internal static class OpenApiSetup
     }
 
     /// <summary>
-    /// Adds the tag of a route, which is the path segment after the version, and its error responses.
+    /// Adds a route's OpenAPI tag and its error responses. The tag is the path segment after <c>/v1/</c>.
     /// </summary>
     public static void AddMetadata(RouteEndpointBuilder endpoint, RestRoute route)
     {

@@ -28,7 +28,7 @@ internal sealed class Problem : ProblemDetails
     public string? Cursor { get; init; }
 }
 
-/// <summary>Translates errors into responses with the error table.</summary>
+/// <summary>Writes errors as HTTP responses. The error table supplies the status and the error code.</summary>
 internal static class ProblemResponse
 {
     /// <summary>

@@ -21,9 +21,12 @@ internal static class RequestBody
 {
     private const string NoBodyAllowedMessage = "This request takes no body. Send it without one.";
 
-    /// <summary>Declares that a route reads a body of any type, and enforces a size limit of its own.</summary>
+    /// <summary>
+    /// Declares that a route accepts a body of any content type. The route's handler must enforce a size limit.
+    /// </summary>
     /// <remarks>
-    /// Kestrel's limit is lifted, because Kestrel would disconnect a client before it has read the error.
+    /// Kestrel's size limit is disabled, because exceeding it closes the connection before the client can read the
+    /// error.
     /// </remarks>
     public static RouteHandlerBuilder AcceptsRawBody(this RouteHandlerBuilder route) =>
         route.WithMetadata(
@@ -31,7 +34,10 @@ internal static class RequestBody
             new DisableRequestSizeLimitAttribute()
         );
 
-    /// <summary>Rejects any body except the empty object, which many libraries send when they have none.</summary>
+    /// <summary>
+    /// Rejects a request that has a body. The body <c>{}</c> is allowed, because many HTTP libraries send it by
+    /// default.
+    /// </summary>
     public static async ValueTask RequireEmptyAsync(HttpRequest request)
     {
         var body = new ReadOnlySequence<byte>(await ReadAsync(request, maxBytes: null));
@@ -126,7 +132,10 @@ internal static class RequestBody
         }
     }
 
-    /// <summary>Accepts a JSON content type, and also an object that <c>curl -d</c> has labeled as a form.</summary>
+    /// <summary>
+    /// Returns whether a body should be parsed as JSON. A body with the form content type also qualifies if it starts
+    /// with '{', because <c>curl -d</c> sends that type by default.
+    /// </summary>
     private static bool IsJson(HttpRequest request, in ReadOnlySequence<byte> body) =>
         request.HasJsonContentType()
         || (

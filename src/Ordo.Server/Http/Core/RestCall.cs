@@ -10,7 +10,8 @@ using Ordo.Server.Operations;
 namespace Ordo.Server.Http;
 
 /// <summary>
-/// A parameter of a route that runs operations for the request, and turns their results into responses.
+/// Runs operations for one REST request, and turns their results into responses. Route handlers receive it as a
+/// parameter.
 /// </summary>
 internal sealed class RestCall(HttpContext context, RestRoute route, OperationCall call)
 {
@@ -24,7 +25,7 @@ internal sealed class RestCall(HttpContext context, RestRoute route, OperationCa
 
     public HttpResponse Response => context.Response;
 
-    /// <summary>The level that <c>?read=</c> asks for.</summary>
+    /// <summary>The read consistency that the client selected with the query parameter <c>read</c>.</summary>
     public ReadLevel ReadLevel => route.AsksForLocalRead(Request) ? ReadLevel.Local : ReadLevel.Linearizable;
 
     public static ValueTask<RestCall?> BindAsync(HttpContext context)
@@ -82,7 +83,9 @@ internal sealed class RestCall(HttpContext context, RestRoute route, OperationCa
         return operation.ExecuteAsync(request, call);
     }
 
-    /// <summary>Runs a list operation repeatedly, until the list or the limit ends.</summary>
+    /// <summary>
+    /// Reads a list page by page, until the list ends or <paramref name="limit"/> items have been returned.
+    /// </summary>
     public async IAsyncEnumerable<OperationResult<IReadOnlyList<TItem>>> ListPagesAsync<TReply, TItem>(
         UnaryOperation<ListRequest, TReply> operation,
         string? after,
@@ -110,8 +113,8 @@ internal sealed class RestCall(HttpContext context, RestRoute route, OperationCa
                 yield break;
             }
 
-            // Later pages use local reads, which need no quorum. They cannot return older data than the first page,
-            // because all pages are read from this member and its state only moves forward.
+            // Request later pages as local reads, which skip the quorum check if the cluster has no users. They cannot
+            // be older than the first page, because all pages come from this member and its state only moves forward.
             request = new ListRequest { After = getName(items[^1]), Level = ReadLevel.Local };
         }
     }
@@ -168,7 +171,9 @@ internal sealed class RestCall(HttpContext context, RestRoute route, OperationCa
         }
     }
 
-    /// <summary>Sends a long list as an object with one member, which is an array.</summary>
+    /// <summary>
+    /// Streams a long list as a JSON object with a single array field, whose name is <paramref name="member"/>.
+    /// </summary>
     public async Task SendJsonListAsync<TPart, TItem>(
         string member,
         IAsyncEnumerable<OperationResult<TPart>> parts,
@@ -201,14 +206,18 @@ internal sealed class RestCall(HttpContext context, RestRoute route, OperationCa
         }
     }
 
-    /// <summary>Sets the location of a resource, and status 201 unless the resource existed before.</summary>
+    /// <summary>
+    /// Sets the Location header. The status is 201 for a new resource, or 200 if the resource already existed.
+    /// </summary>
     public void ReportCreated(string location, bool existed = false)
     {
         Response.Headers.Location = location;
         Response.StatusCode = existed ? StatusCodes.Status200OK : StatusCodes.Status201Created;
     }
 
-    /// <summary>Marks the response if it is the stored result of an idempotency key.</summary>
+    /// <summary>
+    /// Sets the Ordo-Repeated header if the result comes from an earlier request with the same idempotency key.
+    /// </summary>
     public void ReportReplayed(bool isReplayed)
     {
         if (isReplayed)

@@ -10,8 +10,9 @@ namespace Ordo.Server.Http;
 
 /// <summary>The JSON conventions of the REST API.</summary>
 /// <remarks>
-/// A member of a record is optional if its constructor parameter has a default value. A request may leave such a member
-/// out, and a response leaves it out when it is null. All other members are always present, even when they are null.
+/// A JSON field is optional if its parameter in the record's constructor has a default value. A request may omit an
+/// optional field, and a response omits it when it is null. All other fields are always present, even when they are
+/// null.
 /// </remarks>
 internal static class RestJson
 {
@@ -42,7 +43,7 @@ internal static class RestJson
         where T : Attribute => member?.GetCustomAttributes(typeof(T), inherit: false).Cast<T>().FirstOrDefault();
 
     /// <summary>
-    /// Writes a whole response. It stays in the buffer until the request ends, so its length is known.
+    /// Writes a complete JSON response. The body is not flushed here, so Content-Length can be set after serialization.
     /// </summary>
     public static void WriteJson<T>(
         this HttpResponse response,
@@ -93,7 +94,7 @@ internal static class RestJson
 /// Ties an optional JSON field to another field. If the other field is not null, the marked field is written, even with
 /// the value null. Otherwise the marked field is omitted.
 /// </summary>
-/// <param name="otherMember">The JSON name of the other member.</param>
+/// <param name="otherMember">The JSON name of the other field.</param>
 [AttributeUsage(AttributeTargets.Property)]
 internal sealed class WrittenWithAttribute(string otherMember) : Attribute
 {

@@ -8,11 +8,14 @@ using Ordo.Server.Operations;
 
 namespace Ordo.Server.Http;
 
-/// <summary>Endpoint metadata that names the operations of a route, and checks requests against its handler.</summary>
+/// <summary>
+/// Endpoint metadata that lists the operations that a route calls. It also validates each request against the
+/// parameters of the route's handler.
+/// </summary>
 /// <remarks>
-/// The framework ignores what a handler does not declare, and converts values leniently. A mistyped
-/// <c>create=false</c> would then create a sequence, and an ignored idempotency key would not deduplicate anything.
-/// Requests are therefore checked before they are bound.
+/// Requests are validated before binding, because ASP.NET Core ignores undeclared parameters and converts values
+/// leniently. Without this validation, a request that misspells <c>create=false</c> would create a sequence. A route
+/// that does not support idempotency keys would silently ignore one.
 /// </remarks>
 internal sealed class RestRoute
 {
@@ -72,7 +75,9 @@ internal sealed class RestRoute
 
     public bool IgnoresQuery { get; }
 
-    /// <summary>Adds the middleware that checks requests, and that answers those that cannot be bound.</summary>
+    /// <summary>
+    /// Adds the middleware that validates requests and turns a <see cref="BindingException"/> into an error response.
+    /// </summary>
     public static void Use(IApplicationBuilder app) =>
         app.Use((context, next) => Find(context) is { } route ? route.InvokeAsync(context, next) : next(context));
 
@@ -193,7 +198,8 @@ internal sealed class IgnoresQueryMetadata;
 internal static class RestRouteExtensions
 {
     /// <summary>
-    /// Declares the operations that a route calls. Its permission, its errors and its request checks follow from them.
+    /// Declares the operations that a route calls. These operations determine the route's required permission,
+    /// documented errors and request validation.
     /// </summary>
     public static RouteHandlerBuilder Calls(this RouteHandlerBuilder builder, params Operation[] operations)
     {

@@ -5,7 +5,9 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Server.Http;
 
-/// <summary>A parameter of a route that holds the client session and request number, if the request has them.</summary>
+/// <summary>
+/// A route handler parameter that holds the client session ID and request number from the request headers, if present.
+/// </summary>
 internal sealed class SessionHeaders(SessionRequest? request)
 {
     public const string SessionId = "Ordo-Session";

@@ -6,7 +6,7 @@ using Ordo.Server.Operations;
 
 namespace Ordo.Server.Http;
 
-/// <summary>Answers requests with an unknown path (404), or with a method that their path lacks (405).</summary>
+/// <summary>Writes the error response for an unknown path (404) or an unsupported HTTP method (405).</summary>
 internal static class UnmatchedRouteMiddleware
 {
     private const string OpenApiHint = "See /openapi/v1.json for the available requests.";

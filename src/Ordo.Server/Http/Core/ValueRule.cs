@@ -6,10 +6,12 @@ using Microsoft.OpenApi;
 
 namespace Ordo.Server.Http;
 
-/// <summary>The values that a parameter or a member of a body allows, derived from its type and attributes.</summary>
-/// <param name="Allowed">Describes the values. It completes the sentence "Use ...".</param>
-/// <param name="AllowsText">Checks the text of a parameter. It is stricter than the framework's conversion.</param>
-/// <param name="AllowsJson">Checks the value of a member.</param>
+/// <summary>
+/// The allowed values of a request parameter or JSON field. The rule is derived from the C# type and attributes.
+/// </summary>
+/// <param name="Allowed">Describes the allowed values. Error messages insert this text after the word "Use".</param>
+/// <param name="AllowsText">Checks the text of a parameter. It is stricter than ASP.NET Core's conversion.</param>
+/// <param name="AllowsJson">Checks the value of a JSON field.</param>
 internal sealed record ValueRule(string Allowed, Func<string, bool> AllowsText, Func<JsonElement, bool> AllowsJson)
 {
     /// <summary>
@@ -68,7 +70,10 @@ internal sealed record ValueRule(string Allowed, Func<string, bool> AllowsText, 
 }
 
 /// <summary>Limits a whole number. Unlike its base class, it represents 64-bit limits exactly.</summary>
-/// <remarks>In protobuf, 0 often means "not set", so an explicit 0 must be rejected before it is translated.</remarks>
+/// <remarks>
+/// The range is checked before the value is copied to a protobuf request. There, 0 often means "not set", so an invalid
+/// 0 could no longer be detected.
+/// </remarks>
 [AttributeUsage(AttributeTargets.Property | AttributeTargets.Parameter)]
 internal sealed class IntegerRangeAttribute(long min, long max = long.MaxValue)
     : RangeAttribute(
@@ -88,9 +93,9 @@ internal sealed class IntegerRangeAttribute(long min, long max = long.MaxValue)
 [AttributeUsage(AttributeTargets.Property | AttributeTargets.Parameter)]
 internal sealed class NotEmptyAttribute() : MinLengthAttribute(1);
 
-/// <summary>Marks a <see cref="JsonElement"/> member that is an integer, a string or an array of strings.</summary>
-/// <param name="types">Which of the three are allowed.</param>
-/// <param name="allowed">Completes the sentence "Use ...".</param>
+/// <summary>Marks a JSON field that can have several types: an integer, a string or an array of strings.</summary>
+/// <param name="types">The JSON types that the field accepts.</param>
+/// <param name="allowed">Describes the allowed values. Error messages insert this text after the word "Use".</param>
 [AttributeUsage(AttributeTargets.Property)]
 internal sealed class UnionAttribute(JsonSchemaType types, string allowed) : Attribute
 {

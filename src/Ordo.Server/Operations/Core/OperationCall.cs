@@ -93,7 +93,10 @@ internal sealed class OperationCall(OperationHost host, Caller caller) : IDispos
         return outcome.Failure is { } failure ? OperationError.From(failure) : outcome.Value;
     }
 
-    /// <summary>Reads this member's state without authorization, to continue after an authorized read.</summary>
+    /// <summary>
+    /// Reads this member's local state without checking a permission. Use it only after this call has made an
+    /// authorized read or submitted a command.
+    /// </summary>
     /// <remarks>The state is never older than what the call has already read or changed.</remarks>
     public async ValueTask<OperationResult<T>> ReadAgainAsync<T>(Func<IStateView, OperationResult<T>> read)
     {
@@ -101,7 +104,7 @@ internal sealed class OperationCall(OperationHost host, Caller caller) : IDispos
         return outcome.Failure is { } failure ? OperationError.From(failure) : outcome.Value;
     }
 
-    /// <summary>Reads the reply to a command that this call has applied.</summary>
+    /// <summary>Reads the state to build the reply, after this call's command has been applied.</summary>
     public async ValueTask<OperationResult<T>> ReadAfterCommandAsync<T>(Func<IStateView, T> read)
     {
         var result = await ReadAgainAsync<T>(state => read(state));
@@ -117,7 +120,7 @@ internal sealed class OperationCall(OperationHost host, Caller caller) : IDispos
     }
 
     /// <summary>
-    /// Reserves memory for a reply until the call is disposed. Returns an error if there is too little.
+    /// Reserves memory for a reply until the call is disposed. Returns an error if the memory limit has been reached.
     /// </summary>
     public OperationError? ReserveMemory(IMessage reply)
     {
@@ -132,7 +135,10 @@ internal sealed class OperationCall(OperationHost host, Caller caller) : IDispos
         return _memoryReservation is null ? RequestMemoryLimiter.LimitReachedError : null;
     }
 
-    /// <summary>Waits until memory is reserved for one reply of a stream. Returns null if it needs none.</summary>
+    /// <summary>
+    /// Waits until memory is reserved for one reply of a stream. Returns the reservation, or null if the reply does not
+    /// need one.
+    /// </summary>
     public ValueTask<IDisposable?> WaitForMemoryAsync(IMessage reply, CancellationToken cancellation) =>
         host.Memory?.WaitAndReserveAsync(caller, MeasureReply(reply), cancellation) ?? default;
 

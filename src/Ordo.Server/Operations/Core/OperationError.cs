@@ -23,7 +23,7 @@ internal sealed record OperationError(OrdoErrorCode Code, string Message, ErrorV
 
     public static OperationError Unavailable(string message) => new(OrdoErrorCode.Unavailable, message);
 
-    /// <summary>Converts the reason why the member has no result for a request.</summary>
+    /// <summary>Converts a member's <see cref="Failure"/>, such as a timeout, into an error for the client.</summary>
     public static OperationError From(in Failure failure) =>
         failure.Kind switch
         {

@@ -13,7 +13,10 @@ internal sealed class ServerStreamOperation<TRequest, TReply>(
     where TRequest : class
     where TReply : class
 {
-    /// <summary>Returns the name on which the permission is needed. An empty name stands for all names.</summary>
+    /// <summary>
+    /// Returns the name of the sequence or topic on which the caller needs the permission. An empty name means all of
+    /// them.
+    /// </summary>
     public required Func<TRequest, string> Target { get; init; }
 
     /// <summary>
@@ -85,7 +88,9 @@ internal sealed class ServerStreamOperation<TRequest, TReply>(
 }
 
 /// <summary>An operation with a stream in each direction.</summary>
-/// <param name="permission">The permission on all names that a caller needs to open the stream.</param>
+/// <param name="permission">
+/// The permission that is needed to open the stream. The caller must have it on all sequences and topics.
+/// </param>
 internal sealed class DuplexOperation<TRequest, TReply>(ServiceDescriptor service, string name, Permission permission)
     : Operation(service, name)
     where TRequest : class

@@ -32,7 +32,10 @@ internal sealed class CommandOperation<TRequest, TReply>(ServiceDescriptor servi
     /// <summary>Creates the reply from a successful result. By default, the reply is empty.</summary>
     public Func<TRequest, CommandResult, TReply> ToReply { get; init; } = static (_, _) => new TReply();
 
-    /// <summary>Completes the reply from the state after the command, if the result alone is not enough.</summary>
+    /// <summary>
+    /// Adds details to the reply by reading the state after the command was applied. Null if the command's result
+    /// contains everything that the reply needs.
+    /// </summary>
     /// <remarks>
     /// This function can fail if a later command has already removed the resource. The client then receives the reply
     /// of <see cref="ToReply"/> unchanged, because an error would wrongly suggest that its own command had no effect.
@@ -83,7 +86,10 @@ internal sealed class ReadOperation<TRequest, TReply>(ServiceDescriptor service,
     where TRequest : class
     where TReply : class, IMessage
 {
-    /// <summary>Returns the name on which the permission is needed. An empty name stands for all names.</summary>
+    /// <summary>
+    /// Returns the name of the sequence or topic on which the caller needs the permission. An empty name means all of
+    /// them.
+    /// </summary>
     public required Func<TRequest, string> Target { get; init; }
 
     /// <summary>Creates the reply. It runs on the event loop, so it must be quick.</summary>
@@ -107,19 +113,24 @@ internal sealed class ReadOperation<TRequest, TReply>(ServiceDescriptor service,
     }
 }
 
-/// <summary>Acts on the member itself, or combines several reads and commands.</summary>
+/// <summary>
+/// An operation that runs custom code, for example to transfer leadership or to combine reads and commands.
+/// </summary>
 internal sealed class ActionOperation<TRequest, TReply>(ServiceDescriptor service, string name, Permission permission)
     : UnaryOperation<TRequest, TReply>(service, name)
     where TRequest : class
     where TReply : class
 {
-    /// <summary>Returns the name on which the permission is needed. An empty name stands for all names.</summary>
+    /// <summary>
+    /// Returns the name of the sequence or topic on which the caller needs the permission. An empty name means all of
+    /// them.
+    /// </summary>
     public required Func<TRequest, string> Target { get; init; }
 
     /// <summary>
-    /// Runs once the caller has passed the early permission check. <see cref="OperationCall.ReadAsync"/> and
-    /// <see cref="OperationCall.SubmitAsync"/> make the final decision themselves. Before any other effect, call
-    /// <see cref="Access.Caller.CatchUpAndCheckPermissionAsync"/>.
+    /// Runs the operation. At this point, the permission has been checked only against a user list that may be
+    /// outdated. <see cref="OperationCall.ReadAsync"/> and <see cref="OperationCall.SubmitAsync"/> check it again.
+    /// Before any other action with a side effect, call <see cref="Access.Caller.CatchUpAndCheckPermissionAsync"/>.
     /// </summary>
     public required Func<TRequest, OperationCall, Task<OperationResult<TReply>>> Run { get; init; }
 

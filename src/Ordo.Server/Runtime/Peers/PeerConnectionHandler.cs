@@ -82,7 +82,8 @@ internal sealed partial class PeerConnectionHandler(
         failure is IOException or ConnectionResetException or ConnectionAbortedException or OperationCanceledException;
 
     /// <summary>
-    /// Registers a peer's connection. Returns the connection to close, which is usually the previous one.
+    /// Registers a peer's new connection, and returns the connection that the caller must close. That is the peer's
+    /// previous connection, if any. If the peer is no longer a member, it is the new connection.
     /// </summary>
     private ConnectionContext? ReplaceConnection(MemberId peer, ConnectionContext connection)
     {

@@ -51,8 +51,8 @@ internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
     public MemberCertificates? Certificates => _options.CertificateProvider?.Invoke();
 
     /// <remarks>
-    /// The cluster configuration decides. Before there is one, a member with certificates requires TLS, so that it does
-    /// not bootstrap a cluster with unauthenticated peers.
+    /// The value comes from the cluster configuration. Before bootstrap there is no configuration, and TLS is required
+    /// if this member has certificates. This keeps it from bootstrapping a cluster with unauthenticated peers.
     /// </remarks>
     public bool RequiresTls =>
         Lifecycle.Status.Identity.Configuration?.RequiresPeerTls ?? _options.CertificateProvider is not null;

@@ -134,7 +134,9 @@ internal sealed partial class PeerLink : IAsyncDisposable
         return socket;
     }
 
-    /// <summary>Connects, and reports an impossible address as an <see cref="IOException"/>.</summary>
+    /// <summary>
+    /// Connects the socket. Throws an <see cref="IOException"/> for a wildcard address or an invalid host name.
+    /// </summary>
     private static async Task ConnectAsync(Socket socket, DnsEndPoint address, CancellationToken cancellation)
     {
         if (IPAddress.TryParse(address.Host, out var ip) && (ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any)))
@@ -202,8 +204,8 @@ internal sealed partial class PeerLink : IAsyncDisposable
 
         handshake = handshake! with { ArrivedOverMutualTls = stream is SslStream, IsReplyToOutboundDial = true };
 
-        // HandleHandshake logs any rejection. The IDs differ if the peer's data directory was replaced, which changes
-        // the generation in its ID. This link serves only one ID, so it does not use such a connection.
+        // HandleHandshake decides whether to log a rejection. Also drop the connection if the peer's full ID is not the
+        // one that this link was created for. The ID's generation changes when the peer's data directory is replaced.
         return _host.HandleHandshake(handshake) is null && handshake.From == _peerId;
     }
 

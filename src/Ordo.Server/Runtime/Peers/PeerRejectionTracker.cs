@@ -12,7 +12,10 @@ internal sealed class PeerRejectionTracker(TimeProvider time)
     private readonly Dictionary<MemberId, LogThrottle> _logThrottles = [];
     private readonly Dictionary<MemberId, string> _rejectionReasonsByPeer = [];
 
-    /// <summary>The reason for the rejected peer with the lowest ID, or null if no peer is rejected.</summary>
+    /// <summary>
+    /// Why a peer is being rejected, or null if none is. If several peers are rejected, the one with the lowest ID is
+    /// reported.
+    /// </summary>
     public string? CurrentReason
     {
         get

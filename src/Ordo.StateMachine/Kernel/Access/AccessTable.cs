@@ -132,7 +132,10 @@ internal sealed class AccessTable : StateModule, IAccessView
         return CommandResult.Ok(new ChangedUser(AlreadyExisted: existing is not null));
     }
 
-    /// <summary>Returns the user that a grant creates or updates. A new token gets a new ID.</summary>
+    /// <summary>
+    /// Builds the new or updated user that the command describes. If the command changes the token, the user gets a new
+    /// token ID.
+    /// </summary>
     private AccessUser BuildUserFromGrant(SetAccessCommand request, AccessUser? existing, ulong position)
     {
         var user = existing

@@ -9,7 +9,7 @@ namespace Ordo.StateMachine;
 /// <summary>What a user may do. Each permission includes the lower ones.</summary>
 public enum Permission : byte
 {
-    /// <summary>What every user may do, such as listing the members or opening a session.</summary>
+    /// <summary>No permission is needed. For example, every user may list the members or open a session.</summary>
     None = 0,
 
     /// <summary>Read resources and their contents.</summary>

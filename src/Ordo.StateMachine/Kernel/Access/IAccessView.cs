@@ -5,7 +5,10 @@ namespace Ordo.StateMachine;
 /// <summary>Read-only access to the users and their permissions.</summary>
 public interface IAccessView
 {
-    /// <summary>The users, sorted by name. Each change creates a new list, so other threads may keep one.</summary>
+    /// <summary>
+    /// The users, sorted by name. Each change creates a new list, so another thread may safely keep and read the
+    /// returned list.
+    /// </summary>
     IReadOnlyList<AccessUser> Users { get; }
 
     /// <summary>Returns whether a principal has a permission on a name now.</summary>

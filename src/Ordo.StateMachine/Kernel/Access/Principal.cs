@@ -20,9 +20,9 @@ public enum PrincipalKind : byte
 
 /// <summary>The sender of a command. It is stored in the log, and authorized when the command is applied.</summary>
 /// <remarks>
-/// The member that authenticates a client may have outdated users. A principal therefore names a credential, not a
-/// user name. IDs are never reused, so a credential that was revoked or replaced before the command's log position is
-/// rejected, even if a user with the same name exists again.
+/// The member that authenticates a client may have an outdated list of users. To allow a second check when the command
+/// is applied, a principal holds the ID of the credential instead of a user name. These IDs are never reused. A
+/// credential that has been revoked or replaced by then is rejected, even if a new user has the same name.
 /// </remarks>
 public readonly record struct Principal(PrincipalKind Kind, ulong CredentialId = 0)
 {
@@ -36,7 +36,10 @@ public readonly record struct Principal(PrincipalKind Kind, ulong CredentialId =
     internal static Principal Read(PrincipalKind kind, ref ByteReader reader) =>
         new(kind, kind >= PrincipalKind.Token ? reader.ReadVarUInt64() : 0);
 
-    /// <summary>Writes the ID, if this kind has one. The kind is part of the command's flags.</summary>
+    /// <summary>
+    /// Writes the credential ID if the principal is a user. <see cref="CommandHeader"/> writes the principal's kind
+    /// separately, in its flags.
+    /// </summary>
     internal void WriteCredentialId(ByteWriter writer)
     {
         if (IsUser)

@@ -7,8 +7,8 @@ namespace Ordo.StateMachine;
 
 /// <summary>Remembers when each user name was last revoked.</summary>
 /// <remarks>
-/// A certificate identifies its user by name alone. Without this table, creating a revoked name again would make the
-/// certificates of the earlier user valid again.
+/// A certificate identifies its user by name alone. Without this table, the certificates of a revoked user would become
+/// valid again when a new user is created with the same name.
 /// </remarks>
 internal sealed class UserRevocationTable(IncrementalStateHash contentHash)
 {
@@ -41,7 +41,7 @@ internal sealed class UserRevocationTable(IncrementalStateHash contentHash)
         }
     }
 
-    /// <summary>Records that any name may have been revoked up to this time.</summary>
+    /// <summary>Records a revocation at this time that applies to every user name.</summary>
     public void AddForAllNames(long timeMs) => Add(AllUserNamesKey, timeMs);
 
     public ISnapshotPart CaptureSnapshot() =>

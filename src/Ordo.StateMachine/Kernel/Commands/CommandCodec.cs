@@ -17,7 +17,7 @@ public static class CommandCodec
     public const long MaxUnixTimeMs = 253_402_300_799_999;
 
     /// <summary>Appends one encoded command.</summary>
-    /// <param name="timeMs">The cluster time, in Unix milliseconds, or 0 to leave it to the leader.</param>
+    /// <param name="timeMs">The cluster time, in Unix milliseconds, or 0 to let the leader fill in the time.</param>
     /// <param name="wallClockMs">The member's wall clock, in Unix milliseconds. It is clamped to the valid range.</param>
     /// <param name="principal">The sender of the command.</param>
     /// <exception cref="ArgumentException">
@@ -54,7 +54,7 @@ public static class CommandCodec
         }
     }
 
-    /// <summary>Returns a copy of a valid encoded command with another cluster time.</summary>
+    /// <summary>Copies a valid encoded command, and replaces the cluster time in the copy.</summary>
     public static byte[] CopyWithClusterTime(ReadOnlySpan<byte> command, long timeMs)
     {
         var reader = new ByteReader(command);
@@ -66,8 +66,8 @@ public static class CommandCodec
     }
 
     /// <summary>
-    /// Returns whether the bytes are exactly one valid command whose header has the expected member, process start and
-    /// command number.
+    /// Returns whether the bytes hold exactly one valid command, and the command's header matches
+    /// <paramref name="origin"/>.
     /// </summary>
     /// <remarks>
     /// A leader must not append a command that fails this check, because every member stops when it applies a malformed

@@ -11,8 +11,8 @@ namespace Ordo.StateMachine;
 internal readonly record struct CommandContext(ulong LogPosition, long ClusterTimeMs, AccessUser? User = null)
 {
     /// <summary>
-    /// The wall clock of the member that received the request, in Unix milliseconds. It can be wrong and can go
-    /// backward, so it must not decide when something expires.
+    /// The wall clock of the member that received the request, in Unix milliseconds. This clock can be wrong and can go
+    /// backward, so never use it for expiry.
     /// </summary>
     public long WallClockMs { get; init; }
 

@@ -5,8 +5,8 @@ namespace Ordo.StateMachine;
 
 /// <summary>Reads the fields that <see cref="Command.WriteFields"/> wrote.</summary>
 /// <remarks>
-/// A decoder does not need to check ranges, because the kernel calls <see cref="Command.Validate"/> on its result. It
-/// must not throw, even if the reader has failed.
+/// A decoder does not need to check ranges, because <see cref="Command.Validate"/> is called on the decoded command. A
+/// decoder must not throw, even if the reader has failed.
 /// </remarks>
 internal delegate TCommand CommandDecoder<out TCommand>(string targetName, ref ByteReader fields)
     where TCommand : Command;
@@ -35,8 +35,9 @@ internal abstract class CommandDefinition(byte kind, Permission requiredPermissi
     public bool NotifiesAllMembers { get; init; }
 
     /// <summary>
-    /// Set only for the few commands that are too frequent to be decoded into objects. The kernel then validates the
-    /// bytes with this function, and the module executes them with an <see cref="EncodedCommandHandler"/>.
+    /// A function that validates the encoded bytes directly, or null. Only the most frequent commands set this
+    /// property, to avoid allocating a command object. The module executes those commands with an
+    /// <see cref="EncodedCommandHandler"/>.
     /// </summary>
     public InPlaceValidator? ValidateInPlace { get; init; }
 

@@ -27,15 +27,15 @@ public readonly record struct CommandResult
     public ResultPayload? Payload { get; init; }
 
     /// <summary>
-    /// Where the result came from, if it is the stored result of an earlier execution. A result that was first found by
-    /// its idempotency key keeps the value <see cref="ReplaySource.IdempotencyKey"/> when a session replays it later.
-    /// The client thus sees the same result both times.
+    /// Where the result was found, if it is the stored result of an earlier execution. A session can store a result
+    /// that is already marked <see cref="ReplaySource.IdempotencyKey"/>. The session replays that result with the mark
+    /// unchanged, so that the client sees the same result both times.
     /// </summary>
     public ReplaySource Replay { get; init; }
 
     /// <summary>
-    /// Whether the rejection may go away by itself or through an admin, as a lack of quota or permission does. A session
-    /// does not store such a result, so the client can send the same request number again.
+    /// Whether the cause of the rejection may be temporary, such as an exhausted quota or a missing permission. A
+    /// session does not store such a result, so the client can retry with the same request number.
     /// </summary>
     public bool IsTransient { get; init; }
 
@@ -51,7 +51,7 @@ public readonly record struct CommandResult
     public static CommandResult FromStatus(CommandStatus status, ResultPayload? payload = null) =>
         new() { Status = status, Payload = payload };
 
-    /// <summary>Returns a rejection that <see cref="IsTransient"/>.</summary>
+    /// <summary>Returns a rejection with <see cref="IsTransient"/> set to true.</summary>
     public static CommandResult Transient(CommandStatus status, ResultPayload? payload = null) =>
         FromStatus(status, payload) with
         {

@@ -11,7 +11,10 @@ internal readonly ref struct EncodedCommand
 
     public CommandDefinition Definition { get; private init; }
 
-    /// <summary>The kind, target name and fields. They identify the request, regardless of who sent it when.</summary>
+    /// <summary>
+    /// The encoded kind, target name and fields. Unlike the header, these bytes are the same in every retry of a
+    /// request.
+    /// </summary>
     public ReadOnlySpan<byte> Body { get; private init; }
 
     /// <inheritdoc cref="Command.TargetName"/>
@@ -44,8 +47,8 @@ internal readonly ref struct EncodedCommand
             ? validate(targetName, fields)
             : TryDecode(definition, targetName, fields, out decoded);
 
-        // Treat a command that raises the feature level (the version of the command set) as invalid if this build does
-        // not support the new level. The member then stops here, even if it knows all commands that follow.
+        // A command may raise the feature level (the version of the command set) beyond what this build supports. Treat
+        // such a command as invalid. The member then stops at this entry, even if it could decode all later entries.
         if (!isValid || (decoded is RaiseFeatureLevelCommand raise && raise.TargetLevel > modules.MaxFeatureLevel))
         {
             return false;
@@ -81,7 +84,8 @@ internal readonly ref struct EncodedCommand
         command = definition.Decode(name, ref reader);
 
         // Permissions are checked against the target name in the log entry, so the decoded command must have the same
-        // name. Otherwise a user could run a cluster-wide command by adding a name on which the user has permission.
+        // name. Without this check, a user could get a cluster-wide command authorized by attaching the name of a
+        // resource that the user administers.
         return reader.IsFullyConsumed && command.TargetName == name && command.Validate() is null;
     }
 }

@@ -36,9 +36,9 @@ internal sealed class ResultCodec
             return;
         }
 
-        // Check the registration while writing, because every result is written in order to hash it. A missing
-        // registration thus fails on the first use of the payload. Otherwise it would fail much later, when a session
-        // replays the result or a snapshot is loaded.
+        // Every result is encoded here so that it can be hashed. This check therefore detects an unregistered payload
+        // type on its first use. Without the check, the mistake would show only when a session replays the result or a
+        // snapshot is loaded.
         var definition = payload.GetDefinition();
         if (_definitionsByKind[definition.Kind] != definition)
         {

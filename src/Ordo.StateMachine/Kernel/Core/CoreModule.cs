@@ -70,8 +70,8 @@ internal sealed class CoreModule : StateModule
     }
 
     /// <summary>
-    /// Forgets each member's last applied command. The members of the restored cluster count their process starts from
-    /// the beginning, so their commands could otherwise be dropped as outdated.
+    /// Forgets each member's last applied command. The members of the restored cluster restart their incarnation
+    /// numbers. If the old entries remained, new commands could be dropped as outdated.
     /// </summary>
     public override void OnRestore(CommandContext context) => Origins.Clear();
 

@@ -5,8 +5,9 @@ namespace Ordo.StateMachine;
 
 /// <summary>The feature level is the version of the command set. It makes rolling upgrades possible.</summary>
 /// <remarks>
-/// Every command states the level that it requires. A member raises the cluster's level before it proposes the first
-/// such command, and only after every member has announced that it supports the level. The level never falls.
+/// Every command states the level that it requires. If the cluster's level is too low for a command, a member raises
+/// the level before it proposes the command. The member does so only after all members have announced support for the
+/// new level. The level never decreases.
 /// </remarks>
 public static class FeatureLevel
 {

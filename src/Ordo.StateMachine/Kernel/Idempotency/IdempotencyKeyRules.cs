@@ -7,7 +7,10 @@ public static class IdempotencyKeyRules
 {
     public const int MaxLength = 200;
 
-    /// <summary>How long a new sequence keeps keys by default, so that a retry after a weekend finds its key.</summary>
+    /// <summary>
+    /// How long a new sequence keeps idempotency keys by default. This is long enough for a client to retry after a
+    /// weekend.
+    /// </summary>
     public const long DefaultRetentionMs = 7 * DayMs;
 
     public const long MinRetentionMs = 1000;

@@ -15,7 +15,7 @@ internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, Stat
     public bool IsFull => TotalKeyCount >= limits.MaxIdempotencyKeys;
 
     /// <summary>
-    /// Returns the result that rejects a command, or null if it has no key or its key fits the quota.
+    /// Returns a rejection if storing the key would exceed the quota. Returns null if the key fits or is empty.
     /// </summary>
     public CommandResult? CheckQuota(ReadOnlySpan<byte> key, CommandContext context) =>
         key.IsEmpty

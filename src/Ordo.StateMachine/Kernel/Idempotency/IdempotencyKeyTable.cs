@@ -56,7 +56,9 @@ internal sealed class IdempotencyKeyTable
     public bool TryFind(ReadOnlySpan<byte> key, long timeMs, out IdempotencyRecord record) =>
         _byKeyBytes.TryGetValue(key, out record) && record.ExpiresAtMs > timeMs;
 
-    /// <summary>Adds a record and returns its hash. It must not expire before any existing record.</summary>
+    /// <summary>
+    /// Adds a record and returns its hash. The new record must not expire before any existing record.
+    /// </summary>
     /// <remarks>
     /// An older record with the same key can no longer be found, but stays in the queue until it is removed as expired.
     /// </remarks>
@@ -79,7 +81,7 @@ internal sealed class IdempotencyKeyTable
             _byKey.Remove(record);
         }
 
-        // Quotas count only the remaining keys, so a table that has shrunk must release its memory.
+        // Release unused capacity. Quotas count only the remaining keys, so they would not account for this memory.
         if (_byKey.Capacity > 16 && _byKey.Count < _byKey.Capacity / 4)
         {
             _byKey.TrimExcess();

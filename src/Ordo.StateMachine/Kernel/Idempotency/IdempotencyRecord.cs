@@ -17,7 +17,10 @@ internal readonly struct IdempotencyRecord
 
     private IdempotencyRecord(byte[] bytes) => Bytes = bytes;
 
-    /// <summary>The kind, key length (one byte), key, fingerprint, first value, expiry and owner.</summary>
+    /// <summary>
+    /// The encoded record. It contains the record kind, key length (one byte), key, fingerprint, first value, expiry
+    /// time and owner, in that order.
+    /// </summary>
     public byte[] Bytes { get; }
 
     public ReadOnlySpan<byte> Key => Bytes.AsSpan(KeyByteOffset, Bytes[KeyByteOffset - 1]);

@@ -8,7 +8,8 @@ namespace Ordo.StateMachine;
 /// <remarks>Chunks are append-only, so a snapshot can share them instead of copying the records.</remarks>
 internal sealed class KeyExpiryQueue
 {
-    // Chunks start small, because most resources have few keys. They double up to 4 KiB of references.
+    // Chunks start small, because most resources have few keys. Each new chunk is twice as large as the previous one,
+    // up to 512 references (4 KiB).
     private const int MinRecordsPerChunk = 4;
     private const int MaxRecordsPerChunk = 512;
 

@@ -72,7 +72,9 @@ internal sealed class ModuleRegistry
     /// <summary>Registers the types of payload that the module's commands return.</summary>
     public void AddResults(params ResultDefinition[] definitions) => Array.ForEach(definitions, Results.Add);
 
-    /// <summary>Registers the interface through which reads see the module. It must not allow changes.</summary>
+    /// <summary>
+    /// Registers the interface that read operations use to access the module. The interface must be read-only.
+    /// </summary>
     public void AddView<TView>(TView view)
         where TView : class
     {

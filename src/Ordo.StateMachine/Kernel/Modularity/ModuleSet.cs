@@ -5,7 +5,9 @@ using System.Linq;
 namespace Ordo.StateMachine;
 
 /// <summary>Describes which feature modules a state consists of. It is immutable, and many states can share it.</summary>
-/// <remarks>The product uses <see cref="OrdoModules.Default"/>. Tests and the simulator add a module to that.</remarks>
+/// <remarks>
+/// Production code uses <see cref="OrdoModules.Default"/>. Tests and the simulator extend that set with another module.
+/// </remarks>
 public sealed class ModuleSet
 {
     private readonly Func<ModuleServices, StateModule[]> _createModules;
@@ -19,7 +21,8 @@ public sealed class ModuleSet
         MaxFeatureLevel = maxFeatureLevel;
         _createModules = createModules;
 
-        // Creating one state checks the registrations, and yields the definitions that decode commands without a state.
+        // Create a temporary state, which checks the modules' registrations for conflicts. Keep its command
+        // definitions, so that commands can later be decoded without a state.
         foreach (var definition in new OrdoState(this).Registry.CommandDefinitions)
         {
             if (definition.RequiredFeatureLevel > maxFeatureLevel)

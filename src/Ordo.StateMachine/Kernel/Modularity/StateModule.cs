@@ -24,7 +24,10 @@ internal abstract class StateModule
     /// </summary>
     public abstract void Register(ModuleRegistry registry);
 
-    /// <summary>Removes records that have expired by the cluster time. The kernel calls it before every command.</summary>
+    /// <summary>
+    /// Removes the records that have expired as of the current cluster time. <see cref="OrdoState"/> calls this method
+    /// before every command.
+    /// </summary>
     /// <remarks>Each call must do a bounded amount of work, and must remove the same records on every member.</remarks>
     public virtual void RemoveExpired(CommandContext context) { }
 
@@ -34,7 +37,8 @@ internal abstract class StateModule
 
     /// <summary>
     /// Lets the module replace a stored result before a session returns it for a retry. Override this method if a
-    /// result can become unsafe to use, as a voided number does. The method must not change the state.
+    /// result can become unsafe to use, for example because an issued number is later voided. The method must not
+    /// change the state.
     /// </summary>
     public virtual CommandResult ReviseStoredResult(string targetName, in CommandResult result) => result;
 
@@ -47,9 +51,9 @@ internal abstract class StateModule
 
     /// <summary>Captures the module's records in the order in which they are written.</summary>
     /// <remarks>
-    /// This runs on the event loop and must be quick. Another thread writes the parts while commands continue, so they
-    /// must copy or share only what does not change. A module without records gets no section. Older builds can
-    /// therefore load the snapshot until a new module is first used.
+    /// This method runs on the event loop and must be quick. Another thread writes the parts while further commands are
+    /// applied. A part must therefore copy mutable data, and may share only immutable data. A module without records
+    /// gets no snapshot section. As long as a new module is unused, older builds can still load the snapshots.
     /// </remarks>
     public abstract void CaptureSnapshot(ICollection<ISnapshotPart> parts);
 
@@ -64,7 +68,7 @@ internal abstract class StateModule
     public virtual bool CanRecordFollow(byte previousKind, byte kind) => kind >= previousKind;
 
     /// <summary>Loads one record of the module's section. Returns false if it is invalid or of an unknown kind.</summary>
-    /// <param name="kind">The first byte of the record. The kinds 1 to 254 are the module's to define.</param>
+    /// <param name="kind">The first byte of the record. Each module defines its own kinds, from 1 to 254.</param>
     /// <param name="fields">The rest of the record. The module must read all of it.</param>
     /// <param name="record">The whole record.</param>
     /// <param name="context">The position and cluster time of the snapshot.</param>

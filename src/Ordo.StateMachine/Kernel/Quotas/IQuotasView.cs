@@ -11,21 +11,21 @@ public interface IQuotasView
     /// <summary>The largest <see cref="GetFractionUsed"/> among all resources.</summary>
     double MaxFractionUsed { get; }
 
-    /// <summary>Returns what the whole cluster uses.</summary>
+    /// <summary>Returns the whole cluster's usage of a resource.</summary>
     QuotaUsage GetUsage(QuotaResource resource);
 
-    /// <summary>Returns what the records of one user use.</summary>
+    /// <summary>Returns one user's usage of a resource.</summary>
     QuotaUsage GetUsage(QuotaResource resource, AccessUser user);
 
-    /// <summary>Returns what the whole cluster may use.</summary>
+    /// <summary>Returns the whole cluster's limit for a resource.</summary>
     QuotaUsage GetLimit(QuotaResource resource);
 
-    /// <summary>Returns what one user may use.</summary>
+    /// <summary>Returns one user's limit for a resource.</summary>
     QuotaUsage GetLimit(QuotaResource resource, AccessUser user);
 
     /// <summary>
-    /// Returns the used fraction of the cluster's quota, where 1 means full. The result is the larger of the fractions
-    /// for the record count and for the bytes.
+    /// Returns the used fraction of the cluster's quota, where 1 means full. A quota limits both the record count and
+    /// the bytes. The result describes whichever is closer to its limit.
     /// </summary>
     double GetFractionUsed(QuotaResource resource);
 }

@@ -6,9 +6,9 @@ namespace Ordo.StateMachine;
 
 /// <summary>Tracks how much of each resource is in use, and decides whether a command may use more.</summary>
 /// <remarks>
-/// Every record names the user who created it, its owner. A record counts against the cluster's quota and against its
-/// owner's share of that quota. Only the <see cref="Quotas"/> are in the snapshot. The usage is rebuilt from the
-/// records when a snapshot is loaded.
+/// The owner of a record is the user who created it. A record counts against the cluster's quota and against its
+/// owner's share of that quota. A snapshot stores the <see cref="Quotas"/>, but not the usage. The usage is recomputed
+/// from the records when a snapshot is loaded.
 /// </remarks>
 internal sealed class QuotaTable : StateModule, IQuotasView
 {
@@ -72,9 +72,9 @@ internal sealed class QuotaTable : StateModule, IQuotasView
         );
     }
 
-    /// <summary>Returns the result that rejects a command, or null if the command may use this much more.</summary>
+    /// <summary>Returns a rejection if the additional usage would exceed a quota, or null if it fits.</summary>
     /// <param name="user">The user who sent the command, or null if it has none.</param>
-    /// <param name="extraPercent">By how many percent the command may exceed the byte quotas.</param>
+    /// <param name="extraPercent">The percentage by which the command may exceed the byte quotas.</param>
     internal CommandResult? CheckQuota(
         QuotaResource resource,
         AccessUser? user,
@@ -168,7 +168,10 @@ internal sealed class QuotaTable : StateModule, IQuotasView
         return CommandResult.Ok();
     }
 
-    /// <summary>Returns whether additional usage fits. Each limit applies only if its usage would increase.</summary>
+    /// <summary>
+    /// Returns whether additional usage fits. The record limit is checked only if records are added, and the byte limit
+    /// only if bytes are added.
+    /// </summary>
     private static bool IsWithinLimit(QuotaUsage used, QuotaUsage additional, QuotaUsage limit, int extraPercent) =>
         (additional.RecordCount <= 0 || used.RecordCount + additional.RecordCount <= limit.RecordCount)
         && (

@@ -14,12 +14,14 @@ public readonly record struct QuotaUsage(long RecordCount, long MemoryBytes)
 /// <summary>Estimates how much memory the records of the kernel use on a 64-bit runtime.</summary>
 /// <remarks>
 /// Each module has a similar class for its own records. The estimates decide whether a command is rejected, so they
-/// must be equal on all members. They depend only on what is in the snapshot, and changing one requires a new feature
-/// level. <c>QuotaTests</c> compares them with measurements.
+/// must be equal on all members. They depend only on data that snapshots store. Changing an estimate requires a new
+/// feature level. <c>QuotaTests</c> compares the estimates with measured memory use.
 /// </remarks>
 internal static class MemoryFootprint
 {
-    /// <summary>The longest encoding of the three numbers and the owner that follow the text of a key.</summary>
+    /// <summary>
+    /// The maximum encoded size of an idempotency record's fingerprint, first value, expiry time and owner.
+    /// </summary>
     private const int IdempotencyKeyMetadataBytes = 32;
 
     public static QuotaUsage PerSession => new(1, 256);

@@ -14,9 +14,9 @@ public readonly record struct Quotas(long MaxTotalTopicBytes, long MaxNonTopicSt
     private const long BaselineMemoryBytes = 96 * MiB;
 
     /// <summary>
-    /// The bytes of memory that a member needs for each byte of state. A member can hold the data three times, in the
-    /// live state, in the log since the last snapshot, and in a snapshot that it is writing or receiving. The same
-    /// amount again is headroom for the garbage collector.
+    /// The bytes of memory that a member needs for each byte of state. Three bytes are for copies of the data: the live
+    /// state, the log since the last snapshot, and a snapshot that is being written or received. The fourth byte is
+    /// headroom for the garbage collector.
     /// </summary>
     private const int MemoryToStateSizeRatio = 4;
 
@@ -27,15 +27,15 @@ public readonly record struct Quotas(long MaxTotalTopicBytes, long MaxNonTopicSt
     /// </remarks>
     public static Quotas Default { get; } = new(MaxTotalTopicBytes: 256 * MiB, MaxNonTopicStateBytes: 640 * MiB);
 
-    /// <summary>Returns the largest quotas that a member can honor.</summary>
+    /// <summary>Returns the largest quotas that fit in a member's memory.</summary>
     /// <param name="memoryBytes">The size of the heap that the member may use.</param>
     /// <param name="maxTopicBytes">The configured upper limit for <see cref="MaxTotalTopicBytes"/>.</param>
     public static Quotas FromAvailableMemory(long memoryBytes, long maxTopicBytes)
     {
         var stateBytes = Math.Max((memoryBytes - BaselineMemoryBytes) / MemoryToStateSizeRatio, 8 * MiB);
 
-        // Topics may use half of the memory for the state. Their quota is only 40 percent, because checkpoints may
-        // exceed the quota by a quarter.
+        // Half of stateBytes is reserved for topics. The topic quota is only 40 percent, because checkpoints may exceed
+        // the quota by a quarter, which brings the total to 50 percent.
         return new Quotas(
             Math.Min(maxTopicBytes, stateBytes / 5 * 2),
             Math.Min(Default.MaxNonTopicStateBytes, stateBytes / 2)
@@ -82,7 +82,7 @@ public readonly record struct Quotas(long MaxTotalTopicBytes, long MaxNonTopicSt
 }
 
 /// <summary>Changes the quotas. Existing data stays, even if it exceeds the new quotas.</summary>
-/// <param name="OnlyIfLower">Whether a quota that is already lower keeps its value.</param>
+/// <param name="OnlyIfLower">If true, each quota changes only if its new value is lower than its current value.</param>
 public sealed record SetQuotasCommand(Quotas Quotas, bool OnlyIfLower = false) : Command
 {
     internal static CommandDefinition<SetQuotasCommand> Definition { get; } =

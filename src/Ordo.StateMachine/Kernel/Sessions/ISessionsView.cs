@@ -10,11 +10,13 @@ public interface ISessionsView
     int StoredResponseCount { get; }
 
     /// <summary>
-    /// Returns the status with which a request is certain to be rejected, or <see cref="CommandStatus.None"/>.
+    /// Checks whether a request is certain to be rejected. Returns the status of that rejection, or
+    /// <see cref="CommandStatus.None"/> if the request may succeed.
     /// </summary>
     /// <remarks>
-    /// No later command can undo these rejections, so a member whose state lags may also use this check. An unknown
-    /// session is not a reason to reject, because the command that opens it may not have been applied here yet.
+    /// No later command can make such a request valid, so the check is safe even on a member that lags behind. A
+    /// request with an unknown session passes the check, because this member may not have applied the command that
+    /// opened the session yet.
     /// </remarks>
     CommandStatus PrecheckRequest(in SessionRequestId request);
 }

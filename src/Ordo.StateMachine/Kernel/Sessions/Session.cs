@@ -35,7 +35,7 @@ internal sealed class Session(SessionRow row)
     /// <summary>The highest request number with a stored response. At least one response must be stored.</summary>
     public ulong HighestStoredRequestNumber => _responses[^1].RequestNumber;
 
-    /// <summary>The session's node in the list that is ordered by last use, or null after it has ended.</summary>
+    /// <summary>The session's node in the least-recently-used list, or null after the session has ended.</summary>
     public LinkedListNode<Session>? LruNode { get; set; }
 
     public bool TryFindResponse(ulong number, out StoredResponse response)
@@ -120,7 +120,7 @@ internal sealed class Session(SessionRow row)
 /// <summary>The snapshot record of a client session.</summary>
 /// <param name="LastUsedAtMs">The cluster time of the last request, in Unix milliseconds.</param>
 /// <param name="LowestPendingRequestNumber">The lowest number that the client has not acknowledged.</param>
-/// <param name="OwnerUserId">The user who opened it, or 0. No other user can use or close it.</param>
+/// <param name="OwnerUserId">The user who opened the session, or 0. No other user can use or close the session.</param>
 internal readonly record struct SessionRow(
     ulong Id,
     long LastUsedAtMs,

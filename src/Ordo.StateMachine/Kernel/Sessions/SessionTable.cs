@@ -101,8 +101,8 @@ internal sealed class SessionTable(
     }
 
     /// <summary>
-    /// Returns the session if the request is to be executed. Otherwise returns null, and the result is the stored one
-    /// or a rejection.
+    /// Returns the session if the request should be executed. Returns null if the request was already executed or is
+    /// rejected. In that case, <paramref name="result"/> holds the stored result or the rejection.
     /// </summary>
     internal Session? AdmitOrReplayRequest(
         in SessionRequestId request,
@@ -293,7 +293,10 @@ internal sealed class SessionTable(
         return request.IsOutsideWindow ? CommandStatus.SessionWindowExceeded : CommandStatus.None;
     }
 
-    /// <summary>Finds a session of the command's user. A session that has been idle too long ends now.</summary>
+    /// <summary>
+    /// Finds a session that belongs to the sender of the command. If the session has expired, removes it and returns
+    /// false.
+    /// </summary>
     private bool TryFindSessionAndRemoveIfExpired(
         ulong id,
         CommandContext context,

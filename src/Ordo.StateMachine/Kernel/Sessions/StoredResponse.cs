@@ -20,7 +20,9 @@ internal readonly struct StoredResponse
 
     public ulong RequestNumber => BinaryPrimitives.ReadUInt64LittleEndian(Bytes.AsSpan(RequestNumberByteOffset));
 
-    /// <summary>The digest of the request, which detects a different request with the same number.</summary>
+    /// <summary>
+    /// The hash of the request. It reveals when a client reuses the request number for a different request.
+    /// </summary>
     public ulong RequestDigest => BinaryPrimitives.ReadUInt64LittleEndian(Bytes.AsSpan(RequestDigestByteOffset));
 
     /// <summary>Computes the digest of a request from the body of its encoded command.</summary>
@@ -32,7 +34,9 @@ internal readonly struct StoredResponse
         return codec.Read(ref reader);
     }
 
-    /// <summary>Returns the stored result if the digest is that of the same request, and otherwise a rejection.</summary>
+    /// <summary>
+    /// Returns the stored result if the digest matches <see cref="RequestDigest"/>, or a rejection if it does not.
+    /// </summary>
     public CommandResult ReadResultIfDigestMatches(ulong digest, ResultCodec codec) =>
         digest == RequestDigest ? ReadResult(codec) : CommandResult.FromStatus(CommandStatus.RequestNumberReused);
 

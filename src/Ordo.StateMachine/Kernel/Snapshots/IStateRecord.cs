@@ -3,7 +3,8 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// One record of the state, which is the unit of the content hash and of snapshots. Equal records have equal bytes.
+/// One record of the state, such as a sequence or a user. The state is hashed and written to snapshots one record at a
+/// time. Equal records must encode to equal bytes.
 /// </summary>
 internal interface IStateRecord
 {

@@ -8,9 +8,9 @@ namespace Ordo.StateMachine;
 /// can update it whenever it adds, changes or removes one.
 /// </summary>
 /// <remarks>
-/// When a single record is changed or removed, its hash is computed again from memory. If that memory was corrupted,
-/// the subtracted hash differs from the added one. The next full recomputation therefore detects the corruption, even
-/// though the record no longer exists.
+/// When a single record is changed or removed, its hash is recomputed from memory and subtracted from the sum. If that
+/// memory was corrupted, the subtracted hash differs from the hash that was once added. This error stays in the sum.
+/// The next full recomputation detects it, even though the record no longer exists.
 /// </remarks>
 internal sealed class IncrementalStateHash
 {

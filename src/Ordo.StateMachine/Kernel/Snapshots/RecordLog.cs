@@ -55,7 +55,8 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
                 _blocks[^1] = _blocks[^1].CloneFromOffset(FirstOffset);
             }
 
-            // A new block is about as large as the log, so the blocks use at most about twice the size of the records.
+            // Make the new block about as large as all existing records together. The allocated memory then stays
+            // within about twice the size of the records.
             var size = (int)Math.Clamp(SizeBytes, minBlockBytes, MaxBlockBytes);
             _blocks.Add(new RecordBlock(NextOffset, Math.Max(size, record.Length)));
         }
@@ -76,7 +77,8 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
             _blocks.RemoveAt(0);
         }
 
-        // Quotas count only the remaining records, so a log that has shrunk must not keep a large block alive.
+        // Replace a mostly empty block with a smaller copy. Quotas count only the remaining records, so they would not
+        // account for the unused memory.
         if (_blocks.Count > 0 && _blocks[0].CapacityBytes > 2 * Math.Max(SizeBytes, minBlockBytes))
         {
             _blocks[0] = _blocks[0].CloneFromOffset(FirstOffset);
@@ -134,7 +136,7 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
 
         public bool HasCapacity(int length) => UnusedBytes >= length;
 
-        /// <summary>Returns a block without unused space that holds the records from an offset on.</summary>
+        /// <summary>Copies the records at and after an offset into a new block of exactly the required size.</summary>
         /// <remarks>This block does not change, because snapshots and readers may still use it.</remarks>
         public RecordBlock CloneFromOffset(long offset)
         {

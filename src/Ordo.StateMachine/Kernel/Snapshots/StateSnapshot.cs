@@ -10,7 +10,9 @@ namespace Ordo.StateMachine;
 /// </remarks>
 public sealed class StateSnapshot
 {
-    /// <summary>The version of the framing. The records of each section have a version of their own.</summary>
+    /// <summary>
+    /// The version of the overall snapshot layout. Each section has a separate version for its records.
+    /// </summary>
     public const byte FormatVersion = 9;
 
     /// <summary>
@@ -46,7 +48,9 @@ public sealed class StateSnapshot
 
     public StateHash Hash { get; }
 
-    /// <summary>Writes the snapshot and verifies its hash. Each chunk is valid only during the call of the sink.</summary>
+    /// <summary>
+    /// Writes the snapshot and verifies its hash. Each chunk is valid only until <paramref name="sink"/> returns.
+    /// </summary>
     /// <exception cref="StateCorruptException">
     /// The records do not match the hash. The end record is then not written, so the output cannot be loaded.
     /// </exception>

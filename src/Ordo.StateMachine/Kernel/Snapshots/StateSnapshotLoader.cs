@@ -5,8 +5,8 @@ namespace Ordo.StateMachine;
 
 /// <summary>Builds a state from a snapshot that arrives in chunks of any size.</summary>
 /// <remarks>
-/// The modules check the limits and the order of their records, and the loader checks the hash of the whole. A corrupt
-/// snapshot therefore never yields a state. After an exception, the loader must not be used again.
+/// The modules check the limits and the order of their records, and the loader checks the hash of all records. The
+/// loader returns a state only if all checks pass. After an exception, the loader must not be used again.
 /// </remarks>
 public sealed class StateSnapshotLoader
 {

@@ -10,7 +10,7 @@ internal sealed class StateSnapshotWriter(Action<ReadOnlySpan<byte>>? sink)
     private readonly ByteWriter _chunkBuffer = new(StateSnapshot.TargetChunkSizeBytes + 1024);
     private readonly ByteWriter _recordBuffer = new();
 
-    /// <summary>The header of the current section, until its first record is written.</summary>
+    /// <summary>Buffers the header of the current section until the section's first record is written.</summary>
     private readonly ByteWriter _pendingSectionHeader = new();
 
     private ulong _recordCount;
@@ -20,7 +20,9 @@ internal sealed class StateSnapshotWriter(Action<ReadOnlySpan<byte>>? sink)
     /// <summary>Writes one byte outside of any record.</summary>
     public void WriteRawByte(byte value) => _chunkBuffer.WriteByte(value);
 
-    /// <summary>Starts a section. It is left out if it gets no record. Its header is not hashed.</summary>
+    /// <summary>
+    /// Starts a section. A section without records is omitted from the snapshot. Section headers are not hashed.
+    /// </summary>
     public void BeginSection(string name, byte version)
     {
         _pendingSectionHeader.Clear();
@@ -37,7 +39,7 @@ internal sealed class StateSnapshotWriter(Action<ReadOnlySpan<byte>>? sink)
         WriteRecord(_recordBuffer.WrittenSpan, seed: 0);
     }
 
-    /// <summary>Writes a record that is kept as bytes.</summary>
+    /// <summary>Writes a record that is already encoded.</summary>
     /// <param name="seed">The seed with which the module has added the record to the content hash.</param>
     public void WriteRecord(ReadOnlySpan<byte> bytes, ulong seed)
     {

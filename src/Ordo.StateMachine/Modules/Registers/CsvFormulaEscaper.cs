@@ -5,16 +5,20 @@ namespace Ordo.StateMachine;
 
 /// <summary>Keeps a spreadsheet from evaluating a cell of a register's CSV export as a formula.</summary>
 /// <remarks>
-/// Users choose idempotency keys and void reasons, and an auditor opens the export. The defense is the apostrophe
-/// prefix that OWASP recommends (https://owasp.org/www-community/attacks/CSV_Injection). In many locales a spreadsheet
-/// splits lines at semicolons instead of commas. It then also misses the quotes around a field, so a cell can start
-/// after any semicolon, tab or line break within the text. Each of these positions is escaped.
+/// The export contains idempotency keys and void reasons, which users choose. A user could hide a formula in them that
+/// runs when an auditor opens the file. As OWASP recommends, such text is prefixed with an apostrophe
+/// (https://owasp.org/www-community/attacks/CSV_Injection). In many locales, a spreadsheet splits lines at semicolons
+/// instead of commas, and then fails to recognize quoted fields. A cell can then start after any semicolon, tab or line
+/// break within the text. Formulas are escaped at these positions too.
 /// </remarks>
 public static class CsvFormulaEscaper
 {
     private const char EscapePrefix = '\'';
 
-    /// <summary>The characters that start a formula, and the prefix itself, so that escaping can be undone.</summary>
+    /// <summary>
+    /// The characters that start a formula, plus the apostrophe. Apostrophes are escaped too, so that
+    /// <see cref="Unescape"/> can restore the original text.
+    /// </summary>
     private const string CharsRequiringEscape = "=+-@'";
 
     /// <summary>Inserts the prefix wherever a cell could start with a formula.</summary>

@@ -15,8 +15,13 @@ public interface IRegistersView
     /// The current <see cref="IStateView.Position"/>. The first page stores it in the cursor, so that later pages
     /// ignore newer changes.
     /// </param>
-    /// <param name="limit">How many numbers to examine. A page can therefore be empty without being the last.</param>
-    /// <returns>The page, or null and the reason for the rejection.</returns>
+    /// <param name="limit">
+    /// The maximum count of numbers to examine, including those that the date filter excludes. A page can be empty even
+    /// though more pages follow.
+    /// </param>
+    /// <returns>
+    /// The status and the page. If the read is rejected, the page is null and the status gives the reason.
+    /// </returns>
     (CommandStatus Status, RegisterPage? Page) ReadPage(
         string name,
         RegisterQuery query,

@@ -255,8 +255,8 @@ public sealed class NumberFormat
         );
 
     /// <summary>
-    /// Returns the value of a date field. With yearly periods, the year fields describe the period, which may begin in
-    /// the calendar year before the date.
+    /// Returns the value of a date field. With yearly periods, the year fields show the years in which the period
+    /// begins and ends. For a fiscal year, these can differ from the year of the document date.
     /// </summary>
     private int GetDateFieldValue(FormatField field, DateOnly date, DateOnly periodStart)
     {
@@ -324,8 +324,9 @@ public sealed class NumberFormat
     }
 
     /// <summary>
-    /// Describes each character of a number whose ID has the given number of digits. The value is the character itself
-    /// for a literal, and otherwise the index of the digit within its field.
+    /// Returns one entry for each character of a formatted number, assuming that the ID has the given number of digits.
+    /// For literal text, the entry's value is the character. For a date or ID field, the value is the index of the
+    /// digit within that field.
     /// </summary>
     private List<(FormatField Field, int Value)> GetCharacterLayout(int digits)
     {
@@ -373,8 +374,8 @@ public sealed class NumberFormat
             }
         }
 
-        // In equal texts, fields at the same position have the same value. If those fields identify the period, equal
-        // texts cannot come from different periods.
+        // If both layouts have a date field at the same position, two identical numbers must agree on that field. If
+        // the shared fields identify the period, identical numbers cannot come from different periods.
         var sameYear = alignedFields.Overlaps([
             FormatField.Year,
             FormatField.ShortYear,

@@ -30,8 +30,8 @@ internal sealed class Period(PeriodRow row)
 
     /// <summary>Returns how the numbers of a date are printed. The most recent result is cached.</summary>
     /// <remarks>
-    /// Reads also fill the cache, and it is not part of a snapshot, so its content differs between members. It must
-    /// therefore be keyed by every input of the result.
+    /// The cache differs between members, because reads also fill it and snapshots do not include it. All members must
+    /// still get the same result, so a cached template is used only if both the date and the format match.
     /// </remarks>
     public NumberTemplate GetNumberTemplate(DateOnly date, NumberFormat format)
     {

@@ -25,7 +25,10 @@ public enum PeriodKind
 /// <param name="YearStartMonthDay">The first day of the year, as month × 100 + day. January 1 is 101.</param>
 public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay = 101)
 {
-    /// <summary>The earliest valid date. All periods start in one century, so a two-digit year is unique.</summary>
+    /// <summary>
+    /// The earliest valid document date. All periods start in the years 2000 to 2099, so a two-digit year is
+    /// unambiguous.
+    /// </summary>
     public static readonly DateOnly MinDocumentDate = new(2001, 1, 1);
 
     public static readonly DateOnly MaxDocumentDate = new(2099, 12, 31);

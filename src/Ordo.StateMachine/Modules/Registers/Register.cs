@@ -7,7 +7,9 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>The register of one sequence, with its periods, formats and issued numbers.</summary>
-/// <param name="owner">The owner of the sequence. The register itself counts against that user.</param>
+/// <param name="owner">
+/// The owner of the sequence. The register's fixed memory overhead counts against that user's quota.
+/// </param>
 internal sealed class Register(
     IncrementalStateHash contentHash,
     QuotaTable quotas,
@@ -27,7 +29,8 @@ internal sealed class Register(
     public IList<Period> Periods => _periods.Values;
 
     /// <summary>
-    /// The latest period that has issued a number, or else the latest period. Null if no period exists.
+    /// The latest period that has issued a number. If no period has issued one, this is the latest period. Null if no
+    /// period exists.
     /// </summary>
     public Period? LatestUsedOrNewestPeriod =>
         _periods.Values.LastOrDefault(static period => period.Row.LastIssuedId >= period.Row.StartId)
@@ -40,7 +43,8 @@ internal sealed class Register(
     public int RetainedNumberCount => _periods.Values.Sum(static period => period.IssuedNumbers.Count);
 
     /// <summary>
-    /// How many numbers were ever archived, modulo 2^64. A paged read compares it to detect an archive between pages.
+    /// How many numbers were ever archived, modulo 2^64. A paged read uses this count to detect that numbers were
+    /// archived between two pages.
     /// </summary>
     public long ArchivedNumberCount =>
         _periods.Values.Aggregate(0L, static (sum, period) =>
@@ -98,7 +102,9 @@ internal sealed class Register(
         return added;
     }
 
-    /// <summary>Returns the last issued ID of a period, or its start minus 1 if it is unused.</summary>
+    /// <summary>
+    /// Returns the last issued ID of a period. If the period has issued nothing, returns its start ID minus 1.
+    /// </summary>
     public long GetLastIssuedId(Period? period) => period?.Row.LastIssuedId ?? start - 1;
 
     /// <summary>
@@ -170,8 +176,8 @@ internal sealed class Register(
     }
 
     /// <summary>
-    /// Makes a period continue after an ID, and treats the skipped numbers as archived. If any are skipped, the period
-    /// must have no retained numbers.
+    /// Advances a period so that its next ID is above <paramref name="id"/>. The skipped numbers count as archived.
+    /// Numbers may be skipped only if all existing numbers of the period are already archived.
     /// </summary>
     public void SkipPastId(Period period, long id)
     {
@@ -209,8 +215,9 @@ internal sealed class Register(
     }
 
     /// <summary>
-    /// Resets the last document date to that of the last number that is not void. Voiding a number with a mistyped
-    /// future date thus stops that date from being applied to later numbers.
+    /// Resets the period's last document date to the date of its last non-void number. If the register enforces date
+    /// order, a mistyped future date carries over to later numbers. This reset lets a user stop that by voiding the
+    /// mistyped number.
     /// </summary>
     public void RecomputeLastDocumentDate(Period period)
     {
@@ -282,7 +289,9 @@ internal sealed class Register(
         return archivedCount;
     }
 
-    /// <summary>Accounts for the removal of the register, which must have no retained numbers.</summary>
+    /// <summary>
+    /// Subtracts the register from the content hash and the quota usage. All of its numbers must already be archived.
+    /// </summary>
     public void RemoveFromContentHashAndQuotas()
     {
         foreach (var period in _periods.Values)

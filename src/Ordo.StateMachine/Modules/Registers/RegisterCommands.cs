@@ -9,7 +9,10 @@ namespace Ordo.StateMachine;
 /// <summary>A command on the register of a sequence.</summary>
 public abstract record RegisterCommand(string RegisterName) : Command
 {
-    /// <summary>The most numbers that one command may issue. It is low because each one needs a record.</summary>
+    /// <summary>
+    /// The maximum count of numbers that one command may issue. The limit is low, because the register stores a record
+    /// for each number.
+    /// </summary>
     public const int MaxNumbersPerCommand = 1000;
 
     private const int MaxVoidReasonLength = 500;
@@ -120,8 +123,8 @@ public sealed record CreateRegisterCommand(
 }
 
 /// <summary>
-/// Changes the format of a register. The new format takes effect after the last period that contains a number that is
-/// not void.
+/// Changes the format of a register for future periods. The old format stays in effect through the last period that has
+/// a non-void number.
 /// </summary>
 public sealed record SetFormatCommand(string RegisterName, string FormatPattern) : RegisterCommand(RegisterName)
 {
@@ -142,8 +145,8 @@ public sealed record SetFormatCommand(string RegisterName, string FormatPattern)
 }
 
 /// <summary>
-/// Issues the next numbers for documents of one date, either all or none. The payload of a success is <see
-/// cref="IssuedIds"/>.
+/// Issues the next numbers for one document date. The command issues either all requested numbers or none. On success,
+/// the payload is <see cref="IssuedIds"/>.
 /// </summary>
 public sealed record IssueNumbersCommand(
     string RegisterName,
@@ -208,7 +211,7 @@ public sealed record VoidNumberCommand(string RegisterName, string FormattedNumb
     }
 }
 
-/// <summary>Closes a period, so that it issues no more numbers, or reopens it.</summary>
+/// <summary>Closes or reopens a period. A closed period issues no numbers.</summary>
 public sealed record ClosePeriodCommand(string RegisterName, string PeriodName, bool IsClosed = true)
     : RegisterCommand(RegisterName)
 {

@@ -1,6 +1,8 @@
 namespace Ordo.StateMachine;
 
-/// <summary>The kinds of records in the snapshot section of the registers, in their order.</summary>
+/// <summary>
+/// The kinds of records in the snapshot section for registers, in the order in which they are written.
+/// </summary>
 internal enum RegisterRecordKind : byte
 {
     Register = 1,

@@ -65,10 +65,12 @@ internal readonly record struct NumberFormatRow(
 /// <param name="FirstRetainedId">The lowest ID that has not been archived.</param>
 /// <param name="LastIssuedId">The last issued ID, or the start minus 1 if the period is unused.</param>
 /// <param name="LastDocumentDate">
-/// The document date of the period's latest number. If the register enforces date order, the next number gets at least
-/// this date.
+/// The latest document date among the period's numbers. Voiding a number resets this value to the date of the last
+/// non-void number. If the register enforces date order, the next number cannot get an earlier date.
 /// </param>
-/// <param name="ClosedAtMs">The wall clock when it was closed, in Unix milliseconds, or 0 while it is open.</param>
+/// <param name="ClosedAtMs">
+/// When the period was closed, in Unix milliseconds (wall clock), or 0 if the period is open.
+/// </param>
 internal readonly record struct PeriodRow(
     string RegisterName,
     DateOnly PeriodStartDate,
@@ -146,8 +148,8 @@ internal readonly record struct PeriodRow(
 
 /// <summary>The snapshot record of a voided number.</summary>
 /// <param name="VoidedAtLogPosition">
-/// The log position of the command that voided the number. An archive that was exported before that command does not
-/// show the number as void, so the number must not be removed based on that archive.
+/// The log position of the command that voided the number. An archive that was exported earlier still shows the number
+/// as valid. Such an archive is outdated, and does not permit removing the number from the register.
 /// </param>
 internal readonly record struct VoidedNumberRow(
     string RegisterName,
@@ -195,13 +197,14 @@ internal readonly ref struct IssuedNumberRow
     public DateOnly DocumentDate { get; private init; }
 
     /// <summary>
-    /// The wall clock of the member that received the request, in Unix milliseconds, or 0 if a restore lost it.
+    /// When the number was issued, in Unix milliseconds, according to the member that received the request. The value
+    /// is 0 if the time was lost in a restore.
     /// </summary>
     public long IssuedAtMs { get; private init; }
 
     /// <summary>
-    /// Whether the number was issued after the backup that the cluster was restored from. Its real date is then
-    /// unknown, and <see cref="DocumentDate"/> serves only to format it.
+    /// Whether the number was missing from a restored backup, and was added to the register afterward. The real
+    /// document date is then unknown, and <see cref="DocumentDate"/> is used only to format the number.
     /// </summary>
     public bool AreDetailsLostInRestore => IssuedAtMs == 0;
 

@@ -5,7 +5,7 @@ using System.Text;
 
 namespace Ordo.StateMachine;
 
-// The reads of registers.
+// This file implements the read operations on registers.
 internal sealed partial class RegisterTable
 {
     public RegisterDescription? DescribeRegister(string name) =>

@@ -5,7 +5,7 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-// The snapshot section of registers.
+// This file writes registers to snapshots and loads them again.
 internal sealed partial class RegisterTable
 {
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)

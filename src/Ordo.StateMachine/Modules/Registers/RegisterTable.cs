@@ -109,7 +109,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
             );
         }
 
-        // The largest ID is never issued, so that the ID after the last one cannot overflow.
+        // Never issue long.MaxValue, so that computing the last issued ID plus 1 cannot overflow.
         if (lastId >= long.MaxValue - request.Count)
         {
             return CommandResult.FromStatus(CommandStatus.SequenceExhausted);
@@ -377,7 +377,8 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
     /// archive was read.
     /// </summary>
     /// <remarks>
-    /// One command removes all of them, so that the removal is atomic. A full register takes about 50 ms.
+    /// A single command removes all archived numbers, so that the removal is atomic. This takes about 50 ms for a
+    /// register of the maximum size.
     /// </remarks>
     private static CommandResult RemoveArchivedNumbers(
         Register register,
@@ -460,9 +461,9 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
                     : (date, id);
         }
 
-        // Count the numbers that were issued after the backup and need a register entry. If a period is completely
-        // archived, those numbers count as archived too and need no entry. Otherwise, a period that has lost more
-        // numbers than the quota allows could never be unblocked.
+        // Count the numbers that were issued after the backup and need a register entry. These entries might not fit
+        // the quota, which would leave the period blocked. As a way out, a completely archived period needs no new
+        // entries. Its lost numbers count as archived too.
         var missing = lastUsedByPeriod.ToDictionary(
             entry => entry.Key,
             entry =>
@@ -498,8 +499,8 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
     }
 
     /// <summary>
-    /// Replaces the stored result of a retried request with a rejection if one of its numbers has been voided.
-    /// Otherwise the client would put the voided number on a document.
+    /// Replaces the stored result of a retried request with a rejection if one of its numbers has been voided. This
+    /// keeps the client from putting a voided number on a document.
     /// </summary>
     public override CommandResult ReviseStoredResult(string targetName, in CommandResult result)
     {

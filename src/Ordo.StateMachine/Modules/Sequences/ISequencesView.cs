@@ -7,7 +7,10 @@ public interface ISequencesView
 {
     int Count { get; }
 
-    /// <summary>Finds a sequence. The last ID of a register is that of its latest period in use.</summary>
+    /// <summary>
+    /// Finds a sequence. If the sequence has a register, the reported last ID comes from the latest period that has
+    /// issued a number.
+    /// </summary>
     bool TryGet(string name, out SequenceState info);
 
     /// <summary>Finds the IDs of an idempotency key that has not expired by the given cluster time.</summary>

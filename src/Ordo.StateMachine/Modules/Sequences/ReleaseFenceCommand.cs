@@ -9,14 +9,16 @@ namespace Ordo.StateMachine;
 /// have been issued after the backup. This command removes (releases) such blocks. Repeating it has no further effect.
 /// </summary>
 /// <remarks>
-/// A release that has only a name states that nothing was issued after the latest backup. Neither that statement nor
-/// <see cref="SkipIdCount"/> lifts a fence that is <see cref="RestoreFenceState.Inherited"/>.
+/// By setting only <see cref="SequenceName"/>, the operator confirms that no numbers were issued after the latest
+/// backup. That is not enough to remove a fence in the state <see cref="RestoreFenceState.Inherited"/>. Setting
+/// <see cref="SkipIdCount"/> does not remove such a fence either.
 /// </remarks>
 /// <param name="SequenceName">
 /// The sequence to unblock, or an empty string for everything that the latest restore blocked.
 /// </param>
 /// <param name="LastUsedId">
-/// The last ID in use, or 0. The sequence continues above it, and is created if the backup does not know it.
+/// The last ID that was used, or 0 if unspecified. The sequence continues above this ID. If the sequence is missing
+/// from the backup, the command creates it.
 /// </param>
 /// <param name="SkipIdCount">
 /// The number of IDs to skip before the sequence continues, or 0. Skipping does not unblock registers, or sequences
@@ -27,7 +29,8 @@ public sealed record ReleaseFenceCommand(string SequenceName, long LastUsedId = 
     private const int MaxLastUsedNumberCount = 1000;
 
     /// <summary>
-    /// The last formatted number in use in each period that is to be unblocked. Each period continues after its number.
+    /// The last used formatted number of each period to unblock. Each period continues after the number that is given
+    /// for it.
     /// </summary>
     public IReadOnlyList<string> LastUsedNumbers { get; init; } = [];
 
@@ -39,7 +42,7 @@ public sealed record ReleaseFenceCommand(string SequenceName, long LastUsedId = 
     public bool AllowNewNamesOrPeriods { get; init; }
 
     /// <summary>
-    /// States that the sequence has never issued a number, in this cluster or in any that it was restored from.
+    /// Whether the operator confirms that the sequence has never issued a number, including before any restore.
     /// </summary>
     public bool IsSequenceNeverUsed { get; init; }
 

@@ -3,7 +3,9 @@ using System;
 namespace Ordo.StateMachine;
 
 /// <summary>The fingerprint of a request for IDs or numbers, which is stored with its idempotency key.</summary>
-/// <remarks>It contains the arguments themselves, because they are shorter than a hash.</remarks>
+/// <remarks>
+/// The fingerprint packs the request's arguments into one number, which takes less space than a hash of them.
+/// </remarks>
 internal readonly record struct RequestFingerprint(ulong PackedValue)
 {
     public RequestFingerprint(int count, bool createIfMissing)
@@ -15,8 +17,8 @@ internal readonly record struct RequestFingerprint(ulong PackedValue)
     private const ulong IdCountOrDateMask = (1 << IdCountBits) - 1;
 
     /// <summary>
-    /// Describes a request for numbers of a register. The date is the one that the numbers got. It is not compared, so
-    /// a retry may have another date.
+    /// Describes a request for numbers of a register. The date is the document date that was assigned to the numbers.
+    /// The date is ignored when a retry is matched, so a retry may specify a different date.
     /// </summary>
     public RequestFingerprint(int count, DateOnly date)
         : this(((ulong)count << 1) | ((ulong)date.DayNumber << DateShift)) { }

@@ -15,9 +15,10 @@ public enum RestoreFenceState : byte
     Fenced = 1,
 
     /// <summary>
-    /// No numbers may be issued until an operator states the last number in use, because the latest backup does not
-    /// show where to continue. Either the sequence was still blocked by an earlier restore when the backup was taken,
-    /// or it has been removed or created since the restore.
+    /// No numbers may be issued until an operator states the last used number, because the latest backup does not show
+    /// where to continue. This state has three causes. The backup was taken while an earlier restore still blocked the
+    /// sequence. Or a removed sequence was recreated while its name was blocked. Or a sequence that a
+    /// <see cref="ReleaseFenceCommand"/> had created was removed.
     /// </summary>
     Inherited = 2,
 }
@@ -26,9 +27,12 @@ public enum RestoreFenceState : byte
 /// A block (fence) that keeps a restored cluster from issuing numbers that may already be in use. It applies to one
 /// period, to one sequence, or to all sequence names that have no fence of their own.
 /// </summary>
-/// <param name="SequenceName">The sequence, or an empty string for all other names.</param>
+/// <param name="SequenceName">
+/// The name of the sequence, or an empty string for all names that have no fence of their own.
+/// </param>
 /// <param name="PeriodStartDate">
-/// The first day of a period. Null for a sequence without a register, and for all other periods of a register.
+/// The first day of the period that the fence applies to. If null, the fence applies to the whole sequence, except for
+/// periods that have a fence of their own.
 /// </param>
 /// <param name="State">Whether numbers may be issued.</param>
 /// <param name="BackupTimeMs">
@@ -80,7 +84,7 @@ public readonly record struct RestoreFence(
         return fence;
     }
 
-    /// <summary>The order of fences in a snapshot: by name, and within a name by period.</summary>
+    /// <summary>Compares fences by sequence name and then by period. Snapshots store fences in this order.</summary>
     internal static int Compare(RestoreFence x, RestoreFence y)
     {
         var byName = string.CompareOrdinal(x.SequenceName, y.SequenceName);

@@ -13,8 +13,10 @@ namespace Ordo.StateMachine;
 /// sequence name, and the default for all other names. The most specific entry applies. A restore creates an entry for
 /// every sequence and period in the backup.
 /// </para>
-/// <para>A released entry is stored only as an exception to an active fence on the next level. The table is thus empty
-/// in a cluster that was never restored, and becomes empty again when everything is released.</para>
+/// <para>
+/// A released entry is stored only if it overrides an active fence on a more general level. The table is empty in a
+/// cluster that was never restored, and becomes empty again when all fences are released.
+/// </para>
 /// </remarks>
 internal sealed class RestoreFenceTable(IncrementalStateHash contentHash)
 {
@@ -67,7 +69,7 @@ internal sealed class RestoreFenceTable(IncrementalStateHash contentHash)
         AddOrReplaceFence(new RestoreFence(name, PeriodStartDate: null, RestoreFenceState.Inherited, backupTimeMs));
 
     /// <summary>Blocks all sequences and periods from issuing numbers, as is required after a restore.</summary>
-    /// <param name="knownScopes">The sequence names and periods that the backup knows.</param>
+    /// <param name="knownScopes">The sequence names and periods that the backup contains.</param>
     /// <param name="backupTimeMs">The cluster time of the backup.</param>
     public void FenceAll(IEnumerable<(string Name, DateOnly? Period)> knownScopes, long backupTimeMs)
     {
@@ -90,8 +92,9 @@ internal sealed class RestoreFenceTable(IncrementalStateHash contentHash)
     {
         if (FindEffectiveFence(name) is { IsActive: true } nameFence)
         {
-            // The register is now known to have been in use. Give it a blocking entry of its own, so that its other
-            // periods stay blocked when an operator allows new sequence names.
+            // The register issued numbers before the restore, and may have done so in other periods too. Give the
+            // register a fence of its own. Its other periods then stay blocked when an operator removes the default
+            // fence for new sequence names.
             AddOrReplaceFence(nameFence with { SequenceName = name });
         }
 
@@ -134,10 +137,13 @@ internal sealed class RestoreFenceTable(IncrementalStateHash contentHash)
     }
 
     /// <summary>
-    /// Keeps the name of a removed sequence blocked if the sequence or any of its periods was blocked. Otherwise,
-    /// recreating the sequence could issue duplicate numbers.
+    /// Keeps the name of a removed sequence blocked if the sequence or any of its periods was blocked. This prevents a
+    /// new sequence with the same name from issuing duplicate numbers.
     /// </summary>
-    /// <remarks>The entries of its periods are dropped, because the name may return with another period rule.</remarks>
+    /// <remarks>
+    /// The entries for individual periods are removed, because the sequence may be recreated with a different period
+    /// rule.
+    /// </remarks>
     public void OnSequenceRemoved(string name)
     {
         var periods = GetPeriodFences(name);
@@ -188,8 +194,8 @@ internal sealed class RestoreFenceTable(IncrementalStateHash contentHash)
     }
 
     /// <summary>
-    /// Removes entries that allow issuing numbers where the more general entry allows it too. Such entries have no
-    /// effect.
+    /// Removes released entries that have no effect. A released entry has no effect if there is no active fence for it
+    /// to override.
     /// </summary>
     private void RemoveRedundantReleasedFences(List<RestoreFence> candidates)
     {

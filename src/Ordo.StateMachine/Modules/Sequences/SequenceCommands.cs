@@ -6,7 +6,8 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// Issues the next IDs of a sequence, either all or none. The payload of a success is <see cref="IssuedIds"/>.
+/// Issues the next IDs of a sequence. The command issues either all requested IDs or none. On success, the payload is
+/// <see cref="IssuedIds"/>.
 /// </summary>
 public sealed record NextIdsCommand(
     string Name,
@@ -57,8 +58,8 @@ public sealed record NextIdsCommand(
 /// The write permission is enough to confirm an existing sequence. Creating a sequence requires the admin permission.
 /// </remarks>
 /// <param name="IdempotencyKeyRetentionMs">
-/// How long idempotency keys are kept. If null, a new sequence keeps keys for 7 days, and an existing sequence may have
-/// any retention.
+/// How long idempotency keys are kept. If null, a new sequence keeps keys for 7 days, and the retention of an existing
+/// sequence is not checked.
 /// </param>
 public sealed record CreateSequenceCommand(
     string Name,
@@ -106,8 +107,8 @@ public sealed record CreateSequenceCommand(
 }
 
 /// <summary>
-/// Changes the retention of new idempotency keys. A key never expires before an earlier one. The payload of a success
-/// is <see cref="SequenceSettings"/>.
+/// Changes how long new idempotency keys are kept. Even if the retention is shortened, a new key never expires before
+/// an older key. On success, the payload is <see cref="SequenceSettings"/>.
 /// </summary>
 public sealed record SetKeyRetentionCommand(string Name, long IdempotencyKeyRetentionMs) : Command
 {
@@ -130,7 +131,10 @@ public sealed record SetKeyRetentionCommand(string Name, long IdempotencyKeyRete
     }
 }
 
-/// <summary>Removes a sequence and its idempotency keys. Only an explicit create can use the name again.</summary>
+/// <summary>
+/// Removes a sequence and its idempotency keys. A later request for IDs does not recreate the sequence. It must be
+/// created explicitly.
+/// </summary>
 public sealed record RemoveSequenceCommand(string Name) : Command
 {
     public override string TargetName => Name;

@@ -1,6 +1,8 @@
 namespace Ordo.StateMachine;
 
-/// <summary>The kinds of records in the snapshot section of the sequences, in their order.</summary>
+/// <summary>
+/// The kinds of records in the snapshot section for sequences, in the order in which they are written.
+/// </summary>
 internal enum SequenceRecordKind : byte
 {
     Sequence = 1,

@@ -3,7 +3,9 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>The IDs or document numbers that a request received.</summary>
-/// <param name="KeyExpiresAtMs">When the idempotency key expires, in Unix milliseconds, or 0 without one.</param>
+/// <param name="KeyExpiresAtMs">
+/// When the idempotency key expires, in Unix milliseconds, or 0 if the request had no key.
+/// </param>
 /// <param name="Template">How the numbers of a register are formatted. Null for plain IDs.</param>
 public sealed record IssuedIds(
     long FirstId,
@@ -36,9 +38,11 @@ public sealed record IssuedIds(
         );
 }
 
-/// <summary>The settings of a sequence after a command has created, declared or changed it.</summary>
-/// <param name="LastId">The last ID that was issued. Before the first one, it is the start minus the step.</param>
-/// <param name="NextIdBeforeRemoval">The next ID of the removed sequence that this one replaces, or 0.</param>
+/// <summary>The settings of a sequence that a command has created, changed or found to exist already.</summary>
+/// <param name="LastId">The last issued ID. If no ID has been issued yet, this is the start ID minus the step.</param>
+/// <param name="NextIdBeforeRemoval">
+/// The ID that a removed sequence with the same name would have issued next, or 0 if there was no such sequence.
+/// </param>
 /// <param name="Template">
 /// A sample of the existing number format. It is set if the command requested a sequence without a format, but the
 /// existing sequence has a format.

@@ -17,9 +17,9 @@ public readonly record struct SequenceState(
     internal ulong OwnerUserId { get; init; }
 
     /// <summary>
-    /// The time of the backup in Unix milliseconds, or 0 for a normally created sequence. It is set if the sequence was
-    /// missing from a restored backup, and was created with default settings when an operator stated its last ID.
-    /// Removing such a sequence discards that ID, so the name is then blocked from issuing IDs again.
+    /// The time of the restored backup in Unix milliseconds, or 0 for a normally created sequence. If a sequence is
+    /// missing from the backup, an operator can recreate it by stating its last ID. This property marks such a
+    /// sequence. Removing the sequence would lose the stated ID, so the removal blocks the name again.
     /// </summary>
     internal long RefenceOnRemovalBackupTimeMs { get; init; }
 
@@ -38,14 +38,16 @@ public readonly record struct SequenceState(
         return !exhausted;
     }
 
-    /// <summary>Computes a state whose next ID is above the given one. Returns false if no ID would remain.</summary>
+    /// <summary>
+    /// Computes a state whose next ID is above <paramref name="id"/>. Returns false if that would exhaust the sequence.
+    /// </summary>
     internal bool TrySkipPastId(long id, out SequenceState next)
     {
         var steps = id <= LastId ? 0 : (((Int128)id - LastId) + Step - 1) / Step;
         return TrySkipIds(steps, out next);
     }
 
-    /// <summary>Computes the state after skipping IDs. Returns false if no ID would remain.</summary>
+    /// <summary>Computes the state after skipping IDs. Returns false if that would exhaust the sequence.</summary>
     internal bool TrySkipIds(Int128 count, out SequenceState next)
     {
         var last = LastId + (count * Step);

@@ -86,20 +86,21 @@ internal sealed partial class SequenceTable
     }
 
     /// <summary>
-    /// Returns whether unblocking a sequence name after a restore needs a new entry in <see cref="RestoreFences"/>,
-    /// although that table is full.
+    /// Returns true if <see cref="RestoreFences"/> is full and unblocking this sequence name would add an entry to it.
     /// </summary>
     /// <remarks>
-    /// While names that are missing from the backup are blocked, each unblocked name needs an entry as an exception.
-    /// The entry remains even if its sequence is removed. The limit is twice the number of names that a backup can
-    /// hold. The exceptions are removed when an operator allows all new names.
+    /// After a restore, a default fence blocks all names that are missing from the backup. Unblocking one of these
+    /// names adds an entry that overrides the default. The entry remains until an operator allows all new names, even
+    /// if the sequence is removed. To bound this growth, the table is limited to twice the maximum number of sequences.
     /// </remarks>
     internal bool IsRestoreFenceTableFullFor(string name) =>
         RestoreFences.FindEffectiveFence(name).IsActive
         && !RestoreFences.ContainsSequenceName(name)
         && RestoreFences.SequenceNameCount > 2 * _limits.MaxSequences;
 
-    /// <summary>Whether this state shows that a name has issued a number.</summary>
+    /// <summary>
+    /// Returns whether an existing or removed sequence with this name is known to have issued a number.
+    /// </summary>
     private bool HasIssuedNumbers(string name) =>
         Find(name) switch
         {
@@ -179,7 +180,8 @@ internal sealed partial class SequenceTable
     {
         if (release.LastUsedId > 0)
         {
-            // Treat the numeric ID as a formatted number, because a register's format may produce only digits.
+            // Parse the ID as a formatted number. This works for registers whose formatted numbers consist only of
+            // digits.
             return Registers.AdvancePeriodsAndReleaseFences(
                 register,
                 [release.LastUsedId.ToString(CultureInfo.InvariantCulture)],
@@ -221,9 +223,9 @@ internal sealed partial class SequenceTable
             return CommandResult.FromStatus(CommandStatus.SequenceExhausted);
         }
 
-        // The backup may list the sequence as removed. It then stays removed, unless the stated last ID is high enough
-        // to prove that the sequence was recreated. A removed sequence cannot store the stated ID, so its name must
-        // stay blocked.
+        // The backup may list the sequence as removed. A stated last ID beyond the end of that sequence proves that it
+        // was recreated after the backup. With any lower ID, the sequence stays removed. Its name also stays blocked,
+        // because there is no sequence in which to store the stated ID.
         if (
             release.LastUsedId > 0
             && _tombstones.TryFind(name, out var tombstone)

@@ -113,8 +113,8 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
     }
 
     /// <summary>
-    /// Returns whether the request may get IDs from the sequence, creating the sequence if necessary. A request can be
-    /// rejected because the sequence is missing, was removed, or is blocked after a restore.
+    /// Returns whether the request may get IDs from the sequence. A request can be rejected because the sequence is
+    /// missing, was removed, or is blocked after a restore. This method does not create the sequence.
     /// </summary>
     internal bool CanIssueIds(
         ReadOnlySpan<byte> name,
@@ -198,7 +198,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         return CommandResult.Ok(added.GetSettings(alreadyExisted: false) with { NextIdBeforeRemoval = removedNextId });
     }
 
-    /// <summary>Returns the result that rejects a command, or null if another sequence fits the quota.</summary>
+    /// <summary>Returns a rejection if one more sequence would exceed the quota, or null if it fits.</summary>
     internal CommandResult? CheckQuota(int nameLength, CommandContext context) =>
         _quotas.CheckQuota(QuotaResource.Sequences, context.User, SequenceFootprint.ForSequence(nameLength));
 
@@ -393,7 +393,10 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         return true;
     }
 
-    /// <summary>Loads a removed name. Returns false if the table is full or a sequence has the name.</summary>
+    /// <summary>
+    /// Loads the record of a removed sequence. Returns false if the record is invalid, the table is full, or an
+    /// existing sequence has the same name.
+    /// </summary>
     private bool TryLoadTombstone(in TombstoneRow row, ulong position) =>
         _byName.Count + _tombstones.Count < _limits.MaxSequences
         && row.RemovedAtLogPosition <= position
@@ -454,8 +457,8 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
     private static long ComputeLastId(long step, long first, int count) => first + ((count - 1) * step);
 
     /// <summary>
-    /// Stores a key and returns when it expires. It never expires before an earlier key, because the queue is sorted by
-    /// expiry.
+    /// Stores an idempotency key and returns its expiry time. If necessary, the expiry is postponed to that of the
+    /// previous key, so that the queue of keys stays sorted by expiry.
     /// </summary>
     internal long StoreIdempotencyKey(
         Sequence sequence,
@@ -551,7 +554,10 @@ internal sealed class Sequence(SequenceState row)
     /// <summary>The register of a sequence with a format. Null for a sequence of plain IDs.</summary>
     public Register? NumberRegister { get; set; }
 
-    /// <summary>The row as clients see it. A register shows the last ID of its latest period in use.</summary>
+    /// <summary>
+    /// The sequence's state as it is reported to clients. If the sequence has a register, the last ID comes from the
+    /// latest period that has issued a number.
+    /// </summary>
     public SequenceState RowWithEffectiveLastId =>
         NumberRegister?.LatestUsedOrNewestPeriod is { } newest ? Row with { LastId = newest.Row.LastIssuedId } : Row;
 

@@ -28,7 +28,10 @@ internal sealed class SequenceTombstones
         return found;
     }
 
-    /// <summary>Adds a name. Returns false if it is a duplicate, or was not removed after all other names.</summary>
+    /// <summary>
+    /// Adds the name of a removed sequence. Names must be added in the order of their removal. Returns false for a
+    /// duplicate or out-of-order name.
+    /// </summary>
     public bool TryAdd(in TombstoneRow row)
     {
         if (row.RemovedAtLogPosition <= _lastRemovalLogPosition || _byName.ContainsKey(row.SequenceName))
@@ -64,10 +67,12 @@ internal sealed class SequenceTombstones
     }
 
     /// <summary>
-    /// Evicts and returns the oldest name of the user who has removed the most. The table must not be empty.
+    /// Finds the user with the most tombstones, and evicts and returns that user's oldest tombstone. The table must not
+    /// be empty.
     /// </summary>
     /// <remarks>
-    /// A sequence with an evicted name starts at 1 again, so one user must not be able to evict the names of others.
+    /// After an eviction, a request for IDs can recreate the sequence, which then starts at 1 again. Choosing the user
+    /// with the most tombstones keeps one user from pushing out everyone else's by removing many sequences.
     /// </remarks>
     public TombstoneRow EvictOne()
     {

@@ -5,7 +5,9 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>A stored message. Its data refers to immutable memory of the state, so any thread may read it.</summary>
-/// <param name="PublishedAtMs">The wall clock of the member that received it, in Unix milliseconds.</param>
+/// <param name="PublishedAtMs">
+/// When the message was published, in Unix milliseconds, according to the member that received the request.
+/// </param>
 /// <param name="IsSkippedByReplicas">Whether an admin has marked the message so that replicas do not apply it.</param>
 public readonly record struct StoredMessage(
     long Offset,
@@ -15,7 +17,9 @@ public readonly record struct StoredMessage(
     bool IsSkippedByReplicas
 )
 {
-    /// <summary>The maximum encoded size of the kind, offset, two times and owner of a record.</summary>
+    /// <summary>
+    /// The maximum encoded size of a message's record kind, offset, wall clock, cluster time and owner.
+    /// </summary>
     internal const int MaxHeaderBytes = 1 + 9 + 7 + 7 + 8;
 
     /// <summary>Writes the kind, offset, wall clock, cluster time, owner, content type and data.</summary>

@@ -19,8 +19,8 @@ internal sealed class Topic(TopicRow row)
     public SortedDictionary<string, ConsumerState> Consumers { get; } = new(StringComparer.Ordinal);
 
     /// <summary>
-    /// The size of the topic's messages and checkpoints for each user who owns some of them. When the topic is removed,
-    /// these totals are subtracted from the users' quota usage without reading every message.
+    /// The total size of the topic's messages and checkpoints, per owner. When the topic is removed, these totals are
+    /// subtracted from the owners' quota usage, so the messages need not be read.
     /// </summary>
     public Dictionary<ulong, long> SizeBytesByOwnerUserId { get; } = [];
 
@@ -37,15 +37,18 @@ internal sealed class Topic(TopicRow row)
 
     public IdempotencyKeyTable? IdempotencyKeys { get; private set; }
 
-    /// <summary>When the oldest message expires, or null if no message can be trimmed because of its age.</summary>
+    /// <summary>
+    /// When the oldest message expires. Null if the topic is empty, has no age limit, or must keep that message for
+    /// replicas.
+    /// </summary>
     public ExpiryQueueEntry? NextMessageExpiry { get; set; }
 
     /// <summary>The seed of the record hashes. It makes equal records of different topics hash differently.</summary>
     public ulong HashSeed { get; } = IdempotencyKeyTable.ComputeHashSeed(GetIdempotencyScopeName(row.Name));
 
     /// <summary>
-    /// The sum of the hashes of the topic's records, except for its row and its idempotency keys. Removing the topic
-    /// subtracts it from the content hash.
+    /// The sum of the hashes of the topic's records, excluding <see cref="Row"/> and the idempotency keys. When the
+    /// topic is removed, this sum is subtracted from the state's content hash.
     /// </summary>
     public ulong RecordHashSum { get; set; }
 

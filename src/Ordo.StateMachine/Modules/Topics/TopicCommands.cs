@@ -15,12 +15,14 @@ public abstract record TopicCommand(string TopicName) : Command
     public override string TargetName => TopicName;
 }
 
-/// <summary>Appends messages with consecutive offsets to a topic, either all or none.</summary>
+/// <summary>
+/// Appends messages to a topic at consecutive offsets. The command appends either all messages or none.
+/// </summary>
 /// <remarks>The payload of a success is <see cref="PublishedOffsets"/>.</remarks>
 /// <param name="ExpectedOffset">
-/// The offset that the first message must get, or null for any. Otherwise the command is rejected with
-/// <see cref="CommandStatus.OffsetMismatch"/>. A retry with the same idempotency key gets the stored result, whatever
-/// offset it expects.
+/// The offset that the first message must get, or null to accept any offset. If the message would get a different
+/// offset, the command is rejected with <see cref="CommandStatus.OffsetMismatch"/>. A retry with the same idempotency
+/// key skips this check and gets the stored result.
 /// </param>
 public sealed record PublishCommand(
     string TopicName,
@@ -267,7 +269,7 @@ public sealed record SetConsumerOffsetCommand(
     }
 }
 
-/// <summary>Marks a message that replicas cannot apply, so that they continue after it.</summary>
+/// <summary>Marks a message so that replicas skip it. Use this for a message that replicas fail to apply.</summary>
 /// <param name="TopicId">The ID of the topic that the offset belongs to, or 0 for whichever topic has the name.</param>
 public sealed record SkipMessageCommand(string TopicName, long Offset, ulong TopicId = 0) : TopicCommand(TopicName)
 {

@@ -38,15 +38,18 @@ public readonly record struct TopicCursor(ulong TopicId, long NextOffset)
 public sealed record TopicPage(TopicPageKind Kind, ulong TopicId, IReadOnlyList<StoredMessage> Messages)
 {
     /// <summary>
-    /// The cursor for the next read. If the offset was out of range, it points after the newest checkpoint, or at the
-    /// oldest retained message.
+    /// The cursor for the next read. If the requested offset was out of range, this cursor points just after the newest
+    /// checkpoint. If the topic has no checkpoint, it points at the oldest retained message instead.
     /// </summary>
     public TopicCursor NextCursor { get; init; }
 
-    /// <summary>If the offset was out of range, the offset of the newest checkpoint, or 0 without one.</summary>
+    /// <summary>
+    /// The offset of the newest checkpoint, or 0 if there is no checkpoint. Set only if the requested offset was out of
+    /// range.
+    /// </summary>
     public long CheckpointOffset { get; init; }
 
-    /// <summary>If the offset was out of range, the reason.</summary>
+    /// <summary>Why the cursor was rejected. Set only if the requested offset was out of range.</summary>
     public CursorError CursorError { get; init; }
 }
 

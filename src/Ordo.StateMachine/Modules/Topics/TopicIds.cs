@@ -4,16 +4,20 @@ namespace Ordo.StateMachine;
 
 /// <summary>Derives the IDs of topics, which let a cursor detect that its topic was replaced.</summary>
 /// <remarks>
-/// The log position alone is not enough, because a cluster that is bootstrapped again repeats positions. The wall clock
-/// is therefore spread over the range of IDs by Fibonacci hashing, and added to the position. Two IDs always differ if
-/// only the position or only the clock differs. If both differ, they are equal with a probability of about 2⁻⁵³.
+/// An ID combines the log position and the wall clock at which the topic was created. The position alone is not enough,
+/// because a cluster that is bootstrapped again repeats positions. Fibonacci hashing spreads the clock value over the
+/// range of IDs, and the position is then added. If exactly one of the two inputs differs, the IDs differ. If both
+/// inputs differ, the IDs collide with a probability of about 2⁻⁵³.
 /// </remarks>
 public static class TopicIds
 {
     /// <summary>The largest ID. JavaScript represents all integers up to it exactly.</summary>
     public const ulong Max = (1UL << 53) - 1;
 
-    /// <summary>2⁵³ divided by the golden ratio. It is odd, so different clocks have different products.</summary>
+    /// <summary>
+    /// 2⁵³ divided by the golden ratio. The multiplier is odd, so different clock values yield different products
+    /// modulo 2⁵³.
+    /// </summary>
     private const ulong HashMultiplier = 0x13C6EF372FE94F;
 
     /// <summary>Returns the ID of a new topic, from 1 to <see cref="Max"/>.</summary>

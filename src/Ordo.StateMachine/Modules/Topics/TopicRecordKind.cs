@@ -1,6 +1,6 @@
 namespace Ordo.StateMachine;
 
-/// <summary>The kinds of records in the snapshot section of the topics, in their order.</summary>
+/// <summary>The kinds of records in the snapshot section for topics, in the order in which they are written.</summary>
 internal enum TopicRecordKind : byte
 {
     Topic = 1,

@@ -3,7 +3,9 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>The offsets that the messages of a <see cref="PublishCommand"/> received.</summary>
-/// <param name="KeyExpiresAtMs">When the idempotency key expires, in Unix milliseconds, or 0 without one.</param>
+/// <param name="KeyExpiresAtMs">
+/// When the idempotency key expires, in Unix milliseconds, or 0 if the request had no key.
+/// </param>
 public sealed record PublishedOffsets(long FirstOffset, long LastOffset, long KeyExpiresAtMs = 0) : ResultPayload
 {
     internal static ResultDefinition Definition { get; } = new(kind: 48, Read);

@@ -6,10 +6,11 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-// The reads of topics, and their snapshot section.
+// This file implements the read operations on topics, and saves and loads their snapshot section.
 internal sealed partial class TopicTable
 {
-    // A page is large enough for an efficient network write, but a stalled reader holds little memory.
+    // This size is large enough for efficient network writes, and small enough that a stalled reader holds little
+    // memory.
     private const int MaxPageBytes = 256 * 1024;
 
     private Topic? _lastLoadedTopic;
@@ -139,8 +140,8 @@ internal sealed partial class TopicTable
     }
 
     /// <summary>
-    /// Checks the order of snapshot records. Record kinds must ascend within each topic, except that the parts of
-    /// another checkpoint may follow the record that completes a checkpoint.
+    /// Checks the order of snapshot records. Within a topic, records must be sorted by kind. Checkpoints are the
+    /// exception, because each checkpoint is written as its parts followed by a seal record.
     /// </summary>
     public override bool CanRecordFollow(byte previousKind, byte kind) =>
         kind >= previousKind

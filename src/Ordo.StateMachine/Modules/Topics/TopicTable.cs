@@ -12,8 +12,8 @@ namespace Ordo.StateMachine;
 internal sealed partial class TopicTable(ModuleServices services) : StateModule, ITopicsView
 {
     /// <summary>
-    /// Checkpoints may exceed the quota by this much. A checkpoint allows messages to be trimmed, so it must still fit
-    /// when messages use the whole quota.
+    /// The percentage by which checkpoints may exceed the quota. Saving a checkpoint allows old messages to be trimmed.
+    /// Saving must therefore remain possible when messages have filled the quota.
     /// </summary>
     private const int CheckpointQuotaOveragePercent = 25;
 
@@ -146,7 +146,8 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         var excess = CountMessagesExceedingRetention(topic, 0, 0, context.ClusterTimeMs).Messages;
         if (excess > 0 || topic.Messages.Count == request.MessageCount)
         {
-            // This also schedules the expiry of the oldest message, which is new if the topic was empty.
+            // TrimMessages also schedules the expiry of the oldest message. If the topic was empty, the call is needed
+            // for that purpose even when there is nothing to trim.
             TrimMessages(topic, excess);
         }
 
@@ -231,9 +232,10 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
 
     private CommandResult Create(string name, TopicRetention retention, CommandContext context)
     {
-        // Creating a topic normally requires the admin permission, because retention deletes messages. The write
-        // permission is enough for a topic that trims only messages that a checkpoint includes, as replicas use. This
-        // grants nothing new, because a writer can already create topics by publishing and can save checkpoints.
+        // Creating a topic normally requires the admin permission, because retention deletes messages. Replicas use
+        // topics with RequireCheckpoint, which keep each message until a checkpoint covers it. The write permission is
+        // enough to create those. A writer can already create topics by publishing and can save checkpoints, so this
+        // grants nothing new.
         if (!retention.RequireCheckpoint && !context.HasAdminPermissionOn(name))
         {
             return CommandResult.Forbidden;
@@ -447,8 +449,8 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
                 .Sum(part => part.Length);
         }
 
-        // First try to free space by trimming messages that an existing checkpoint includes. Only if the part still
-        // does not fit may it use the extra quota that checkpoints are allowed.
+        // First try to free space by trimming messages that a checkpoint already covers. If the part still does not
+        // fit, let it exceed the quota by up to CheckpointQuotaOveragePercent.
         if (
             TrimToFitQuota(topic, bytes, context) is not null
             && _quotas.CheckQuota(
@@ -637,7 +639,10 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         return TrimToFitQuota(topic, bytes - freed, context with { User = null });
     }
 
-    /// <summary>Returns the bytes that an owner has among the oldest messages of a topic.</summary>
+    /// <summary>
+    /// Examines the oldest <paramref name="messageCount"/> messages of a topic, and returns the total size of those
+    /// that belong to <paramref name="owner"/>.
+    /// </summary>
     private static long CountOwnedBytesInOldestMessages(ulong owner, Topic topic, int messageCount)
     {
         long bytes = 0;
@@ -687,7 +692,10 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         return null;
     }
 
-    /// <summary>Accounts for messages or checkpoint parts that were added, or removed if negative.</summary>
+    /// <summary>
+    /// Adds the size of messages or checkpoint parts to the quota usage. Pass a negative size for data that was
+    /// removed.
+    /// </summary>
     private void ChargeMessageQuota(Topic topic, ulong owner, long bytes)
     {
         _quotas.AddUsage(QuotaResource.Messages, owner, TopicFootprint.ForMessages(bytes));

@@ -4,11 +4,11 @@ namespace Ordo.Chord.Core.Keys;
 
 /// <summary>The part of a node's range that is known to have no other owner: (<see cref="Start"/>, self].</summary>
 /// <remarks>
-/// A range grows in two ways. A predecessor may hand its range over, which proves that it has left. Or a node adopts a
-/// more distant predecessor and assumes that the nodes in between have failed. That assumption is good enough for
-/// routing, but those nodes may only be unreachable. The assumed part therefore stays unconfirmed until its owners hand
-/// it over or have been absent for <see cref="ConfirmationDelay"/>. A leaving node uses this class to decide whether it
-/// is the last node of the ring.
+/// A node's range can grow in two ways. In the first, the predecessor leaves and hands over its range. In the second,
+/// the node adopts a more distant predecessor and assumes that the nodes in between have failed. That assumption is
+/// good enough for routing, but those nodes may still be running. Their IDs stay unconfirmed until they hand the IDs
+/// over or until <see cref="ConfirmationDelay"/> has passed. A leaving node uses this class to decide whether it is the
+/// last node of the ring.
 /// </remarks>
 internal sealed class ConfirmedKeyRange(NodeContext context)
 {
@@ -56,14 +56,18 @@ internal sealed class ConfirmedKeyRange(NodeContext context)
         Start = GetShorterRangeStart(Start, rangeStart);
     }
 
-    /// <summary>Sets the confirmed part to what a successor or the registry has reported.</summary>
+    /// <summary>
+    /// Sets the start of the confirmed range to an ID that the successor or the registry has reported.
+    /// </summary>
     public void ResetStart(RingId start)
     {
         Start = GetShorterRangeStart(start, _fullOwnedRangeStart);
         PostponeConfirmation();
     }
 
-    /// <summary>Records a joining node. It may consider itself a member before this node has accepted it.</summary>
+    /// <summary>
+    /// Records a joining node. The joining node may consider itself a ring member before this node accepts it.
+    /// </summary>
     public void OnNodeJoining(RingId joiner)
     {
         if (
@@ -90,8 +94,9 @@ internal sealed class ConfirmedKeyRange(NodeContext context)
     }
 
     /// <summary>
-    /// Marks the node's whole range as having no other owner, once <see cref="ConfirmationDelay"/> has passed since the
-    /// range last grew or another node last started to join inside it.
+    /// Marks the node's whole range as having no other owner, if <see cref="ConfirmationDelay"/> has elapsed. The delay
+    /// restarts when the range grows, when another node is joining inside the range, and when <see cref="ResetStart"/>
+    /// is called.
     /// </summary>
     public void ConfirmFullRangeIfStable()
     {
@@ -104,7 +109,7 @@ internal sealed class ConfirmedKeyRange(NodeContext context)
 
     private void PostponeConfirmation() => _confirmFullRangeAt = context.Now + ConfirmationDelay;
 
-    /// <summary>Compares two ranges that end at this node, given their starts.</summary>
+    /// <summary>Returns whether the range (start, self] is shorter than the range (otherStart, self].</summary>
     private bool IsShorterRange(RingId start, RingId otherStart) =>
         start.IsStrictlyBetween(otherStart, context.Self.Id);
 

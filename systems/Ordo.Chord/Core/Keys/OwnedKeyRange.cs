@@ -4,9 +4,9 @@ namespace Ordo.Chord.Core.Keys;
 
 /// <summary>The IDs that a node owns, (predecessor, self], with their lease and synchronization state.</summary>
 /// <remarks>
-/// The successor grants the lease. It has only one predecessor, so two nodes that claim the same ID cannot both get a
-/// lease from it. A part of the range is synced once this node has fetched all newer entries from the replicas and the
-/// previous owner.
+/// A lease is a time-limited permission to serve the range, granted by the node's successor. A successor grants a lease
+/// only to its single predecessor, so it cannot grant leases to two nodes that claim the same ID. A part of the range
+/// is called synced once this node has fetched all newer entries from the replicas and the previous owner.
 /// </remarks>
 internal sealed class OwnedKeyRange(NodeContext context)
 {
@@ -94,8 +94,8 @@ internal sealed class OwnedKeyRange(NodeContext context)
     }
 
     /// <summary>
-    /// Ends the lease of an unsynced range when the successor stops responding. That successor may hold writes that
-    /// this node has not fetched.
+    /// Ends the lease if this node has not yet fetched the newest entries for its whole range. Called when the
+    /// successor stops responding, because the successor may hold writes that this node lacks.
     /// </summary>
     public void ExpireLeaseIfNotFullySynced()
     {

@@ -8,7 +8,10 @@ internal enum RangeSyncMode
     /// <summary>An owner fetches newer entries from a node that may have owned its range.</summary>
     Fetch,
 
-    /// <summary>An owner and a replica exchange newer entries. The replica keeps the range from then on.</summary>
+    /// <summary>
+    /// An owner and a replica exchange newer entries. The exchange also tells the replica to keep copies of the owner's
+    /// range.
+    /// </summary>
     Replicate,
 
     /// <summary>A leaving node sends its successor the entries that the successor lacks.</summary>
@@ -58,7 +61,8 @@ internal sealed class RangeSync(
     }
 
     /// <summary>
-    /// Sends the next request. Known differences are resolved first, which keeps the pending lists short.
+    /// Sends the next request. Entries that are known to differ are copied before more ranges are compared, which keeps
+    /// the lists of pending entries short.
     /// </summary>
     private void SendNextRequestOrFinish()
     {

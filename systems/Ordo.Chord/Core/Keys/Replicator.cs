@@ -5,15 +5,16 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.Core.Keys;
 
-/// <summary>Keeps each key on its owner and on the owner's replicas, which are called holders here.</summary>
+/// <summary>Ensures that each key is stored on its owner and on the owner's replicas.</summary>
 /// <remarks>
 /// <para>
-/// An owner compares its range with its holders periodically, and at once when the ring changes. Every entry has a
-/// version, so a node that returns with old entries cannot undo newer writes.
+/// An owner compares its entries with those of its replicas periodically, and immediately when the ring changes. Every
+/// entry has a version, so a node that rejoins with old entries cannot undo newer writes.
 /// </para>
 /// <para>
-/// A stray is an entry that a node neither owns nor was asked to hold. The node offers it to the owner, and deletes it
-/// only after the owner has confirmed that all holders have it. Deleting it earlier would reduce the number of copies.
+/// A stray entry is an entry that a node stores but neither owns nor replicates. The node sends such an entry to the
+/// key's owner. The node keeps its own copy until the owner confirms that all replicas have the entry. Deleting the
+/// copy earlier would reduce redundancy.
 /// </para>
 /// </remarks>
 internal sealed class Replicator(
@@ -64,13 +65,15 @@ internal sealed class Replicator(
     public bool HasUnreplicatedEntries { get; set; }
 
     /// <summary>
-    /// Counters that change whenever the replicas may have come to lack entries of this node's range.
+    /// Counters that change when this node's range changes, its successor list changes, or it receives entries. After
+    /// any of these events, the replicas may be missing entries.
     /// </summary>
     private (int Range, int Successors, int Imports) CurrentChangeCounters =>
         (range.Version, membership.SuccessorListVersion, _receivedEntriesChangeCounter);
 
     /// <summary>
-    /// The nodes that replicate this node's range. They are its first successors on distinct other hosts.
+    /// Returns the nodes that replicate this node's range. They are its nearest successors, with at most one per host.
+    /// Non-Ordo nodes and nodes on this node's own host are skipped.
     /// </summary>
     public List<NodeRef> GetReplicaNodes() => GetSuccessorsOnDistinctHosts(context.Options.ReplicationFactor - 1);
 
@@ -105,8 +108,9 @@ internal sealed class Replicator(
     }
 
     /// <summary>
-    /// Compares the whole range with <see cref="GetSyncPeers"/>. Once all have responded, the range is synced, which
-    /// means that this node has the newest version of every key in it.
+    /// Compares the entries in this node's range with those on the nodes that <see cref="GetSyncPeers"/> returns. Once
+    /// all of those nodes have responded, the range is marked as synced. This node then has the newest version of every
+    /// key in the range.
     /// </summary>
     public void SyncOwnedRangeWithPeers()
     {
@@ -151,8 +155,8 @@ internal sealed class Replicator(
     }
 
     /// <summary>
-    /// Stores entries from another node. The sender is an owner that replicates its entries, a node that returns
-    /// entries which belong to this node, or a node that is leaving the ring.
+    /// Stores entries from another node. This request has three uses. An owner replicates its entries to this node, a
+    /// node sends leftover entries that this node owns, or a leaving node hands over its entries.
     /// </summary>
     public void HandleStoreRequest(NodeRef from, StoreEntriesRequest request)
     {
@@ -214,7 +218,7 @@ internal sealed class Replicator(
         }
 
         // A request without a replica range carries stray entries, which the sender neither owns nor replicates. Accept
-        // such an entry only if this node owns it, because it would otherwise be a stray entry here too.
+        // only the entries that this node owns. Any other entry would have to be moved again.
         var isOwned = range.Owns(entry.Name.KeyId);
         if (request.ReplicaRangeStart is null)
         {
@@ -240,7 +244,8 @@ internal sealed class Replicator(
         && (_changeCountersAtLastSync == CurrentChangeCounters || GetReplicaNodes().Count == 0);
 
     /// <summary>
-    /// Whether an entry fits. Removals always do, because a full store could otherwise never shrink.
+    /// Returns whether the store has enough free space for an entry. A tombstone is always accepted, so that keys can
+    /// be removed from a full store.
     /// </summary>
     private bool HasCapacityFor(StoreEntry entry)
     {
@@ -470,7 +475,9 @@ internal sealed class Replicator(
         }
     }
 
-    /// <summary>Whether a part has too many entries, or too long keys, to summarize in one message.</summary>
+    /// <summary>
+    /// Returns whether a subrange has too many entries to list in a response, or its keys are too long in total.
+    /// </summary>
     private bool IsTooLargeToSummarize(RangeDigest digest, RingId from, RingId to)
     {
         var bytes = 0L;

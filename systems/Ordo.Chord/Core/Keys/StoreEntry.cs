@@ -62,8 +62,8 @@ internal sealed record StoreEntry(
     private ulong _cachedHash;
 
     /// <summary>
-    /// The age of a tombstone when it was sent, so that all nodes purge it at about the same time. It is zero for a
-    /// live entry.
+    /// The age of a tombstone at the time that it was sent to another node. Sending the age lets all nodes purge the
+    /// tombstone at about the same time. The value is zero for a live entry.
     /// </summary>
     public TimeSpan TombstoneAge { get; init; }
 

@@ -18,23 +18,25 @@ namespace Ordo.Chord.Core.Maintenance;
 /// it may hold the only copy of a key that it does not own.
 /// </item>
 /// <item>
-/// A node rejects offers while its own offer may have been accepted, and it repeats its transfer after accepting one.
-/// Its own offer is therefore always accepted later than those it accepted, so keys cannot be handed around in a
-/// circle. A rejected node retries after a random delay, which breaks the tie when the whole ring leaves.
+/// A leaving node rejects incoming offers while its own offer may have been accepted. If it accepts an offer before
+/// that point, it repeats its transfer to include the new entries. Its own handover thus always comes after the
+/// handovers that it received, so keys cannot be passed around in a circle. A node whose offer is rejected retries
+/// after a random delay. The delay breaks the tie when all nodes leave at once.
 /// </item>
 /// <item>
-/// A node lets a join into its range finish first. The joining node may be the only one that stays, and it must be
-/// able to fetch the writes that it missed while joining.
+/// A leaving node first waits for any node that is joining inside its range. The joining node may be the only node that
+/// stays, and it must be able to fetch the writes that it missed while joining.
 /// </item>
 /// <item>
-/// A node is the last one only if its <see cref="ConfirmedKeyRange"/> is the whole ring. Knowing no other node proves
-/// nothing. After a few timeouts, a group of leaving nodes can form a ring of its own while other nodes stay. Handovers
-/// within that group never cover the ranges of the nodes outside it. Any node but the last one must find a node that
-/// takes its keys, or the departure fails.
+/// A node considers itself the last node only if its <see cref="ConfirmedKeyRange"/> is the whole ring. An empty
+/// routing table is not enough. After a few timeouts, a group of leaving nodes can form a separate ring while other
+/// nodes keep running. Handovers within that group never confirm the ranges of the nodes outside the group. Every node
+/// except the last must find a node that takes its keys, or the departure fails.
 /// </item>
 /// <item>
-/// A node passes on its contacts, the addresses that it has recently known, along with its keys. The node that ends up
-/// with the keys of such a group can therefore find a host that only another node of the group knew.
+/// A leaving node sends its successor the addresses of the hosts that it has recently seen. If a group of leaving nodes
+/// is cut off from the ring, one of them ends up with all their keys. That node can then try the addresses that the
+/// rest of the group knew.
 /// </item>
 /// </list>
 /// </remarks>
@@ -54,7 +56,10 @@ internal sealed class LeaveProtocol(
     /// </summary>
     private const long MinHandoverBytesPerSecond = 8 * 1024 * 1024;
 
-    /// <summary>How many addresses are remembered and passed on. The most recently seen ones are kept.</summary>
+    /// <summary>
+    /// The maximum number of host addresses that a node remembers and sends to its neighbors when it leaves. The most
+    /// recently seen addresses are kept.
+    /// </summary>
     private const int MaxKnownAddresses = 64;
 
     /// <summary>
@@ -97,7 +102,9 @@ internal sealed class LeaveProtocol(
         /// <summary>The node waits for writes, for a join, or for the time of its next attempt.</summary>
         Waiting,
 
-        /// <summary>An attempt is in progress: first the transfer of the entries, then the offer.</summary>
+        /// <summary>
+        /// The node is transferring its entries to the successor, or is asking the successor to take over its range.
+        /// </summary>
         HandingOver,
 
         /// <summary>The offer was accepted, no handover was needed, or the deadline has passed.</summary>
@@ -140,7 +147,9 @@ internal sealed class LeaveProtocol(
         }
     }
 
-    /// <summary>Adds the hosts that this node knows now. The routing table may soon forget them.</summary>
+    /// <summary>
+    /// Saves the addresses of all currently known hosts, because they may soon be removed from the routing table.
+    /// </summary>
     private void CollectKnownAddresses()
     {
         foreach (var address in membership.ReconnectAddresses.All)
@@ -187,8 +196,8 @@ internal sealed class LeaveProtocol(
     }
 
     /// <summary>
-    /// Whether a join into this node's range has yet to finish. The node waits for at most half of its timeout, so
-    /// that joins that keep failing cannot prevent the handover.
+    /// Returns whether the handover must wait for a node that is joining inside this node's range. The wait is limited
+    /// to half of the leave timeout, so a repeatedly failing join cannot block the handover.
     /// </summary>
     private bool MustWaitForJoiningPeer()
     {
@@ -273,7 +282,10 @@ internal sealed class LeaveProtocol(
         }
     }
 
-    /// <summary>Copies every entry that the successor lacks, and offers the range if nothing changed since.</summary>
+    /// <summary>
+    /// Sends the successor every entry that it lacks. Then asks the successor to take over this node's range, unless
+    /// the range or the successor changed during the transfer.
+    /// </summary>
     private void TransferEntriesThenOfferRange(NodeRef successor)
     {
         var versionBefore = (range.Version, _acceptedRangeOfferCount);
@@ -346,7 +358,10 @@ internal sealed class LeaveProtocol(
         _handoverRetryAt = context.Now + context.Random.NextInRange(interval / 100, interval / 10);
     }
 
-    /// <summary>Ends the departure. If a node has taken over, the predecessor is pointed to it first.</summary>
+    /// <summary>
+    /// Ends the departure. If another node has taken over the range, this method first tells the predecessor to update
+    /// its successor list.
+    /// </summary>
     /// <param name="handoverTarget">The node that has taken over this node's range, or null if no node has.</param>
     private void NotifyPredecessorAndFinishLeave(NodeRef? handoverTarget)
     {
@@ -424,8 +439,8 @@ internal sealed class LeaveProtocol(
     /// <summary>Returns the response that rejects an offer, or null if the offer can be accepted.</summary>
     private RingResponse? GetRangeOfferRejection(NodeRef leavingNode, ulong requestId)
     {
-        // This node has already handed over its own keys and is about to stop, so any keys that it accepted now would
-        // be lost.
+        // This node has finished or abandoned its own handover and is about to stop. Any keys that it accepted now
+        // would be lost.
         if (_phase == LeavePhase.Finished)
         {
             return new NotOnRingResponse(requestId);

@@ -32,9 +32,9 @@ internal enum NodeState
 internal sealed class Membership(NodeContext context, RoutingTable table, OwnedKeyRange range)
 {
     /// <summary>
-    /// The number of stabilization rounds for which a node whose own lease has expired refuses to grant a lease to its
-    /// predecessor. Without this limit, a ring in which every lease has expired could never recover, because no node
-    /// would grant the first new lease.
+    /// Limits how many stabilization rounds a node withholds its predecessor's lease. A node withholds that lease after
+    /// its own lease has expired. Without this limit, a ring in which every lease has expired could never recover,
+    /// because no node would grant the first new lease.
     /// </summary>
     private const int MaxStabilizeRoundsWithoutLease = 4;
 
@@ -122,7 +122,8 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
     /// its predecessor.
     /// </summary>
     /// <param name="neighbors">
-    /// The successor's neighbors and key range. This node takes that range from its start up to this node's ID.
+    /// The successor's neighbors and key range. This node takes over the first part of that range, up to this node's
+    /// own ID.
     /// </param>
     public void EnterRing(NodeRef successor, NeighborsResponse neighbors)
     {
@@ -135,9 +136,10 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
         range.StopOwningWholeRing();
         range.MoveStart(neighbors.RangeStart);
 
-        // The successor knows only for part of its range (the confirmed part) that no unreachable node still owns it.
-        // Preserve that doubt when the range is split. If this node lies in the confirmed part, it inherits the
-        // unconfirmed IDs. Otherwise the successor still has unconfirmed IDs in the range that it keeps.
+        // The successor's range may begin with unconfirmed IDs, which an unreachable node may still own. After the
+        // range is split, one of the two nodes must still have unconfirmed IDs. If this node's ID lies in the confirmed
+        // part, this node inherits all unconfirmed IDs. If it lies in the unconfirmed part, the successor keeps some of
+        // them, so this node can treat its own range as confirmed.
         var isInConfirmedPart = context.Self.Id.IsInRange(neighbors.ConfirmedStart, successor.Id);
         range.ConfirmedRange.ResetStart(isInConfirmedPart ? neighbors.ConfirmedStart : neighbors.RangeStart);
     }
@@ -149,7 +151,9 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
     /// <summary>Takes the neighbors and fingers from the registry's table.</summary>
     /// <param name="predecessor">The predecessor according to the registry, or null if this node is alone.</param>
     /// <param name="others">The other nodes, in any order.</param>
-    /// <param name="unreachable">Further registered nodes that have never responded.</param>
+    /// <param name="unreachable">
+    /// Registered nodes that have never responded. They are not included in <paramref name="others"/>.
+    /// </param>
     public void ApplyRegistryTable(
         NodeRef? predecessor,
         IReadOnlyList<NodeRef> others,
@@ -229,7 +233,10 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
         return true;
     }
 
-    /// <summary>Records that a stabilization interval has passed, and confirms a range that is stable.</summary>
+    /// <summary>
+    /// Counts the stabilization rounds without a lease. Also marks this node's range as having no other owner, if the
+    /// range has not grown for long enough.
+    /// </summary>
     public void OnStabilizeRound()
     {
         _stabilizeRoundsWithoutLease = range.HasLease ? 0 : _stabilizeRoundsWithoutLease + 1;
@@ -261,8 +268,9 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
             return false;
         }
 
-        // A new predecessor changes the range. That is unsafe once the range has been offered to the successor. It is
-        // also unsafe while this node may lack writes, because the new owner would ask this node for them.
+        // Accepting a new predecessor changes this node's range. That is unsafe once this node has offered the range to
+        // its successor. It is also unsafe while this node may be missing recent writes, because the new predecessor
+        // would rely on this node to supply those writes.
         var mayLackWrites = range.Owns(candidate.Id) && !range.IsFullySynced;
         return candidate == table.Predecessor || (!IsHandingOver && !mayLackWrites);
     }
@@ -345,7 +353,9 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
         range.ConfirmedRange.OnRangeReceivedFromLeavingNode(leavingNode.Id, request.ConfirmedStart);
     }
 
-    /// <summary>Replaces a node that has left with its successors.</summary>
+    /// <summary>
+    /// Removes a departed node from the routing table, and merges that node's successors into the successor list.
+    /// </summary>
     public void OnPeerLeft(NodeRef leavingNode, IReadOnlyList<NodeRef> leavingNodeSuccessors)
     {
         table.RemoveNode(leavingNode);

@@ -36,7 +36,7 @@ internal static class OperationKindExtensions
 /// </param>
 /// <param name="IsAddressedToOwner">Whether the sender considers the receiver to be the owner.</param>
 /// <param name="IsRetry">
-/// Whether the operation was resent or deferred, so that another attempt may already have been applied.
+/// Whether the operation was resent or deferred. If so, another attempt may already have been applied.
 /// </param>
 internal sealed record Operation(
     NodeRef OriginNode,

@@ -58,13 +58,17 @@ internal sealed record NeighborsResponse(
 /// <summary>Proposes the sender as the receiver's predecessor, and requests a lease.</summary>
 /// <param name="ClaimedRangeStart">The exclusive start of the range that the sender claims.</param>
 /// <param name="IsJoining">
-/// Whether the sender may still lack keys of its range. If its claim differs from what the receiver would give up, the
-/// response is <see cref="NeighborsResponse"/>, and the sender tries again with the range reported there.
+/// Whether the sender is still joining and may lack keys of its range. A joining sender must claim exactly the range
+/// that the receiver would give up. If the ranges differ, the receiver returns a <see cref="NeighborsResponse"/> with
+/// the correct range, and the sender tries again.
 /// </param>
 internal sealed record NotifyRequest(ulong RequestId, RingId ClaimedRangeStart, bool IsJoining)
     : RingRequest(RequestId);
 
-/// <summary>The response to <see cref="NotifyRequest"/>. It grants a lease if it names the node that asked.</summary>
+/// <summary>
+/// The response to <see cref="NotifyRequest"/>. The requesting node is granted a lease if the response names that node
+/// as the predecessor.
+/// </summary>
 /// <param name="Predecessor">The responder's predecessor, or null if the request should be repeated later.</param>
 internal sealed record NotifyResponse(ulong RequestId, NodeRef? Predecessor) : RingResponse(RequestId);
 

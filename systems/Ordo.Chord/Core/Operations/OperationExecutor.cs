@@ -8,9 +8,9 @@ namespace Ordo.Chord.Core.Operations;
 
 /// <summary>Executes operations on the keys that this node owns, one at a time for each key.</summary>
 /// <remarks>
-/// Reads are served from the local store. A write is acknowledged after every replica has stored it. If a key is not
-/// synced yet, the executor first fetches its newest version from the peers and replicates that version. A value that a
-/// client has seen therefore survives the failure of the owner.
+/// Reads are served from the local store. A write is acknowledged after every replica has stored it. The local copy of
+/// a key may be outdated or only partly replicated. In that case, the executor first fetches the newest version from
+/// the peers and replicates it. Clients thus see only replicated values, which survive the failure of the owner.
 /// </remarks>
 internal sealed class OperationExecutor(
     NodeContext context,
@@ -39,7 +39,9 @@ internal sealed class OperationExecutor(
     private int _inFlightCount;
     private long _inFlightBytes;
 
-    /// <summary>Called with an accepted operation whose key this node may no longer serve.</summary>
+    /// <summary>
+    /// Called to route an accepted operation again when this node is no longer allowed to serve its key.
+    /// </summary>
     public Action<Operation> OnReroute { get; set; } = _ => { };
 
     public Action<Operation, OutcomeKind, string?, string?> OnOperationOutcome { get; set; } = (_, _, _, _) => { };
@@ -116,8 +118,9 @@ internal sealed class OperationExecutor(
     }
 
     /// <summary>
-    /// Starts the queued operations whose keys are now free. This runs at the end of a step, so that a long queue does
-    /// not cause deep recursion.
+    /// Starts the queued operations that no longer have to wait for an earlier operation on the same key. This method
+    /// runs after each input instead of inside a completion callback, so that a long queue does not cause deep
+    /// recursion.
     /// </summary>
     public void RunReadyOperations()
     {
@@ -175,8 +178,8 @@ internal sealed class OperationExecutor(
     }
 
     /// <summary>
-    /// Fetches a key from every peer that may have a newer version. A timeout does not count as a response, so the node
-    /// that replaces an unresponsive peer is queried too.
+    /// Fetches a key from every peer that may have a newer version, and then executes the operation. If a peer times
+    /// out, the next successor takes its place and is queried too.
     /// </summary>
     private void FetchKeyFromPeersThenExecute(
         Operation operation,
@@ -344,8 +347,8 @@ internal sealed class OperationExecutor(
     /// Called when all replicas have responded. If one has a newer version, the operation restarts instead.
     /// </param>
     /// <param name="failIfReplicaFull">
-    /// Whether a full replica fails the operation. This is false when an existing entry is synchronized, because
-    /// clients could otherwise not remove keys to free space.
+    /// Whether the operation fails if a replica has no free space. This is false when an existing entry is replicated
+    /// before the operation runs. Failing at that point would prevent clients from removing keys to free space.
     /// </param>
     private void Replicate(Operation operation, StoreEntry entry, Action callback, bool failIfReplicaFull)
     {
@@ -509,8 +512,9 @@ internal sealed class OperationExecutor(
     }
 
     /// <summary>
-    /// Fails a write that has waited longer than the operation timeout. A retry may have been applied elsewhere and may
-    /// no longer be detectable, so executing the write now could apply it twice.
+    /// Fails a write that has waited longer than the operation timeout. Another node may already have applied a retry
+    /// of the write, and the record of that retry may have been discarded. Executing the write now could apply it
+    /// twice.
     /// </summary>
     private bool FailIfExpired(Operation operation, EntryName name)
     {

@@ -38,8 +38,8 @@ internal sealed class OperationRouter(
     private readonly Queue<(Instant Deadline, Operation Operation)> _deferredOperations = new();
     private long _pendingBytes;
 
-    // Request IDs start at a random number. After a restart, a late outcome for the previous process then does not
-    // match a new operation.
+    // Request IDs start at a random number, so that a delayed outcome from before a restart does not match a new
+    // operation.
     private ulong _lastRequestId = context.Random.NextUInt64() >> 1;
 
     /// <summary>The time at which the next retry of an operation is due.</summary>
@@ -196,7 +196,8 @@ internal sealed class OperationRouter(
     }
 
     /// <summary>
-    /// Returns the next hop, and whether the successor list shows that it owns the key.
+    /// Returns the node to forward an operation to, or null if there is none. <paramref name="isOwner"/> is true if
+    /// that node is believed to own the key.
     /// </summary>
     private NodeRef? FindNextHop(Operation operation, out bool isOwner)
     {
@@ -204,8 +205,8 @@ internal sealed class OperationRouter(
         isOwner = true;
         if (operation.IsAddressedToOwner)
         {
-            // The sender took this node for the key's owner, because it does not know this node's new predecessor yet.
-            // Pass the operation back to that predecessor.
+            // The sender assumed that this node owns the key, because the sender does not know about this node's new
+            // predecessor yet. Forward the operation to that predecessor.
             return table.Predecessor;
         }
 

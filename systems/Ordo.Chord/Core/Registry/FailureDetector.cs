@@ -108,8 +108,9 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
     }
 
     /// <summary>
-    /// Handles a response with an unexpected ID. If that ID is registered at the same address, the node has been
-    /// replaced. Otherwise the node may still be starting, so the mismatch is tolerated briefly.
+    /// Handles a response with an unexpected ID. If that ID is registered at the same address, a new node has replaced
+    /// the monitored node. If the ID is not registered there, the node may still be starting, so the mismatch is
+    /// tolerated briefly.
     /// </summary>
     private string? OnIdMismatch(MonitoredNode monitored, int reportedId, Instant now)
     {

@@ -6,7 +6,7 @@ internal sealed record FailureDetectorOptions
     /// <summary>How often each node is probed. The default removes a killed node within a second.</summary>
     public TimeSpan ProbeInterval { get; init; } = TimeSpan.FromSeconds(0.5);
 
-    /// <summary>The delay before a failed probe is retried. The default lets a listener restart.</summary>
+    /// <summary>The delay before a failed probe is retried. The default gives a node time to reopen its port.</summary>
     public TimeSpan ProbeRetryDelay { get; init; } = TimeSpan.FromSeconds(0.1);
 
     /// <summary>

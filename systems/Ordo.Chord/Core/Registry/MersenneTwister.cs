@@ -3,7 +3,7 @@ namespace Ordo.Chord.Core.Registry;
 /// <summary>The MT19937 random number generator, from which the registry draws node IDs.</summary>
 /// <remarks>
 /// Its period is 2^19937 − 1 (Matsumoto and Nishimura, "Mersenne Twister: A 623-dimensionally equidistributed uniform
-/// pseudo-random number generator", 1998); it is seeded by an array as in their version of 2002.
+/// pseudo-random number generator", 1998). The seed is an array, as in the authors' reference implementation of 2002.
 /// </remarks>
 internal sealed class MersenneTwister
 {

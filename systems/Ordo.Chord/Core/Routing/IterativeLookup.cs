@@ -10,9 +10,10 @@ internal sealed record LookupResult(NodeRef? Owner, IReadOnlyList<NodeRef> Path,
 
 /// <summary>Finds the owner of an ID by querying one node at a time (Stoica et al. 2001, §4.3).</summary>
 /// <remarks>
-/// Each response lists nodes that are closer to the target, and possible owners. If a node does not respond, the lookup
-/// tries the next best candidate. A distant node's successor list may be stale. If a possible owner does not claim the
-/// target, the lookup therefore also queries nodes just before the target, which may know about a recent join.
+/// Each response lists nodes that precede the target ID and nodes that may own it. If a node does not respond, the
+/// lookup tries the next closest node. The possible owners come from the responder's successor list, which may be
+/// stale. If a possible owner reports that it does not own the target, the lookup may also query the nodes just before
+/// the target. Those nodes may know about a recent join.
 /// </remarks>
 internal sealed class IterativeLookup(
     NodeContext context,
@@ -77,7 +78,9 @@ internal sealed class IterativeLookup(
     }
 
     /// <summary>
-    /// Queries the closest remaining owner candidate, or otherwise the closest node before the target.
+    /// Queries the next node, or completes the lookup. Nodes at or after the target ID are queried first, closest
+    /// first, because one of them may own the ID. If none remain and the owner is still uncertain, the closest node
+    /// before the target is queried.
     /// </summary>
     private void QueryNextNode()
     {
@@ -137,9 +140,9 @@ internal sealed class IterativeLookup(
         }
         else if (_seenOwnerCandidates.Contains(responder))
         {
-            // The responder does not claim the target, but it is the closest live node known after the target, so keep
-            // it as the best result so far. The real owner may be the responder's predecessor. If that predecessor has
-            // failed, the owner may be a node that only the nodes before the target know about.
+            // The responder reports that it does not own the target. However, no closer live node is known after the
+            // target, so keep the responder as the best result so far. The real owner may be the responder's
+            // predecessor. If that predecessor has failed, the nodes before the target may know the owner.
             _bestOwnerSoFar = responder;
             _ownerCandidatesToQuery.Clear();
             _mayHaveCloserOwner =

@@ -17,13 +17,17 @@ internal sealed class RoutingTable(ChordOptions options, NodeRef self)
     public NodeRef Successor => _successors.Count > 0 ? _successors[0] : self;
 
     /// <summary>
-    /// Finger i is the first node at least 2^i after this one. It is null if that node is unknown or is this node.
+    /// The finger table. Entry i is the first node whose clockwise distance from this node is at least 2^i. An entry is
+    /// null if it is unknown or would point to this node.
     /// </summary>
     public IReadOnlyList<NodeRef?> Fingers => _fingers;
 
     public bool IsAlone => _successors.Count == 0 && Predecessor is null;
 
-    /// <summary>Replaces the successor list. It ends before the first node that is out of clockwise order.</summary>
+    /// <summary>
+    /// Replaces the successor list. If a given node is out of clockwise order, that node and all later ones are
+    /// dropped.
+    /// </summary>
     /// <returns>Whether the list changed.</returns>
     public bool SetSuccessors(NodeRef? first, IReadOnlyList<NodeRef> following)
     {

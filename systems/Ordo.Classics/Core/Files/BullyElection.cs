@@ -27,14 +27,14 @@ internal readonly record struct ElectionRank(int ServerNumber, Zxid HistoryPosit
 /// </para>
 /// <para>
 /// The algorithm assumes that a silent server has crashed. In a real network it can therefore elect two servers at
-/// once, or one with an old history. The winner is only a prospective leader, and <see cref="ZabLeader"/> provides the
-/// safety.
+/// once, or elect a server with an outdated history. The winner is only a prospective leader. <see cref="ZabLeader"/>
+/// ensures that a wrong winner cannot commit anything.
 /// </para>
 /// <para>
-/// Three rules are added. A server that has a leader answers an election without holding one, and the leader repeats
-/// <c>coordinator</c> to the candidate, so that a restart does not interrupt the service. A winner that is not yet
-/// established gives up when it learns of a more recent history. Servers of different clusters ignore each other,
-/// because their ranks cannot be compared.
+/// This class adds three rules to the algorithm. First, a server that already has a leader answers a candidate without
+/// starting its own election, and the leader sends <c>coordinator</c> to that candidate. A restarted server thus
+/// rejoins without interrupting the service. Second, a winner that has no quorum yet resigns if it learns of a more
+/// recent history. Third, servers of different clusters ignore each other, because their ranks cannot be compared.
 /// </para>
 /// </remarks>
 internal sealed class BullyElection(FilesNodeContext context, ZabHistory history)
@@ -44,7 +44,7 @@ internal sealed class BullyElection(FilesNodeContext context, ZabHistory history
 
     /// <summary>
     /// How long a candidate waits for a winner's announcement after a higher-ranked server has answered. The wait
-    /// exceeds <see cref="ResponseTimeout"/>, because that server may need so long for its own election.
+    /// exceeds <see cref="ResponseTimeout"/>, because the higher-ranked server's own election can take that long.
     /// </summary>
     private static readonly TimeSpan CoordinatorTimeout = TimeSpan.FromSeconds(1);
 
@@ -56,7 +56,10 @@ internal sealed class BullyElection(FilesNodeContext context, ZabHistory history
 
     private readonly HashSet<int> _awaitedPeers = [];
 
-    /// <summary>The servers whose last message came from another cluster. Each is reported once.</summary>
+    /// <summary>
+    /// The servers whose last message carried the ID of another cluster. The set ensures that the error is printed only
+    /// once per server.
+    /// </summary>
     private readonly HashSet<int> _serversFromOtherClusters = [];
     private State _state;
     private CoordinatorMessage? _coordinatorMessage;
@@ -90,7 +93,10 @@ internal sealed class BullyElection(FilesNodeContext context, ZabHistory history
         TransitionTo(State.Scheduled, Instant.Max(context.Now, _lastElectionAt + MinElectionInterval));
     }
 
-    /// <summary>Records that a quorum follows the leader. From now on, no other coordinator replaces it.</summary>
+    /// <summary>
+    /// Records that a quorum follows the leader. While this server keeps that leader, it ignores the announcements of
+    /// other winners.
+    /// </summary>
     public void MarkLeaderEstablished()
     {
         if (_coordinatorMessage is { IsLeaderEstablished: false })
@@ -221,7 +227,8 @@ internal sealed class BullyElection(FilesNodeContext context, ZabHistory history
             return;
         }
 
-        // A coordinator with an older history has won only because it missed an answer. It is rejected.
+        // Reject a winner whose history is older than this server's history. It can have won only because it missed a
+        // higher_id response.
         if (claimant.HistoryPosition < history.Position)
         {
             Send(claimant.ServerNumber, new HigherRankResponse(OwnRank));

@@ -20,8 +20,8 @@ internal sealed record FileCommand(string Operation, string FileName, string Tex
 
     /// <summary>Parses a command line. The words of the text are joined by single spaces.</summary>
     /// <remarks>
-    /// Bytes that are not UTF-8 arrive as the replacement character. They are rejected, because different names would
-    /// otherwise denote the same file.
+    /// A line that contains U+FFFD is rejected. Decoding turns all invalid UTF-8 into that character, so two different
+    /// invalid names could refer to the same file.
     /// </remarks>
     public static bool TryParse(string line, [NotNullWhen(true)] out FileCommand? command)
     {

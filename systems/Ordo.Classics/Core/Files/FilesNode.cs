@@ -6,8 +6,8 @@ namespace Ordo.Classics.Core.Files;
 /// <param name="OwnServerNumber">The number of this server.</param>
 /// <param name="ServerNumbers">The numbers of all servers.</param>
 /// <param name="RequestAndSessionIdSeed">
-/// A large random number, drawn at every start. Request IDs and session IDs count up from it, so they differ from those
-/// of other servers and of earlier runs without being stored.
+/// A large random number that is chosen at every start. Request IDs and session IDs count up from this number. That
+/// keeps the IDs unique across servers and restarts, with no need to store a counter.
 /// </param>
 /// <param name="LeaderToken">
 /// The secret that followers must present when this server leads. The secret must not be derivable from other numbers
@@ -20,13 +20,15 @@ internal sealed record FilesNodeOptions(
     long LeaderToken
 )
 {
-    /// <summary>How much history the leader sends to a follower before the follower must confirm the receipt.</summary>
+    /// <summary>
+    /// How many bytes of history the leader sends to a follower before waiting for an acknowledgment.
+    /// </summary>
     public int ReplayWindowBytes { get; init; } = 256 * 1024;
 }
 
 /// <summary>
-/// One server of the replicated file system. It starts the Zab roles that the <see cref="BullyElection"/> calls for,
-/// applies committed transactions to the files, and answers clients.
+/// One server of the replicated file system. The server runs the Zab follower role, and also the leader role if it wins
+/// the <see cref="BullyElection"/>. It applies committed transactions to the files and answers clients.
 /// </summary>
 internal sealed class FilesNode : INode<Message>
 {
@@ -63,8 +65,9 @@ internal sealed class FilesNode : INode<Message>
 
     /// <summary>Whether this server can start from a history file.</summary>
     /// <remarks>
-    /// A history file lacks the epochs that a server has accepted and the proposals that it has acknowledged. It is
-    /// therefore used only by a server that has no such state, and it does not make that server a voter.
+    /// A history file does not record which epochs a server has accepted or which proposals it has acknowledged. Only a
+    /// server that has never accepted an epoch may therefore import one. The import does not make the server count
+    /// toward the quorum of an existing cluster.
     /// </remarks>
     public bool CanImportHistory => _history.AcceptedEpoch == 0;
 
@@ -288,7 +291,10 @@ internal sealed class FilesNode : INode<Message>
         }
     }
 
-    /// <summary>Brings the files up to date within one step, so a reader never sees a part of a replay.</summary>
+    /// <summary>
+    /// Applies all newly committed transactions to the files. This happens in one step, so a client never reads a
+    /// partly replayed history.
+    /// </summary>
     private void ApplyCommitted()
     {
         var isRebuilt = _appliedHistoryResetCount != _history.ImportedHistoryDiscardCount;

@@ -14,9 +14,9 @@ internal sealed class FilesNodeContext(int self, IReadOnlyList<int> servers, lon
 
     /// <summary>The number that a follower must present to this server when it leads.</summary>
     /// <remarks>
-    /// Anyone can connect to the leader port and claim to be a server. A false follower could complete a quorum, and
-    /// give the leader an epoch that no real quorum has accepted. The token is sent only to the configured server
-    /// ports, so a follower that knows it listens on one of them.
+    /// Anyone can connect to the leader port and claim to be a server. If the leader counted such an impostor, it could
+    /// start an epoch that no real quorum has accepted. The leader sends the token only to the election ports in the
+    /// configuration. By presenting the token, a follower proves that it listens on one of those ports.
     /// </remarks>
     public long LeaderToken => leaderToken;
 
@@ -35,7 +35,10 @@ internal sealed class FilesNodeContext(int self, IReadOnlyList<int> servers, lon
 
     public Effects<Message> Effects { get; private set; } = new();
 
-    /// <summary>Messages between the leader role and the follower role of this server. Every step empties it.</summary>
+    /// <summary>
+    /// The messages between the leader role and the follower role of this server. They are all handled before the
+    /// current step ends.
+    /// </summary>
     public Queue<Message> LoopbackQueue { get; } = [];
 
     public void BeginStep(Instant now, Effects<Message> effects) => (Now, Effects) = (now, effects);

@@ -8,7 +8,8 @@ internal sealed class InMemoryFileSystem
     private readonly Dictionary<string, StringBuilder> _files = [];
 
     /// <summary>
-    /// Readers share one response until the file changes, so many reads of a large file cost one copy.
+    /// The cached read response of each file, which is kept until the file changes. The cache avoids copying a large
+    /// file for every read.
     /// </summary>
     private readonly Dictionary<string, string> _cachedReadResponses = [];
 

@@ -3,7 +3,7 @@ namespace Ordo.Classics.Core.Files;
 /// <summary>Anything that a <see cref="FilesNode"/> sends or receives.</summary>
 internal abstract record Message;
 
-/// <summary>A message of the bully election. It travels to the receiver's server port.</summary>
+/// <summary>A message of the bully election. It is sent to the receiver's election port.</summary>
 internal abstract record ElectionMessage(ElectionRank SenderRank) : Message
 {
     /// <summary>The <see cref="ZabHistory.ClusterId"/> of the sender.</summary>
@@ -77,7 +77,10 @@ internal sealed record HistoryConflict : LeaderMessage;
 /// <summary>Proposes a new epoch. This is NEWEPOCH in the paper.</summary>
 internal sealed record NewEpoch(long Epoch) : LeaderMessage;
 
-/// <summary>Starts the replay of the leader's history after its first <paramref name="KeptPrefixLength"/> entries.</summary>
+/// <summary>
+/// Announces that the leader is about to send its history. The follower keeps its own first
+/// <paramref name="KeptPrefixLength"/> transactions, and the leader sends the rest.
+/// </summary>
 internal sealed record HistoryReplay(int KeptPrefixLength) : LeaderMessage;
 
 /// <summary>Ends the replay and asks the follower to adopt the history. This is NEWLEADER in the paper.</summary>
@@ -92,7 +95,7 @@ internal sealed record TransactionProposal(Transaction Transaction) : LeaderMess
 /// <summary>Reports that a quorum has logged a transaction.</summary>
 internal sealed record TransactionCommit(Transaction Transaction) : LeaderMessage;
 
-/// <summary>Shows that the leader is alive. The numbers increase.</summary>
+/// <summary>Shows that the leader is alive. Each heartbeat has a higher number than the previous one.</summary>
 internal sealed record Heartbeat(long Number) : LeaderMessage;
 
 /// <summary>A command from a client.</summary>

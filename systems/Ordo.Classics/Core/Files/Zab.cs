@@ -15,9 +15,10 @@ namespace Ordo.Classics.Core.Files;
 // most recent history in a discovery contains the transaction. In the paper, the leader fetches that history. Here, as
 // in ZooKeeper, the election picks the server that has it, and a leader that finds a more recent history resigns.
 //
-// The paper assumes that disks are never lost. Here, a server with an empty disk does not vote, and a quorum of such
-// servers bootstraps a new cluster only if it finds no server with a history. If one was out of reach, two histories
-// exist. Neither replaces the other, because a follower never discards what it has committed in a cluster.
+// The paper assumes that disks are never lost. This implementation allows disk loss, so a server with an empty disk
+// does not count toward the quorum of an existing cluster. A quorum of empty servers bootstraps a new cluster only if
+// it finds no server with a history. If a server with a history was unreachable at that time, two histories exist
+// afterward. Neither replaces the other, because a follower never discards transactions that it committed in a cluster.
 //
 // Both roles rely on two guarantees of their host. Messages within a session arrive in order and without gaps, and a
 // message leaves the server only after the records of its step are durable.
@@ -37,8 +38,8 @@ internal sealed class ZabLeader
     private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
-    /// How long a quorum of empty servers looks for a server with a history, which is three seconds. It is counted in
-    /// heartbeats, so the time during which this server is paused does not count.
+    /// How long a quorum of empty servers waits for a server with a history before bootstrapping a new cluster. The
+    /// delay is three seconds. It is measured in heartbeats, so that it cannot elapse while this process is paused.
     /// </summary>
     private const int BootstrapDelayHeartbeats = 15;
 
@@ -69,7 +70,7 @@ internal sealed class ZabLeader
     /// <param name="context">The server.</param>
     /// <param name="ownHistory">The state of this server's follower role.</param>
     /// <param name="replayWindowBytes">
-    /// How much history is sent to a follower before it must confirm the receipt.
+    /// How many bytes of history the leader sends to a follower before waiting for an acknowledgment.
     /// </param>
     public ZabLeader(FilesNodeContext context, ZabHistory ownHistory, int replayWindowBytes)
     {
@@ -91,7 +92,7 @@ internal sealed class ZabLeader
         Broadcast,
     }
 
-    /// <summary>The progress of one follower, in order.</summary>
+    /// <summary>The stages through which a follower passes, listed from first to last.</summary>
     private enum FollowerStage
     {
         Connected,
@@ -113,8 +114,8 @@ internal sealed class ZabLeader
         _context.PeerNumbers.Where(peer => !_followerSessions.ContainsKey(peer));
 
     /// <summary>
-    /// Whether no connected server has ever adopted a history. It is enough to check the leader, because it resigns if
-    /// a more recent history connects.
+    /// Whether the cluster is new, which means that no connected server has ever adopted a leader's history. Checking
+    /// the leader's own history is enough, because the leader resigns if a follower has a more recent history.
     /// </summary>
     private bool IsNewCluster => _initialHistoryPosition.Epoch == 0;
 
@@ -278,8 +279,8 @@ internal sealed class ZabLeader
 
     /// <summary>Whether every server is connected, or a quorum has been connected for the bootstrap delay.</summary>
     /// <remarks>
-    /// With every heartbeat, this server announces itself to the absent servers. One that has a history answers
-    /// <c>higher_id</c>, which ends this attempt to lead.
+    /// With every heartbeat, this server announces itself to the servers that are not connected. If any of them has a
+    /// history, that server answers <c>higher_id</c>, and this server resigns.
     /// </remarks>
     private bool CanBootstrap()
     {
@@ -320,11 +321,12 @@ internal sealed class ZabLeader
         }
     }
 
-    /// <summary>Whether the follower has committed transactions in a cluster that are not in this history.</summary>
+    /// <summary>Returns whether the follower has committed transactions that the leader's history lacks.</summary>
     /// <remarks>
-    /// Within one cluster, a history contains everything that a server with a less recent history has committed, and
-    /// after the discovery it contains everything that any server has committed. A conflict therefore proves that a
-    /// quorum has lost data. A server that has only imported a file has not been part of a cluster.
+    /// Normally the leader has every transaction that a follower with an older history has committed. After the
+    /// discovery phase, the leader has every transaction that any server has committed. A conflict therefore proves
+    /// that a quorum has lost data. A follower that has only imported a history file never conflicts, because it has
+    /// not yet been part of a cluster.
     /// </remarks>
     private bool HasConflictingHistory(FollowerSession session) =>
         session.FollowerInfo.SenderRank.HistoryPosition.Epoch > 0 && !ContainsFollowerCommittedPrefix(session);
@@ -343,14 +345,14 @@ internal sealed class ZabLeader
         _followerSessions.Remove(session.ServerNumber);
     }
 
-    // Phase 2: synchronization. A follower that joins during the broadcast phase goes through it alone.
+    // Phase 2: synchronization. A follower that joins during the broadcast phase is synchronized individually.
 
     /// <summary>Starts the replay, unless the follower has a conflict or may have lost its disk.</summary>
     /// <remarks>
-    /// An empty follower may have promised a later epoch to another leader and forgotten it. If it acknowledged
-    /// proposals here, two leaders could commit at once. It therefore waits until a quorum of other servers has
-    /// acknowledged a heartbeat that was sent after it connected. That quorum overlaps the quorum of any discovery in
-    /// which the follower took part, which proves that no later epoch depends on its promise.
+    /// A follower with an empty disk may have accepted another leader's later epoch before it lost its data. If that
+    /// follower acknowledged this leader's proposals, both leaders could commit at once. This leader therefore delays
+    /// the replay until a quorum of other servers has acknowledged a new heartbeat. That quorum overlaps every quorum
+    /// that the follower belonged to, so the acknowledgments prove that no later epoch relies on the follower.
     /// </remarks>
     private void AdmitFollower(FollowerSession session)
     {
@@ -498,7 +500,8 @@ internal sealed class ZabLeader
     }
 
     /// <summary>
-    /// Sends a message to the followers that have reached a stage. The others get it in their replay.
+    /// Sends a message to every follower that has reached at least <paramref name="minimumStage"/>. The other followers
+    /// catch up later, during their synchronization.
     /// </summary>
     private void Broadcast(LeaderMessage message, FollowerStage minimumStage)
     {
@@ -563,7 +566,10 @@ internal sealed class ZabFollower(
     long sessionId
 )
 {
-    /// <summary>A rejected follower waits this long, because only the operator can resolve a conflict.</summary>
+    /// <summary>
+    /// How long a follower waits before it retries after a history conflict. The delay is long, because only the
+    /// operator can resolve the conflict.
+    /// </summary>
     private static readonly TimeSpan ConflictRetryDelay = TimeSpan.FromSeconds(5);
 
     private Phase _phase = Phase.Connecting;
@@ -697,7 +703,10 @@ internal sealed class ZabFollower(
         LeaderNumber == context.OwnServerNumber
         || context.EpochJumpLimiter.TryRaiseToAllow(epoch, history.HighestEpoch, context.Now);
 
-    /// <summary>A replay may replace an imported history, but nothing that was committed in a cluster.</summary>
+    /// <summary>
+    /// Returns whether the leader may replace everything after the first <paramref name="count"/> transactions. An
+    /// imported history may be replaced, but transactions that a cluster committed must be kept.
+    /// </summary>
     private bool CanTruncateTo(int count) =>
         count == history.CommittedCount || (count == 0 && history.CurrentEpoch == 0);
 
@@ -720,9 +729,9 @@ internal sealed class ZabFollower(
     }
 
     /// <summary>
-    /// Commits the next transaction. A commit for an earlier one is ignored, because this follower may have received
-    /// commits from the previous leader that the new leader missed. Any other commit ends the session, because this
-    /// follower would otherwise wait for the right one forever.
+    /// Handles a commit, which should name the first uncommitted transaction. A repeated commit is ignored, because the
+    /// previous leader may already have sent it. A commit that skips a transaction ends the session, because the
+    /// missing commit would never arrive.
     /// </summary>
     private void OnCommit(Transaction transaction)
     {

@@ -63,22 +63,22 @@ internal sealed class ZabHistory
 
     public int CommittedCount { get; private set; }
 
-    /// <summary>Identifies the cluster in which this server has committed transactions, or is 0.</summary>
+    /// <summary>The ID of this server's cluster, or 0 until the server has committed a client's transaction.</summary>
     /// <remarks>
-    /// It is the request ID of the first committed transaction that came from a client and not from an imported file.
-    /// That number is random, and all servers of a cluster agree on it as they do on every committed transaction. An ID
-    /// that the first leader chose would need an agreement of its own, because a bootstrap can fail halfway.
+    /// The cluster ID is the request ID of the first committed transaction, not counting imported transactions. That
+    /// request ID is random, and all servers of the cluster already agree on it. The first leader cannot simply choose
+    /// an ID, because a bootstrap that fails halfway could leave the servers with different IDs.
     /// </remarks>
     public long ClusterId { get; private set; }
 
-    /// <summary>How often a replay has replaced the transactions of an imported file.</summary>
+    /// <summary>The number of times that a leader's history has replaced an imported history.</summary>
     public int ImportedHistoryDiscardCount { get; private set; }
 
     /// <summary>How recent the history is: the current epoch, and the number of transactions logged in it.</summary>
     /// <remarks>
-    /// This orders histories in the same way as the paper's pair of current epoch and last zxid, because all servers
-    /// with the same current epoch started that epoch from the same history. An imported history has the current epoch
-    /// 0 whatever its zxids are, so it never outranks the history of a running cluster.
+    /// The Zab paper compares histories by their current epoch and then by their last zxid. This position gives the
+    /// same order, because all servers in an epoch started that epoch with the same history. An imported history always
+    /// has the current epoch 0, so it never outranks the history of a running cluster.
     /// </remarks>
     public Zxid Position
     {
@@ -104,7 +104,7 @@ internal sealed class ZabHistory
 
     public void Append(Transaction transaction) => PersistAndApplyRecord(RecordKind.Append, transaction);
 
-    /// <summary>Marks the first transactions as committed.</summary>
+    /// <summary>Marks the first <paramref name="count"/> transactions as committed.</summary>
     public void Commit(int count)
     {
         if (count > CommittedCount)
@@ -122,7 +122,10 @@ internal sealed class ZabHistory
     public void AppendToReplay(Transaction transaction) =>
         PersistAndApplyRecord(RecordKind.AppendToReplay, transaction);
 
-    /// <summary>Returns whether the replay so far results in a history that the leader of an epoch can have.</summary>
+    /// <summary>
+    /// Returns whether the kept and the replayed transactions together form a valid history for
+    /// <paramref name="epoch"/>.
+    /// </summary>
     /// <remarks>
     /// The zxids must increase, and none may be from a later epoch. The counters of each epoch start at 0 and have no
     /// gaps, except in an imported file. <see cref="Position"/> and the choice of the next epoch rely on that.
@@ -184,7 +187,8 @@ internal sealed class ZabHistory
     }
 
     /// <summary>
-    /// Writes the parts of a transaction that a history file contains too. The checksum covers these.
+    /// Writes the zxid and the command of a transaction. The checksum covers only these fields, because a history file
+    /// contains no others.
     /// </summary>
     private void WriteTransactionContent(Transaction transaction)
     {

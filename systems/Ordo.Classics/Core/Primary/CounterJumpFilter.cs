@@ -4,9 +4,10 @@ namespace Ordo.Classics.Core.Primary;
 
 /// <summary>Limits how fast the messages of other servers can raise a node's views, epochs, IDs and clocks.</summary>
 /// <remarks>
-/// This class drops each message with a number above a <see cref="RateLimitedCeiling"/>. That is safe, because both protocols
-/// tolerate lost messages. Servers that are really far ahead repeat their heartbeats, statuses and invitations, so the
-/// limit rises until it admits them. Even a constant flood needs 25 years to reach <see cref="MaxCounterValue"/>.
+/// This class drops every message that contains a number above the current limit (see
+/// <see cref="RateLimitedCeiling"/>). That is safe, because both protocols tolerate lost messages. A server that really
+/// is far ahead keeps resending its messages, and the limit rises until they are accepted. Even a constant flood of
+/// forged messages needs 25 years to raise the limit to <see cref="MaxCounterValue"/>.
 /// </remarks>
 /// <param name="node">The node to protect.</param>
 /// <param name="self">The number of this server.</param>
@@ -14,7 +15,9 @@ namespace Ordo.Classics.Core.Primary;
 internal sealed class CounterJumpFilter(INode<Message> node, int self, PersistedServerState? storedState)
     : INode<Message>
 {
-    /// <summary>The highest number in a valid message. It leaves room to add without 64-bit overflow.</summary>
+    /// <summary>
+    /// The highest number allowed in a message. It is low enough that incrementing a counter cannot overflow 64 bits.
+    /// </summary>
     public const long MaxCounterValue = 4_000_000_000_000_000_000;
 
     /// <summary>

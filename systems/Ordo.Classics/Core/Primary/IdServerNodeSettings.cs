@@ -26,6 +26,6 @@ internal sealed record IdServerNodeSettings(
     /// <summary>A quorum is more than half of the servers, so any two quorums overlap.</summary>
     public static int GetQuorumSize(int serverCount) => (serverCount / 2) + 1;
 
-    /// <summary>Returns how many servers it takes to include at least one server of every quorum.</summary>
+    /// <summary>Returns how large a set of servers must be to overlap every possible quorum.</summary>
     public static int GetMinSizeToOverlapEveryQuorum(int serverCount) => serverCount - GetQuorumSize(serverCount) + 1;
 }

@@ -1,6 +1,8 @@
 namespace Ordo.Classics.Core.Primary;
 
-/// <summary>An input or output of a server, under either protocol.</summary>
+/// <summary>
+/// An input or output of a server. The primary-backup protocol and the multicast protocol share this type.
+/// </summary>
 internal abstract record Message;
 
 /// <summary>A client asks for the next ID.</summary>
@@ -60,7 +62,10 @@ internal sealed record Prepare(long View) : Message;
 internal sealed record Promise(long View, long LastStoredId) : Message;
 
 /// <summary>A server that has no primary asks for the status of another server.</summary>
-/// <param name="RequesterIncarnation">Identifies the asking process, so that it ignores responses to an earlier one.</param>
+/// <param name="RequesterIncarnation">
+/// Identifies the current start of the requesting server. The response repeats this value, so the server can ignore
+/// responses to requests from before its restart.
+/// </param>
 internal sealed record StatusRequest(long RequesterIncarnation) : Message;
 
 /// <summary>The response to a <see cref="StatusRequest"/>.</summary>
@@ -101,7 +106,10 @@ internal readonly record struct MulticastEpoch(long Number, long BaseId)
 /// <summary>A message of the multicast protocol.</summary>
 internal abstract record EpochMessage(MulticastEpoch Epoch) : Message;
 
-/// <summary>The sender has joined an epoch. The receiver responds in kind, unless this is already a response.</summary>
+/// <summary>
+/// Announces that the sender has joined an epoch. Unless <paramref name="IsResponse"/> is true, the receiver answers
+/// with a join message of its own.
+/// </summary>
 internal sealed record JoinEpochMessage(MulticastEpoch Epoch, bool IsResponse) : EpochMessage(Epoch);
 
 /// <summary>A message that must arrive in order. Each sender numbers these from 0 in every epoch.</summary>

@@ -16,14 +16,15 @@ namespace Ordo.Classics.Core.Primary;
 /// again. An epoch delivers nothing until every server has joined it, so no ID is issued while a server is down.
 /// </para>
 /// <para>
-/// A server cannot know which of its queued requests another server has already delivered. It therefore reserves an ID
-/// on disk for each request before it acknowledges the request, and it joins only an epoch that starts above its
-/// reservations. An ID is delivered only after all servers have reserved it, so no later epoch can repeat it.
+/// A server cannot know which of its queued requests another server has already delivered. Before a server acknowledges
+/// a request, it therefore reserves an ID on disk. The server joins a new epoch only if that epoch starts above all IDs
+/// that the server has reserved. An ID is issued only after all servers have reserved it, so no later epoch can repeat
+/// the ID.
 /// </para>
 /// </remarks>
 internal sealed class MulticastNode(IdServerNodeSettings settings, PersistedServerState? storedState) : INode<Message>
 {
-    /// <summary>How many of its own requests a server multicasts before the first of them is delivered.</summary>
+    /// <summary>The maximum number of requests that this server has multicast but not yet delivered.</summary>
     private const int MaxInFlightRequests = 64;
 
     private const int MaxHoldBackQueueLength = 16_384;
@@ -52,7 +53,10 @@ internal sealed class MulticastNode(IdServerNodeSettings settings, PersistedServ
 
     private int OwnServerNumber => settings.ServerNumber;
 
-    /// <summary>The highest ID that any server can have delivered, given what this one has acknowledged.</summary>
+    /// <summary>
+    /// The highest ID that this server has reserved. No server can have issued a higher ID in this epoch, because
+    /// delivery needs this server's acknowledgment.
+    /// </summary>
     private long HighestReservedId => _lastDeliveredId + _multicast.HoldBackQueue.Count;
 
     private IEnumerable<int> PeersNotYetInEpoch =>
@@ -86,7 +90,8 @@ internal sealed class MulticastNode(IdServerNodeSettings settings, PersistedServ
 
     public void OnDisconnected(Address peer, Instant now, Effects<Message> effects)
     {
-        // If only Join messages were sent, nothing is lost, because those are repeated.
+        // Start a new epoch if a request or an acknowledgment may have been lost. A lost join message needs no new
+        // epoch, because join messages are resent.
         if (_nextOutgoingSequenceNumber > 0)
         {
             StartEpochAfter(_epoch.Number, effects);

@@ -47,7 +47,7 @@ internal sealed class PendingRequestTable(IdServerNodeSettings settings)
     }
 
     /// <summary>Fails the requests that have waited too long.</summary>
-    /// <param name="hint">What the protocol needs in order to issue IDs.</param>
+    /// <param name="hint">Advice for the user, which is appended to the error message.</param>
     public void FailExpired(Instant now, string hint, Effects<Message> effects)
     {
         foreach (var request in All.TakeWhile(request => request.ExpiresAt <= now).ToList())
@@ -60,7 +60,9 @@ internal sealed class PendingRequestTable(IdServerNodeSettings settings)
 
     internal sealed record PendingRequest(long Id, Address Client, Instant ExpiresAt)
     {
-        /// <summary>When the request was last passed on to be ordered, or null if it still has to be sent.</summary>
+        /// <summary>
+        /// When the request was last forwarded to the primary or multicast, or null if it still has to be sent.
+        /// </summary>
         public Instant? ForwardedOrMulticastAt { get; set; }
     }
 }

@@ -40,7 +40,7 @@ internal sealed partial class PrimaryBackupNode
                 // The host reports each successful update_id as an acknowledgment.
                 return OwnServerNumber != InitialPrimaryNumber;
             case StatusRequest when _legacyServerNumbers.Remove(sender) && sender == InitialPrimaryNumber:
-                // An Ordo server, which always starts with a probe, has replaced the legacy primary.
+                // Only Ordo servers send status requests, so an Ordo server has replaced the legacy primary.
                 StartPrimarySearch(now, effects);
                 return false;
             default:
@@ -103,9 +103,9 @@ internal sealed partial class PrimaryBackupNode
     {
         var request = update.RequestingServerNumber == OwnServerNumber ? _pendingRequests.All.FirstOrDefault() : null;
 
-        // A legacy primary counts in steps of one and never skips ahead to a backup's value. After one stray update
-        // with a high ID, all real IDs would look like repeats. A jump therefore counts only once the next update
-        // continues from it. If the jump was real, the request that it was for needs another ID.
+        // Ignore an update that skips IDs, unless it directly follows the previous update. If this server accepted one
+        // stray high ID, it would reject the primary's real IDs as duplicates, because a legacy primary never skips
+        // ahead to match a backup. The ignored update may have been real, so forward the waiting request again.
         var isUnconfirmedJump = update.Id > _lastIssuedId + 1 && update.Id != _lastIdFromLegacyPrimary + 1;
         _lastIdFromLegacyPrimary = update.Id;
         if (isUnconfirmedJump)

@@ -16,12 +16,14 @@ namespace Ordo.Classics.Core.Primary;
 /// <list type="number">
 /// <item>Each view belongs to one server, which starts it at most once.</item>
 /// <item>An ID reaches a client only after a quorum has stored it durably under the primary's view.</item>
-/// <item>A new primary continues above the values of a quorum that has promised to reject older views.</item>
+/// <item>A new primary first gets a quorum to promise to reject older views. It then continues after the highest ID
+/// that this quorum has stored.</item>
 /// </list>
 /// <para>
-/// Any two quorums share a server. That server either stored an ID before it promised, so the new primary learns of
-/// the ID, or it promised first, so the old primary cannot commit the ID. No log is needed, because the state is one
-/// number that only grows. The price is that an ID is skipped if its broadcast is interrupted.
+/// The quorums of the old and the new primary share at least one server. If that server stored an ID before it made its
+/// promise, the new primary learns of the ID. If the server made its promise first, the old primary cannot commit the
+/// ID. No log is needed, because the state is one number that only grows. The drawback is that an ID is skipped if its
+/// broadcast is interrupted.
 /// </para>
 /// </remarks>
 internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, PersistedServerState? storedState)
@@ -32,7 +34,9 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
     /// <summary>The servers that failed to respond. A broadcast does not wait for them.</summary>
     private readonly HashSet<int> _downServers = [];
 
-    /// <summary>The responses to the probes of a server that is recovering or searching.</summary>
+    /// <summary>
+    /// The latest status of each peer. This server collects them while it recovers or searches for a primary.
+    /// </summary>
     private readonly Dictionary<int, StatusResponse> _peerStatuses = [];
 
     /// <summary>
@@ -55,7 +59,7 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
 
     /// <summary>
     /// The time from which the failure timeout is measured. For a backup, this is the time of the last message from the
-    /// primary. Otherwise, it is the time at which the server entered its role.
+    /// primary. In every other role, it is the time at which the server entered the role.
     /// </summary>
     private Instant _roleTimeoutStartedAt;
 
@@ -318,7 +322,7 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
 
     private void ApplyUpdate(UpdateIdMessage update, Effects<Message> effects)
     {
-        // A server that has missed updates first jumps to the value before this one.
+        // Start one ID before the update, so that a server that missed earlier updates catches up in one step.
         for (var id = update.FirstIssuedId - 1; id <= update.LastAssignedId; id++)
         {
             RaiseLastIssuedId(id, effects);
@@ -497,7 +501,10 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
         }
     }
 
-    /// <summary>The lowest-numbered live server takes over. Safety does not depend on this preference.</summary>
+    /// <summary>
+    /// Returns whether this server should try to become the primary now. The lowest-numbered live server goes first,
+    /// but a takeover by any other server would be safe too.
+    /// </summary>
     private bool ShouldTakeOver(Instant now)
     {
         if (OwnServerNumber == InitialPrimaryNumber || _legacyServerNumbers.Count > 0)
@@ -581,11 +588,14 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
 
     // Recovery: a server with an empty directory cannot know whether it is new or has lost its disk.
 
-    /// <summary>Copies the highest view and value of all other servers, or initializes a new cluster.</summary>
+    /// <summary>
+    /// Adopts the highest view and the highest ID that the other servers report, or initializes a new cluster.
+    /// </summary>
     /// <remarks>
-    /// A quorum of responses would not be enough. This server may have promised a view that only its candidate knows
-    /// of, and that candidate may still count the promise. Every view is stored by its owner before it is announced,
-    /// and every value by its primary, so the responses of all servers cover whatever this server has lost.
+    /// Recovery needs a response from every server, not just from a quorum. Before it lost its disk, this server may
+    /// have sent a promise to a candidate. That candidate may be the only server that knows the new view, and may still
+    /// count the promise. A server stores each view and ID before announcing it, so all responses together cover
+    /// everything that this server has lost.
     /// </remarks>
     private void RecoverStateFromPeers(Instant now, Effects<Message> effects)
     {

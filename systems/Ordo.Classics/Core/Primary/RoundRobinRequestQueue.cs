@@ -10,7 +10,10 @@ internal sealed class RoundRobinRequestQueue
 
     public bool IsEmpty => _roundRobinOrder.Count == 0;
 
-    /// <summary>Adds a request. It returns false if the request is already queued or the server has too many.</summary>
+    /// <summary>
+    /// Adds a request. Returns false if the request is already queued, or if too many requests from the same server are
+    /// queued.
+    /// </summary>
     public bool TryEnqueue(int server, long requestId)
     {
         if (!_requestIdsByServer.TryGetValue(server, out var requests))

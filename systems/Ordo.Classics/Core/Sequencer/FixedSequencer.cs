@@ -66,7 +66,7 @@ internal sealed class SequencerNode : INode<SequencerMessage>
             Instant.Min(due, GetNextDeadline(server))
         );
 
-    /// <summary>Sends the IDs again that were issued before a crash and have not been acknowledged.</summary>
+    /// <summary>Resends the unacknowledged IDs that were issued before the restart.</summary>
     public void Start(Instant now, Effects<SequencerMessage> effects)
     {
         foreach (var server in _progressByServerPort.Values)
@@ -153,7 +153,8 @@ internal sealed class SequencerNode : INode<SequencerMessage>
         Effects<SequencerMessage> effects
     )
     {
-        // Anyone can send IDs to a server, so it may report one that has not been issued yet.
+        // Cap the acknowledged ID. Anyone can send IDs to a server, so the server may acknowledge an ID that the
+        // sequencer has not issued yet.
         server.OnAcknowledgment(Math.Min(id, _lastIssuedId), now);
         server.SendPendingIds(_lastIssuedId, now, effects);
         if (!server.IsLive && HasCaughtUp(server))
@@ -205,7 +206,10 @@ internal sealed class SequencerNode : INode<SequencerMessage>
     }
 }
 
-/// <summary>A server. It delivers the IDs 1, 2, 3, ... in this order, even if they arrive in another.</summary>
+/// <summary>
+/// A server that receives IDs from the sequencer. It delivers them in the order 1, 2, 3, ..., even if they arrive out
+/// of order.
+/// </summary>
 /// <remarks>To deliver an ID, the server stores it durably as the last delivered ID and then acknowledges it.</remarks>
 /// <param name="records">The persisted records.</param>
 internal sealed class DeliveryServerNode(IReadOnlyList<byte[]> records) : INode<SequencerMessage>
@@ -249,8 +253,8 @@ internal sealed class DeliveryServerNode(IReadOnlyList<byte[]> records) : INode<
     public void Tick(Instant now, Effects<SequencerMessage> effects) { }
 
     /// <summary>
-    /// A full queue drops its highest ID instead of the newest one. A flood of IDs whose turn never comes therefore
-    /// cannot keep out the IDs that are about to be delivered.
+    /// Drops the highest ID from the full queue. Dropping the newest ID instead would let a flood of very high IDs keep
+    /// out the IDs that are needed next.
     /// </summary>
     private void DropHighestHeldBackId(Effects<SequencerMessage> effects)
     {

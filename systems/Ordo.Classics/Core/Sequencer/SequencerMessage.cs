@@ -1,6 +1,9 @@
 namespace Ordo.Classics.Core.Sequencer;
 
-/// <summary>What a message means. On the wire, this follows from the port and the direction.</summary>
+/// <summary>
+/// The kind of a message. The kind is not transmitted, because the receiver can infer it from the port and the
+/// direction of the message.
+/// </summary>
 internal enum SequencerMessageKind
 {
     /// <summary>A client asks the sequencer for an ID.</summary>

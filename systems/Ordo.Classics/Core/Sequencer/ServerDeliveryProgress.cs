@@ -2,19 +2,23 @@ using Ordo.Primitives;
 
 namespace Ordo.Classics.Core.Sequencer;
 
-/// <summary>The sequencer's view of one server. It sends the IDs in order and resends what the server missed.</summary>
+/// <summary>
+/// Tracks which IDs one server has acknowledged. The sequencer uses this class to send IDs in order and to resend
+/// missed IDs.
+/// </summary>
 /// <remarks>
 /// <para>
-/// The protocol cannot ask a server for its position, and it cannot make a server skip ahead. After a failure, the
-/// sequencer therefore probes with the last ID that the server acknowledged. A server that has kept its position
-/// acknowledges this duplicate at once, and sending resumes from there. A server that has returned empty waits for ID 1
-/// and cannot acknowledge the probe, so it gets all IDs again. A wrong conclusion costs only time, because duplicates
-/// are not delivered.
+/// The protocol has no way to ask a server for its last ID, or to make a server skip ahead. After a failure, the
+/// sequencer therefore resends the last acknowledged ID as a probe. A server that still has its state acknowledges the
+/// probe at once, and sending resumes from there. A server that lost its state waits for ID 1 and cannot acknowledge
+/// the probe, so the sequencer resends all IDs. Resending them needlessly costs only time, because servers do not
+/// deliver duplicates.
 /// </para>
 /// <para>
-/// The original servers have three faults that shape the details. If an ID arrives early, they queue it but close its
-/// connection. They later append its acknowledgment to that of the ID that filled the gap. And a duplicate stays at the
-/// head of their queue, which blocks them until they are restarted. An ID is therefore repeated only after a failure.
+/// This class works around three bugs in the original course project's servers. First, such a server queues an ID that
+/// arrives early, but closes the connection without responding. Second, when the missing ID arrives, the server
+/// acknowledges that ID and the queued IDs in one response. Third, a duplicate ID blocks the server's queue until the
+/// server restarts. Because of the third bug, an ID is resent only after a failure.
 /// </para>
 /// </remarks>
 /// <param name="port">The server's port, which is also its node number.</param>
@@ -128,7 +132,7 @@ internal sealed class ServerDeliveryProgress(int port, long lastAcknowledgedId, 
         }
         else if (_state == State.ResendingFromFirstId)
         {
-            // The server responds, but not to the probe. It has lost IDs that it once acknowledged.
+            // The server acknowledged a low ID but not the probe, so it has lost IDs that it acknowledged earlier.
             _unacknowledgedProbeId = LastAcknowledgedId;
             ResumeSendingAfter(id);
         }

@@ -6,7 +6,10 @@ internal static class PathValidator
     /// <summary>The maximum number of path components. Source trees are typically 10 to 20 levels deep.</summary>
     public const int MaxDepth = 32;
 
-    /// <summary>The maximum length in characters. Linux limits the full path to 4,096 bytes (PATH_MAX).</summary>
+    /// <summary>
+    /// The maximum length of a relative path in characters. The target directory is prepended to the path, and Linux
+    /// limits the result to 4,096 bytes (PATH_MAX).
+    /// </summary>
     public const int MaxPathLength = 1024;
 
     /// <summary>

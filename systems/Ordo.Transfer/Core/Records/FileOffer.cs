@@ -6,9 +6,13 @@ namespace Ordo.Transfer.Core.Records;
 /// <summary>Announces a file that the sender wants to transfer.</summary>
 /// <param name="FileIndex">The zero-based index of the file in the session.</param>
 /// <param name="RemotePath">The requested path on the receiver, with <c>/</c> as the separator.</param>
-/// <param name="ModifiedAtUnixMs">The modification time. The path, size and time identify a file for resuming.</param>
+/// <param name="ModifiedAtUnixMs">
+/// The file's modification time. An interrupted transfer resumes only if the path, the size and this time are
+/// unchanged.
+/// </param>
 /// <param name="PreviouslySentDigest">
-/// The file's SHA-256 if an earlier session sent the whole file but received no result. Otherwise, it is empty.
+/// The file's SHA-256 if the sender sent the whole file in an earlier session but never learned whether it was stored.
+/// In all other cases, the digest is empty.
 /// </param>
 internal sealed record FileOffer(
     int FileIndex,
@@ -39,7 +43,8 @@ internal sealed record FileOffer(
     public bool IsResumable => Size >= MinResumableSize;
 
     /// <summary>
-    /// Whether the sender must wait for a resume offset, or for confirmation that the file is already stored.
+    /// Whether the sender must wait for the receiver's reply before it sends the content. The reply may give a resume
+    /// offset or report that the file is already stored.
     /// </summary>
     public bool RequiresReplyBeforeContent => IsResumable || !PreviouslySentDigest.IsEmpty;
 

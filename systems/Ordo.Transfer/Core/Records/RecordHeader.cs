@@ -3,7 +3,9 @@ using System.Buffers.Binary;
 namespace Ordo.Transfer.Core.Records;
 
 /// <summary>The type of a record in the sender's stream.</summary>
-/// <remarks>Each record has its kind (1 byte), the length of its body (4 bytes, little-endian), and the body.</remarks>
+/// <remarks>
+/// A record consists of its kind (1 byte), the length of its body (4 bytes, little-endian), and the body.
+/// </remarks>
 internal enum RecordKind : byte
 {
     /// <summary>Announces a file with a <see cref="FileOffer"/>.</summary>

@@ -1,7 +1,10 @@
 namespace Ordo.Transfer.Core.StopAndWait;
 
 /// <summary>The I/O that a <see cref="StopAndWaitReceiver"/> requests from its host.</summary>
-/// <remarks>Session IDs are never reused, so a late disk result cannot affect a newer session.</remarks>
+/// <remarks>
+/// The host reports the result of storing a file by session ID. IDs are never reused, so a late result cannot affect a
+/// newer session.
+/// </remarks>
 internal interface IStopAndWaitReceiverEffects
 {
     void SendDatagram(PeerEndPoint to, ReadOnlySpan<byte> datagram);
@@ -17,8 +20,8 @@ internal interface IStopAndWaitReceiverEffects
     bool TryWriteFileData(long sessionId, ReadOnlySpan<byte> bytes);
 
     /// <summary>
-    /// Starts to commit a complete file. The host must later call <see cref="StopAndWaitReceiver.OnFileStored"/> or
-    /// <see cref="StopAndWaitReceiver.OnStoreFailed"/>.
+    /// Starts moving a complete file to its final name. The host must later call
+    /// <see cref="StopAndWaitReceiver.OnFileStored"/> or <see cref="StopAndWaitReceiver.OnStoreFailed"/>.
     /// </summary>
     void FinishFile(long sessionId);
 

@@ -30,7 +30,8 @@ internal static class StopAndWaitCodec
     private static ReadOnlySpan<byte> FieldDelimiter => " | "u8;
 
     /// <summary>
-    /// Parses a start message. The size is read from the right, because the name may contain the delimiter.
+    /// Parses a start message. The file name may contain the field delimiter, so the file size is taken from the text
+    /// after the last delimiter.
     /// </summary>
     public static bool TryReadStartMessage(ReadOnlySpan<byte> datagram, out StopAndWaitStartMessage start)
     {
@@ -60,7 +61,8 @@ internal static class StopAndWaitCodec
     }
 
     /// <summary>
-    /// Parses a data message. Only the first two delimiters count, because the payload may contain more.
+    /// Parses a data message. Everything after the second field delimiter is the payload, even if it contains further
+    /// delimiters.
     /// </summary>
     public static bool TryReadData(ReadOnlySpan<byte> datagram, out long sequence, out ReadOnlySpan<byte> bytes) =>
         TryReadHeader(datagram, (byte)'d', out sequence, out bytes);
@@ -100,7 +102,8 @@ internal static class StopAndWaitCodec
     /// <summary>Writes a start message.</summary>
     /// <param name="destination">At least <see cref="MaxStartMessageSize"/> bytes.</param>
     /// <param name="start">
-    /// The message. Its name must fit in <see cref="MaxStartMessageSize"/> - <see cref="MaxAckSize"/> bytes.
+    /// The message. The length of its file name in bytes must not exceed <see cref="MaxStartMessageSize"/> minus
+    /// <see cref="MaxAckSize"/>.
     /// </param>
     /// <returns>The number of bytes written.</returns>
     public static int WriteStartMessage(Span<byte> destination, StopAndWaitStartMessage start)

@@ -11,7 +11,7 @@ namespace Ordo.Transfer.Core.StopAndWait;
 /// </remarks>
 internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IStopAndWaitReceiverEffects effects)
 {
-    /// <summary>How long an unfinished session may receive nothing from its client before it is discarded.</summary>
+    /// <summary>An unfinished session is discarded after this long without a message from its client.</summary>
     public static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>
@@ -21,21 +21,24 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
     public static readonly TimeSpan FinishedSessionLingerTime = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// If two repeated start messages arrive this far apart with no data between them, the client has restarted on the
-    /// same port.
+    /// The threshold for detecting that a client has restarted on the same port. The receiver assumes a restart if two
+    /// repeats of the start message arrive at least this far apart, with no data between them.
     /// </summary>
     /// <remarks>Clients retry after 0.5 seconds, whereas network duplicates arrive almost together.</remarks>
     public static readonly TimeSpan MinStartGapForClientRestart = TimeSpan.FromSeconds(0.4);
 
-    /// <summary>At the session limit, a session without data can be evicted after being idle this long.</summary>
+    /// <summary>
+    /// How long a session that has received no data must be idle before a new session may evict it. Sessions are
+    /// evicted only when the session limit is reached.
+    /// </summary>
     public static readonly TimeSpan HalfOpenEvictionAge = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<PeerEndPoint, StopAndWaitSession> _sessionsByPeer = [];
     private readonly Dictionary<long, StopAndWaitSession> _sessionsById = [];
 
     /// <summary>
-    /// One timer per session that waits for its client. Activity does not move a timer. Instead, a timer that fires
-    /// before the session expires is rescheduled.
+    /// The expiry timers of the sessions. A message from a client postpones the session's expiry but does not update
+    /// its timer. If the timer then fires too early, it is rescheduled.
     /// </summary>
     private readonly SortedSet<(long DueAt, long Id)> _deadlines = [];
 
@@ -103,7 +106,8 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
     }
 
     /// <summary>
-    /// Silently removes the session of a client that switched to fast mode, unless it has received data.
+    /// Removes the stop-and-wait session of a client that switched to fast mode, without reporting an event. A session
+    /// that has already received data is kept.
     /// </summary>
     public void DropHalfOpenSessionForFastMode(PeerEndPoint from)
     {

@@ -12,7 +12,7 @@ internal enum StopAndWaitSenderAction
     Send,
 
     /// <summary>
-    /// Fill the sender's <c>PayloadBuffer</c> with the file's bytes at <c>AckedBytes</c>, then call
+    /// Read the file into <c>PayloadBuffer</c>, starting at the offset <c>AckedBytes</c>. Then call
     /// <c>OnPayloadFilled</c>.
     /// </summary>
     ReadFile,
@@ -20,7 +20,7 @@ internal enum StopAndWaitSenderAction
     /// <summary>Stop, because the server has the whole file.</summary>
     Done,
 
-    /// <summary>Stop, because five transmissions were not acknowledged.</summary>
+    /// <summary>Stop, because a message was sent five times without being acknowledged.</summary>
     TimedOut,
 
     /// <summary>Stop, because the server's datagram limit leaves no space for a payload.</summary>
@@ -123,7 +123,10 @@ internal sealed class StopAndWaitSender
             : StopAndWaitSenderAction.Wait;
     }
 
-    /// <summary>Requests a retransmission or times out if <see cref="AckDeadline"/> has passed.</summary>
+    /// <summary>
+    /// Checks whether <see cref="AckDeadline"/> has passed. If so, this method requests a retransmission, or reports a
+    /// timeout if no attempts remain.
+    /// </summary>
     public StopAndWaitSenderAction Tick(Instant now)
     {
         if (now < AckDeadline)

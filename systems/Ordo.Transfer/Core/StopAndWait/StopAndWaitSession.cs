@@ -28,13 +28,14 @@ internal sealed class StopAndWaitSession(long id, PeerEndPoint peer, StopAndWait
     public Instant NextExpiryCheckAt { get; set; }
 
     /// <summary>
-    /// The arrival time of the first repeated start message since the last data, or <see cref="Instant.DistantPast"/>.
+    /// The time at which the client first repeated its start message. New data resets the value to
+    /// <see cref="Instant.DistantPast"/>.
     /// </summary>
     public Instant DuplicateStartReceivedAt { get; set; } = Instant.DistantPast;
 
     /// <summary>
-    /// The final acknowledgment number of the client's previous file, or -1. It is kept in case that acknowledgment was
-    /// lost.
+    /// The sequence number in the last acknowledgment for the client's previous file, or -1 if there is none. The
+    /// receiver needs it to repeat that acknowledgment after a loss.
     /// </summary>
     public long PreviousSessionFinalAckNumber { get; set; } = -1;
 

@@ -4,13 +4,20 @@ namespace Ordo.Transfer.Core.Stream;
 
 /// <summary>Computes the congestion window and the pacing rate with BBR.</summary>
 /// <remarks>
-/// BBR measures the delivery rate and the minimum round-trip time (RTT). It keeps about their product, the
-/// bandwidth-delay product (BDP), in flight. Random loss therefore does not slow it down, and queues stay short. An
-/// eight-phase gain cycle lets competing flows converge to equal shares. See Cardwell et al., "BBR: Congestion-Based
-/// Congestion Control", ACM Queue 2016, and draft-cardwell-iccrg-bbr-congestion-control-00. This implementation differs
-/// in two ways. First, ProbeRTT keeps half the BDP in flight (ProbeRTTCwndGain in draft-ietf-ccwg-bbr). Second, the
-/// probing phase compensates for loss. Without that, 20% random loss would cancel the 25% probing gain, and the path
-/// would appear full at any rate. The other phases do not compensate, so an overflowing queue still drains.
+/// <para>
+/// BBR measures the delivery rate and the minimum round-trip time (RTT). Their product is the bandwidth-delay product
+/// (BDP). BBR keeps about one BDP of data in flight, so network queues stay short. It does not treat packet loss as a
+/// sign of congestion, so random loss does not make it back off. The sending rate follows a cycle of eight phases,
+/// which lets competing flows converge to equal shares. The probing phase of the cycle sends 25% faster to look for
+/// more bandwidth. See Cardwell et al., "BBR: Congestion-Based Congestion Control", ACM Queue 2016, and
+/// draft-cardwell-iccrg-bbr-congestion-control-00.
+/// </para>
+/// <para>
+/// This implementation differs from that draft in two ways. First, the ProbeRTT state keeps half the BDP in flight
+/// (ProbeRTTCwndGain in draft-ietf-ccwg-bbr). Second, the probing phase raises its rate further to compensate for
+/// packet loss. Without this compensation, 20% random loss would cancel out the 25% increase, and the measured
+/// bandwidth would never grow. The other phases do not compensate, so an overflowing queue still drains.
+/// </para>
 /// </remarks>
 internal sealed class BbrCongestionControl
 {
@@ -26,7 +33,9 @@ internal sealed class BbrCongestionControl
     /// </summary>
     private const double CwndGain = 2;
 
-    /// <summary>The number of rounds for which a bandwidth sample is kept (BBRBtlBwFilterLen).</summary>
+    /// <summary>
+    /// The number of round trips for which a bandwidth sample is kept (BBRBtlBwFilterLen in the BBR draft).
+    /// </summary>
     private const int BandwidthFilterRounds = 10;
 
     /// <summary>
@@ -41,14 +50,21 @@ internal sealed class BbrCongestionControl
     /// <summary>The initial congestion window. RFC 6928 uses 10 packets for TCP.</summary>
     private const int InitialCwndPackets = 32;
 
-    /// <summary>The maximum burst in bytes, which matches one segmentation offload buffer.</summary>
+    /// <summary>
+    /// The maximum size of a burst in bytes. It is about as much as Linux accepts in one message with UDP segmentation
+    /// offload.
+    /// </summary>
     private const int MaxSendQuantum = 64 * 1024;
 
-    /// <summary>Paces slightly below the measured rate to keep queues short (BBRPacingMarginPercent).</summary>
+    /// <summary>
+    /// The factor that keeps the sending rate slightly below the measured rate, so that network queues stay short
+    /// (BBRPacingMarginPercent in the BBR draft).
+    /// </summary>
     private const double PacingMarginFactor = 0.99;
 
     /// <summary>
-    /// The highest packet loss rate that the sender offsets by sending faster while it probes for more bandwidth.
+    /// The highest packet loss rate that is compensated for. While the sender probes for more bandwidth, it sends
+    /// faster to make up for lost packets.
     /// </summary>
     private const double MaxLossCompensation = 0.3;
 
@@ -111,13 +127,13 @@ internal sealed class BbrCongestionControl
                 : _bandwidthFilter.Max
         );
 
-    /// <summary>The rate of the path, in bytes per microsecond.</summary>
+    /// <summary>The estimated bandwidth of the network path, in bytes per microsecond.</summary>
     public double BottleneckBandwidth => _bandwidthFilter.Max;
 
     /// <summary>The minimum RTT in microseconds, or 0 before the first sample.</summary>
     public long MinRttUs { get; private set; }
 
-    /// <summary>The burst size, which is about one millisecond of data.</summary>
+    /// <summary>The size of a burst, which is about as many bytes as the path delivers in one millisecond.</summary>
     public int SendQuantumBytes =>
         (int)
             Math.Clamp(
@@ -152,8 +168,8 @@ internal sealed class BbrCongestionControl
     }
 
     /// <summary>
-    /// Measures how many bytes are acknowledged in excess of the estimated rate. The window includes this excess, so
-    /// that sending does not stall between bursts of acknowledgments.
+    /// Measures how many more bytes were acknowledged than the estimated bandwidth predicts. This excess is added to
+    /// the congestion window, so that sending does not stall between bursts of acknowledgments.
     /// </summary>
     private void UpdateAckAggregation(long acked, Instant now)
     {
@@ -246,7 +262,9 @@ internal sealed class BbrCongestionControl
         }
     }
 
-    /// <summary>Updates the minimum RTT, and runs ProbeRTT to measure it again when it has expired.</summary>
+    /// <summary>
+    /// Updates the minimum RTT. If that value is too old, the controller enters the ProbeRTT state to measure it again.
+    /// </summary>
     private void UpdateMinRtt(long rttUs, long bytesInFlight, Instant now)
     {
         var isMinRttExpired = now - _minRttMeasuredAt > MinRttFilterLength;

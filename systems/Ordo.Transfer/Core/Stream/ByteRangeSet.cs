@@ -37,7 +37,7 @@ internal sealed class ByteRangeSet
         return true;
     }
 
-    /// <summary>Removes the ranges that precede or are contiguous with <paramref name="offset"/>.</summary>
+    /// <summary>Removes the ranges that no gap separates from the data before <paramref name="offset"/>.</summary>
     /// <returns>The new end of the contiguous data.</returns>
     public long RemoveContiguousFrom(long offset)
     {

@@ -79,7 +79,10 @@ internal sealed class DeliveryRateEstimator
     }
 
     /// <summary>Completes the sample for one acknowledgment.</summary>
-    /// <param name="minRttUs">The minimum RTT. Shorter intervals are unreliable and produce no rate.</param>
+    /// <param name="minRttUs">
+    /// The minimum RTT in microseconds. A sample that covers less time than this is unreliable, so its rate is reported
+    /// as 0.
+    /// </param>
     public RateSample GenerateRateSample(long lostBytes, long minRttUs, Instant now)
     {
         if (_sampleAckedBytes == 0)

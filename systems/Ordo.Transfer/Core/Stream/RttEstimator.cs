@@ -6,7 +6,10 @@ internal sealed class RttEstimator
     /// <summary>The RTT that is assumed before the first sample (RFC 9002, §6.2.2).</summary>
     private const long InitialRttUs = 333_000;
 
-    /// <summary>The minimum timeout margin, which allows for thread scheduling and timer resolution.</summary>
+    /// <summary>
+    /// The minimum amount by which the probe timeout exceeds the RTT. It allows for scheduling delays and imprecise
+    /// timers.
+    /// </summary>
     private const long TimerGranularityUs = 2_000;
 
     private long _rttVarUs = InitialRttUs / 2;

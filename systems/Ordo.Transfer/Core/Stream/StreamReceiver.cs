@@ -15,7 +15,7 @@ internal sealed class StreamReceiver
 
     /// <summary>
     /// The maximum number of separate byte ranges that are tracked after a gap in the stream. Each lost packet creates
-    /// at most one gap, so the limit equals the size of the packet window.
+    /// at most one gap, so the limit matches the number of packets that can be tracked at once.
     /// </summary>
     private const int MaxOutOfOrderRanges = PacketNumberSet.Capacity;
 
@@ -107,7 +107,8 @@ internal sealed class StreamReceiver
     }
 
     /// <summary>
-    /// Advances the consumed offset, and schedules a window update once a quarter of the window is freed.
+    /// Records that the data before an offset has been consumed. Once a quarter of the receive window has been freed,
+    /// an acknowledgment is scheduled to tell the sender that it may send more.
     /// </summary>
     public void MarkConsumed(long end, Instant now)
     {

@@ -5,7 +5,8 @@ using Ordo.Transfer.Core.Wire;
 namespace Ordo.Transfer.Core.Stream;
 
 /// <summary>
-/// A sent packet and the delivery state at that time (draft-cheng-iccrg-delivery-rate-estimation, §3.1).
+/// A sent packet, with the state that the <see cref="DeliveryRateEstimator"/> had when the packet was sent
+/// (draft-cheng-iccrg-delivery-rate-estimation, §3.1).
 /// </summary>
 /// <param name="PayloadSize">The number of stream bytes, or 0 for a ping.</param>
 /// <param name="LastDeliveryAt">The time at which the count of delivered bytes was last updated.</param>
@@ -40,8 +41,8 @@ internal readonly record struct OutgoingPacket(
 internal sealed class StreamSender
 {
     /// <summary>
-    /// How many packets are still tracked after they were declared lost. If such a packet is acknowledged after all,
-    /// its delay shows how much the network reorders packets.
+    /// A lost packet is tracked until it is more than this many packet numbers behind the oldest packet in flight. If
+    /// the lost packet is acknowledged after all, its delay shows how much the network reorders packets.
     /// </summary>
     private const int MaxTrackedLostPackets = 2048;
 
@@ -56,7 +57,10 @@ internal sealed class StreamSender
     /// </summary>
     private static readonly TimeSpan PingInterval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>The delay that the sender may make up with a burst after its thread wakes up late.</summary>
+    /// <summary>
+    /// If the sending thread wakes up late, the sender catches up with a burst of packets. This is the longest delay
+    /// for which it catches up.
+    /// </summary>
     private static readonly TimeSpan MaxPacingLag = TimeSpan.FromMilliseconds(2);
 
     private readonly SentPacket[] _sentPackets = new SentPacket[PacketNumberSet.Capacity];
@@ -104,7 +108,7 @@ internal sealed class StreamSender
 
     public long SentPacketCount => _nextPacketNumber;
 
-    /// <summary>The smoothed round trip, in microseconds.</summary>
+    /// <summary>The smoothed round-trip time, in microseconds.</summary>
     public long SmoothedRttUs => _rttEstimator.SmoothedRttUs;
 
     public TimeSpan ProbeTimeout => TimeSpan.FromMicroseconds(_rttEstimator.ProbeTimeoutUs);
@@ -127,7 +131,10 @@ internal sealed class StreamSender
         }
     }
 
-    /// <summary>The probe deadline if data is in flight, or the ping deadline if nothing can be sent.</summary>
+    /// <summary>
+    /// The time at which the next probe or ping is due. A probe is scheduled while data is in flight. A ping is
+    /// scheduled while no data is in flight and none can be sent.
+    /// </summary>
     private Instant ProbeOrPingDeadline =>
         _bytesInFlight > 0 ? _probeTimeoutAt
         : HasDataToSend && HasFreePacketNumber ? Instant.DistantFuture
@@ -365,7 +372,10 @@ internal sealed class StreamSender
         _deliveryRateEstimator.OnPacketAcked(packet, now);
     }
 
-    /// <summary>Declares a packet lost if a later packet was acknowledged and its loss delay has elapsed.</summary>
+    /// <summary>
+    /// Finds the lost packets. A packet is lost if a later packet was acknowledged and its own acknowledgment is
+    /// overdue. The time allowed is one RTT plus a margin for reordering.
+    /// </summary>
     private void DetectLostPackets(Instant now)
     {
         _lossDetectionAt = Instant.DistantFuture;
@@ -405,7 +415,8 @@ internal sealed class StreamSender
     }
 
     /// <summary>
-    /// Queues the oldest packet's data as a probe. Its acknowledgment reveals which other packets were lost.
+    /// Queues the data of the oldest packet in flight to be sent again as a probe, unless a retransmission is already
+    /// queued. The acknowledgment of the probe reveals which other packets were lost.
     /// </summary>
     private void QueueOldestPacketForRetransmit()
     {
@@ -417,8 +428,8 @@ internal sealed class StreamSender
     }
 
     /// <summary>
-    /// Declares all packets in flight lost, which frees the window of packet numbers. This is needed when a timeout
-    /// occurs while that window is full, because the sender could otherwise not even send a probe.
+    /// Declares all packets in flight lost. Only a limited range of packet numbers can be tracked at once. If that
+    /// range is full when a timeout occurs, the sender must clear it before it can send a probe.
     /// </summary>
     private void DeclareAllPacketsLost()
     {

@@ -26,7 +26,9 @@ internal ref struct AckFrame
     /// <summary>One bit per packet, set if the packet has arrived. The bits form little-endian 64-bit words.</summary>
     public ReadOnlySpan<byte> ReceivedBitmap { get; set; }
 
-    /// <summary>The index within the session of the first reply in <see cref="EncodedReplies"/>.</summary>
+    /// <summary>
+    /// The index of the first reply in <see cref="EncodedReplies"/>. The replies of a session are numbered from 0.
+    /// </summary>
     public long FirstReplyIndex { get; set; }
 
     /// <summary>A sequence of length-prefixed replies.</summary>

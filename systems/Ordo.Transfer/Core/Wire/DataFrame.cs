@@ -3,7 +3,8 @@ using Ordo.Primitives;
 namespace Ordo.Transfer.Core.Wire;
 
 /// <summary>
-/// Describes a range of stream data. A frame without data is a ping, which can also acknowledge replies.
+/// Describes a range of stream data. A frame without data is a ping. Every frame also tells the receiver how many of
+/// its replies about files have arrived.
 /// </summary>
 /// <param name="LeastUnackedPacketNumber">The receiver may forget packets below this number.</param>
 /// <param name="AckedReplyCount">The number of replies that the sender has received.</param>

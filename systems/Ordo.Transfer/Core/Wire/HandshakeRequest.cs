@@ -2,8 +2,9 @@ namespace Ordo.Transfer.Core.Wire;
 
 /// <summary>A sender's request for a session.</summary>
 /// <remarks>
-/// The request contains a nonce, an encryption flag and a body. The body is the protocol version, padded with zeros to
-/// the datagram size being probed. A response proves that the path supports that size.
+/// The request contains a nonce, an encryption flag and a body. The body is the protocol version, followed by zeros
+/// that pad the datagram to a size that the sender wants to test. A response proves that the network path supports that
+/// size.
 /// </remarks>
 /// <param name="Nonce">The sender's nonce, which stays the same across retries.</param>
 internal readonly record struct HandshakeRequest(Nonce Nonce, bool IsEncrypted)

@@ -2,7 +2,10 @@ using Ordo.Primitives;
 
 namespace Ordo.Transfer.Core.Wire;
 
-/// <summary>The body of an Accept datagram. Both nonces precede it and are never encrypted.</summary>
+/// <summary>
+/// The body of an Accept datagram. The receiver's nonce and the sender's nonce precede the body and are never
+/// encrypted.
+/// </summary>
 /// <param name="AcceptedDatagramSize">The size of the handshake request that arrived.</param>
 /// <param name="ReceiveWindow">The maximum number of stream bytes in flight or buffered at the receiver.</param>
 internal readonly record struct HandshakeResponse(int AcceptedDatagramSize, long ReceiveWindow)

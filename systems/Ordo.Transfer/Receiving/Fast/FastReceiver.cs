@@ -11,7 +11,7 @@ namespace Ordo.Transfer.Receiving.Fast;
 /// <summary>Manages all fast-mode sessions on one socket.</summary>
 /// <remarks>
 /// Source addresses can be forged. To prevent amplification attacks, responses are no larger than requests until the
-/// sender proves that it receives them.
+/// sender has proved that its address is real. The proof is a data packet with the session ID from the handshake.
 /// </remarks>
 internal sealed class FastReceiver : IDisposable
 {
@@ -238,7 +238,10 @@ internal sealed class FastReceiver : IDisposable
         }
     }
 
-    /// <summary>Checks the limits again before establishing a session, because handshakes reserve no memory.</summary>
+    /// <summary>
+    /// Checks the session and memory limits before a session is established. The handshake checked them too, but it
+    /// reserved nothing.
+    /// </summary>
     private bool HasCapacityFor(FastSessionParameters parameters) =>
         !IsSessionLimitReached && parameters.ReceiveWindow <= UnreservedWindowBytes;
 
@@ -284,8 +287,8 @@ internal sealed class FastReceiver : IDisposable
                 + (session.HasProcessedEndOfSession ? FinishedSessionLingerTime : _options.IdleTimeout);
 
     /// <summary>
-    /// Checks whether an idle session has a newer, more recently active session from the same IP address, which
-    /// suggests a restart. If this guess is wrong, the sender only has to repeat its handshake.
+    /// Guesses whether the sender of an idle session has restarted. A restart is assumed if a newer session from the
+    /// same IP address was active more recently. If the guess is wrong, the sender only has to repeat its handshake.
     /// </summary>
     private bool IsSessionSuperseded(FastReceiverSession session, Instant now) =>
         now - session.LastReceivedAt > SupersededSessionTimeout

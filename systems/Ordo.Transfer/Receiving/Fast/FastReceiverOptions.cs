@@ -18,7 +18,7 @@ internal sealed record FastReceiverOptions
     /// <summary>The maximum number of established fast-mode sessions.</summary>
     public int MaxSessions { get; init; } = 64;
 
-    /// <summary>The memory of all sessions together, in bytes.</summary>
+    /// <summary>The maximum combined size of all sessions' buffers, in bytes.</summary>
     public int TotalReceiveWindowBytes { get; init; } = 64 << 20;
 
     /// <summary>The number of concurrent sessions that fit in <see cref="TotalReceiveWindowBytes"/>.</summary>
@@ -49,8 +49,9 @@ internal sealed record FastReceiverOptions
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// Returns a quarter of the available memory, clamped to the window limits. The result never exceeds the available
-    /// memory.
+    /// Returns the buffer size for a new session. The size is a quarter of the available memory, kept between
+    /// <see cref="MinReceiveWindow"/> and <see cref="MaxReceiveWindow"/>. If less than the minimum is available, the
+    /// result is the available memory.
     /// </summary>
     public static int ComputeReceiveWindow(long availableMemory) =>
         (int)

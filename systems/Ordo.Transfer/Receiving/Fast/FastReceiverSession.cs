@@ -180,7 +180,8 @@ internal sealed class FastReceiverSession : IDisposable
     }
 
     /// <summary>
-    /// Wakes the event loop from the worker thread, because the sender may be waiting for a window update.
+    /// Runs on the worker thread and wakes the event loop whenever a quarter of the buffer has been freed. The sender
+    /// may be waiting to learn that it can send more.
     /// </summary>
     private void OnStreamConsumed(long consumedOffset)
     {

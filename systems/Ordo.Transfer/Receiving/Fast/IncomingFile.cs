@@ -52,8 +52,8 @@ internal sealed class IncomingFile : IDisposable
 
     /// <summary>Validates the offered path and reserves disk space for the missing bytes.</summary>
     /// <param name="isCanceled">Returns true to stop hashing or waiting for a lock.</param>
-    /// <param name="error">The reason for a rejection, as a lowercase clause for the local user.</param>
-    /// <param name="peerError">The reason for the sender, without details of this machine.</param>
+    /// <param name="error">The reason for a rejection, as a lowercase clause. It is shown on this machine.</param>
+    /// <param name="peerError">The reason that is reported to the sender. It omits details of this machine.</param>
     /// <returns>The file, or null if the offer is rejected.</returns>
     public static IncomingFile? TryCreateAndReserveSpace(
         Inbox inbox,
@@ -221,7 +221,9 @@ internal sealed class IncomingFile : IDisposable
     }
 
     /// <summary>Adds the existing bytes to the digest.</summary>
-    /// <returns>The number of bytes hashed, which is less than requested after truncation or cancellation.</returns>
+    /// <returns>
+    /// The number of bytes hashed. It is less than requested if the file was truncated or the session was closed.
+    /// </returns>
     private long HashExistingPrefix(PartialFile partial, long length)
     {
         var chunk = GC.AllocateUninitializedArray<byte>(HashReadChunkSize);
@@ -254,8 +256,8 @@ internal sealed class IncomingFile : IDisposable
     }
 
     /// <returns>
-    /// Null if another session or process uses the file. The caller then uses a temporary file, which cannot be
-    /// resumed.
+    /// The partial file, or null if it is unavailable, for example because another session or process uses it. The
+    /// caller then writes to a temporary file, from which a transfer cannot resume.
     /// </returns>
     private PartialFile? TryAcquirePartialFile()
     {

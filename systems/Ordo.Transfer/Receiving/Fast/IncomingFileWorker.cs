@@ -7,7 +7,8 @@ using Ordo.Transfer.Udp;
 namespace Ordo.Transfer.Receiving.Fast;
 
 /// <summary>
-/// Writes the files in one session's stream. It has its own thread, so slow writes delay only that session.
+/// Reads files from one session's stream and writes them to disk. Each worker has its own thread, so slow writes delay
+/// only that session.
 /// </summary>
 internal sealed class IncomingFileWorker
 {
@@ -17,7 +18,10 @@ internal sealed class IncomingFileWorker
     /// </summary>
     private const int MaxPendingOffers = 256;
 
-    /// <summary>Rejected names are untrusted, so reports truncate them to this length.</summary>
+    /// <summary>
+    /// The length to which the name of a rejected file is truncated in reports. The sender chooses the name, so it may
+    /// be very long.
+    /// </summary>
     private const int MaxReportedNameLength = 255;
 
     /// <summary>ENOSPC, as it appears in the HResult of an I/O exception.</summary>
@@ -58,7 +62,7 @@ internal sealed class IncomingFileWorker
         _recordReader = new RecordReader(buffer) { OnStreamConsumed = position => OnStreamConsumed?.Invoke(position) };
     }
 
-    /// <summary>Called with the stream offset that the worker has consumed.</summary>
+    /// <summary>Called with the offset up to which the worker has consumed the stream.</summary>
     public Action<long>? OnStreamConsumed { get; init; }
 
     /// <summary>Whether a protocol violation or an unexpected exception requires closing the session.</summary>

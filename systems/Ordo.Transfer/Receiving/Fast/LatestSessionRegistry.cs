@@ -4,9 +4,9 @@ namespace Ordo.Transfer.Receiving.Fast;
 
 /// <summary>Ensures that only the latest session of each sender stores files.</summary>
 /// <remarks>
-/// A sender that reconnects offers every file again for which it has no result. The new session checks whether each
-/// file is already stored. If the old session could still store a file after that check, the file would be stored
-/// twice.
+/// After reconnecting, a sender repeats the offers of all files whose outcome it does not know. The new session checks
+/// whether each file is already stored. If the old session could still store a file after that check, the file would be
+/// stored twice.
 /// </remarks>
 internal sealed class LatestSessionRegistry
 {

@@ -6,8 +6,8 @@ namespace Ordo.Transfer.Receiving.Fast;
 internal sealed class RecentlyStoredFiles
 {
     /// <summary>
-    /// How many stored files are remembered. The number exceeds the number of confirmations that one session can have
-    /// outstanding, all of which may be lost.
+    /// How many stored files are remembered. If a session breaks, the sender may miss all confirmations that are still
+    /// outstanding. This limit is higher than the number of such confirmations in one session.
     /// </summary>
     private const int MaxEntries = 16 * 1024;
 
@@ -42,7 +42,8 @@ internal sealed class RecentlyStoredFiles
 
     /// <summary>Finds a stored copy with the offer's path and digest.</summary>
     /// <param name="alreadyMatched">
-    /// The copies that this session has already claimed. A match is added, so that each copy satisfies only one offer.
+    /// The stored copies that matched earlier offers of this session. This method skips them and adds the copy that it
+    /// finds, so that each copy matches only one offer.
     /// </param>
     /// <returns>The name suffix of the copy, or null if no copy matches.</returns>
     public string? ClaimStoredCopyNameSuffix(FileOffer offer, ISet<(string Path, string NameSuffix)> alreadyMatched)

@@ -27,7 +27,9 @@ internal sealed class FastSendLoop
     /// <summary>The loop checks for acknowledgments after sending this many packets.</summary>
     private const int MaxBurstPackets = 64;
 
-    /// <summary>The sender fails if it loses more consecutive sessions than this without completing a file.</summary>
+    /// <summary>
+    /// How many sessions in a row may be lost without finishing a file. One more loss makes the transfer fail.
+    /// </summary>
     private const int MaxSessionLossesWithoutProgress = 20;
 
     /// <summary>
@@ -49,8 +51,8 @@ internal sealed class FastSendLoop
     private static readonly TimeSpan MtuBlackHoleTimeout = TimeSpan.FromSeconds(4);
 
     /// <summary>
-    /// How long an encrypted session must go without a valid acknowledgment before the sender believes an
-    /// UnknownSession datagram and reconnects. Such datagrams are not authenticated, so an attacker could forge them.
+    /// In an encrypted session, the sender ignores UnknownSession datagrams until it has received no valid
+    /// acknowledgment for this long. Such datagrams are not authenticated, so an attacker could forge them.
     /// </summary>
     private static readonly TimeSpan MinSilenceBeforeSessionReset = TimeSpan.FromSeconds(1);
 
@@ -206,7 +208,8 @@ internal sealed class FastSendLoop
     }
 
     /// <summary>
-    /// Asks the receiver to release the session's files. The datagram is repeated because it is not acknowledged.
+    /// Asks the receiver to close the session and its files. The receiver does not acknowledge the datagram, so several
+    /// copies are sent in case one is lost.
     /// </summary>
     private void SendClose(FastSenderSession session)
     {
@@ -321,7 +324,8 @@ internal sealed class FastSendLoop
     }
 
     /// <summary>
-    /// Returns the time since the last acknowledgment or the last stall of this loop, whichever is later.
+    /// Returns the time since the last acknowledgment. If this process has been suspended since then, only the time
+    /// after it resumed counts.
     /// </summary>
     private TimeSpan GetReceiverSilenceDuration(StreamSender sender, Instant now) =>
         now - Instant.Max(sender.LastAckReceivedAt, _lastLoopStallEndedAt);

@@ -60,8 +60,8 @@ internal sealed class FileSendStatusTracker
     }
 
     /// <summary>
-    /// Marks a file as fully sent. Call this before writing its end record, and again with null if that record was
-    /// never transmitted.
+    /// Marks a file as fully sent. Call this method before writing the file's EndFile record. If the session ends
+    /// before that record is transmitted, pass null to remove the mark.
     /// </summary>
     public void SetFullySentFileOffer(int fileIndex, FileOffer? offer)
     {

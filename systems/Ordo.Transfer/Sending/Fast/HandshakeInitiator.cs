@@ -89,7 +89,8 @@ internal sealed class HandshakeInitiator(UdpSocket port, PeerEndPoint receiver, 
             cipher.Encrypt(datagram, HandshakeRequest.BodyOffset, number);
             DatagramHeader.WriteCrc(datagram);
 
-            // Flush each probe separately. An oversized probe would make a whole coalesced message fail.
+            // Send each request separately. The socket combines queued datagrams, so one oversized request would make
+            // the smaller ones fail too.
             port.Flush();
         }
     }

@@ -44,7 +44,8 @@ internal sealed class OutgoingFileWorker(
     }
 
     /// <summary>
-    /// Returns the progress of the file that is being acknowledged. Only the event loop may call this.
+    /// Returns the file that the most recently acknowledged data belongs to, with its progress. Only the event loop may
+    /// call this method.
     /// </summary>
     public (SendItem Item, long AckedBytes, long Size) GetProgress()
     {
@@ -238,8 +239,8 @@ internal sealed class OutgoingFileWorker(
     }
 
     /// <summary>
-    /// Makes the receiver discard a file. An abort applies to the current file, so a begin record is written first if
-    /// necessary.
+    /// Makes the receiver discard a file. An AbortFile record applies only to the receiver's current file. If this file
+    /// has not been started, a BeginFile record first makes it the current file.
     /// </summary>
     private bool AbortFile(FileOffer offer)
     {
@@ -317,8 +318,8 @@ internal sealed class OutgoingFileWorker(
     }
 
     /// <summary>
-    /// Removes the end-of-file records that have been transmitted from the queue. The receiver cannot have stored a
-    /// file whose record is still queued, because it stores a file only after receiving that record.
+    /// Dequeues the EndFile records that have been transmitted. The receiver stores a file only after receiving its
+    /// EndFile record, so the files that remain in the queue cannot have been stored.
     /// </summary>
     private void DequeueSentEndRecords()
     {

@@ -14,7 +14,7 @@ namespace Ordo.Workers.Core.Arithmetic;
 internal static class BailliePsw
 {
     /// <summary>Returns whether a number passes both tests, or null if the calculation was stopped.</summary>
-    /// <param name="number">Odd, at least 3.</param>
+    /// <param name="number">The number to test. It must be odd and at least 3.</param>
     public static bool? IsProbablePrime(BigInteger number, Func<bool> shouldStop)
     {
         var passes = IsStrongProbablePrimeBase2(number, shouldStop);
@@ -22,8 +22,8 @@ internal static class BailliePsw
     }
 
     /// <summary>
-    /// Runs the strong test to base 2. Let n − 1 = d · 2ˢ with d odd. If n is prime, then either 2ᵈ ≡ 1, or one of the
-    /// first s terms of 2ᵈ, 2²ᵈ, 2⁴ᵈ, … is −1 modulo n.
+    /// Runs the Miller-Rabin test to base 2 on a number n. Let n − 1 = d · 2ˢ with d odd. If n is prime, then either 2ᵈ
+    /// ≡ 1, or one of the first s terms of 2ᵈ, 2²ᵈ, 2⁴ᵈ, … is −1 modulo n.
     /// </summary>
     public static bool? IsStrongProbablePrimeBase2(BigInteger number, Func<bool> shouldStop)
     {

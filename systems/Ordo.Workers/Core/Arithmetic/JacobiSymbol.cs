@@ -5,7 +5,10 @@ namespace Ordo.Workers.Core.Arithmetic;
 /// <summary>The Jacobi symbol (a/n). It is 0 if a and n have a common factor, and otherwise 1 or −1.</summary>
 internal static class JacobiSymbol
 {
-    /// <summary>Computes (a/n) for a small a. Quadratic reciprocity reduces the large n modulo a first.</summary>
+    /// <summary>
+    /// Computes (a/n), where a is small and n may be large. By quadratic reciprocity, the two can be swapped. Reducing
+    /// n modulo a then leaves only small numbers.
+    /// </summary>
     /// <param name="numerator">The odd number a.</param>
     /// <param name="number">The positive odd number n.</param>
     public static int Compute(int numerator, BigInteger number)

@@ -6,8 +6,8 @@ namespace Ordo.Workers.Core.Arithmetic;
 /// Computes the Lucas sequences U(k) and V(k) modulo an odd number n, with the parameters P = 1 and Q = (1 − D) / 4.
 /// The index k starts at 0, and can be doubled or incremented.
 /// </summary>
-/// <param name="modulus">Odd, at least 3.</param>
-/// <param name="discriminant">D, one more than a multiple of 4.</param>
+/// <param name="modulus">The modulus n. It must be odd and at least 3.</param>
+/// <param name="discriminant">The discriminant D. It must be one more than a multiple of 4.</param>
 internal sealed class LucasSequence(BigInteger modulus, int discriminant)
 {
     private readonly int _q = (1 - discriminant) / 4;

@@ -1,7 +1,10 @@
 namespace Ordo.Workers.Core.Arithmetic;
 
 /// <summary>Arithmetic modulo an odd 64-bit number without divisions (Montgomery 1985).</summary>
-/// <remarks>A residue a is kept as a · 2⁶⁴ mod n, and a product takes three multiplications.</remarks>
+/// <remarks>
+/// A value x is stored in Montgomery form, which is x · 2⁶⁴ mod n for the modulus n. In this form, a modular product
+/// needs three multiplications and no division.
+/// </remarks>
 internal readonly struct MontgomeryArithmetic
 {
     private readonly ulong _modulus;
@@ -9,15 +12,15 @@ internal readonly struct MontgomeryArithmetic
     private readonly ulong _rSquared;
 
     /// <summary>Precomputes the constants for a modulus.</summary>
-    /// <param name="modulus">Odd, at least 3.</param>
+    /// <param name="modulus">The modulus. It must be odd and at least 3.</param>
     public MontgomeryArithmetic(ulong modulus)
     {
         _modulus = modulus;
         _modulusInverse = ComputeInverseModTwoPow64(modulus);
         One = unchecked(0 - modulus) % modulus;
 
-        // Conversion to Montgomery form needs 2¹²⁸ mod n, which is the Montgomery form of 2⁶⁴. Doubling 1 and then
-        // squaring it six times yields that value.
+        // Conversion to Montgomery form needs 2¹²⁸ mod n, which is the Montgomery form of 2⁶⁴. To compute it, start
+        // with the Montgomery form of 2 and square it six times.
         var power = DoubleResidue(One);
         for (var bits = 1; bits < 64; bits *= 2)
         {

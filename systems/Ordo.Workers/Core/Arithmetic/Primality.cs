@@ -12,7 +12,10 @@ internal static class Primality
 
     public static bool IsPrime(ulong number) => TrialDivision.TestPrimality(number) ?? MillerRabin.IsPrime(number);
 
-    /// <summary>Tests a number in time cubic in its length. A few thousand digits take seconds.</summary>
+    /// <summary>
+    /// Returns whether a number is prime. The running time grows with the cube of the number of digits. A number with a
+    /// few thousand digits takes seconds.
+    /// </summary>
     public static bool IsPrime(BigInteger number) => IsPrime(number, static () => false)!.Value;
 
     /// <summary>Returns whether a number is prime, or null if the calculation was stopped.</summary>

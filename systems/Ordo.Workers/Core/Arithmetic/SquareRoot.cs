@@ -6,7 +6,7 @@ namespace Ordo.Workers.Core.Arithmetic;
 internal static class SquareRoot
 {
     /// <summary>Returns whether a number is the square of an integer.</summary>
-    /// <param name="number">Not negative.</param>
+    /// <param name="number">The number, which must not be negative.</param>
     public static bool IsPerfectSquare(BigInteger number)
     {
         var root = Floor(number);
@@ -16,7 +16,7 @@ internal static class SquareRoot
     /// <summary>
     /// Returns the square root, rounded down. It applies Newton's method until the estimate stops decreasing.
     /// </summary>
-    /// <param name="number">Not negative.</param>
+    /// <param name="number">The number, which must not be negative.</param>
     public static BigInteger Floor(BigInteger number)
     {
         if (number.IsZero)

@@ -13,7 +13,7 @@ namespace Ordo.Workers.Core.Arithmetic;
 internal static class StrongLucasPrimality
 {
     /// <summary>Returns whether a number passes the test, or null if the calculation was stopped.</summary>
-    /// <param name="number">Odd, at least 3.</param>
+    /// <param name="number">The number to test. It must be odd and at least 3.</param>
     public static bool? IsProbablePrime(BigInteger number, Func<bool> shouldStop)
     {
         // Rule out perfect squares first. For a square, no discriminant has the Jacobi symbol −1, so the search could

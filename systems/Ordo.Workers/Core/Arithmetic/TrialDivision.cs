@@ -2,7 +2,9 @@ using System.Numerics;
 
 namespace Ordo.Workers.Core.Arithmetic;
 
-/// <summary>Trial division by the primes below 60, which cheaply classifies about six out of seven numbers.</summary>
+/// <summary>
+/// Trial division by the primes below 60. This cheap test finds a factor of about six out of seven numbers.
+/// </summary>
 internal static class TrialDivision
 {
     /// <summary>Every composite number below this bound has a prime factor below 61.</summary>
@@ -14,8 +16,8 @@ internal static class TrialDivision
     );
 
     /// <summary>
-    /// The product of the odd primes up to 53, which fits in 64 bits. After one large division by it, the remaining
-    /// checks need only 64-bit arithmetic.
+    /// The product of the odd primes up to 53, which fits in 64 bits. A large number is first reduced modulo this
+    /// product. Testing the remainder for each prime then needs only 64-bit arithmetic.
     /// </summary>
     private static readonly BigInteger SmallOddPrimeProduct = 16294579238595022365UL;
 
@@ -60,7 +62,8 @@ internal static class TrialDivision
 
     /// <summary>Tests divisibility with a multiplication (Granlund and Montgomery 1994, §9).</summary>
     /// <remarks>
-    /// n · p⁻¹ mod 2⁶⁴ maps the multiples of p, and nothing else, to the numbers up to ⌊(2⁶⁴ − 1) / p⌋.
+    /// Let p⁻¹ be the inverse of the prime p modulo 2⁶⁴. A number n is a multiple of p if and only if n · p⁻¹ mod 2⁶⁴
+    /// is at most ⌊(2⁶⁴ − 1) / p⌋.
     /// </remarks>
     private readonly struct OddPrime(ulong value)
     {

@@ -5,14 +5,14 @@ internal abstract record BrokerEffect
 {
     private BrokerEffect() { }
 
-    /// <summary>Publish a text to all clients (client_outputs).</summary>
-    /// <param name="Text">UTF-8.</param>
+    /// <summary>Publish text to all clients on the client_outputs port.</summary>
+    /// <param name="Text">The text, encoded as UTF-8.</param>
     public sealed record PublishToClients(byte[] Text) : BrokerEffect;
 
-    /// <summary>Reply to the sender of a message (client_inputs).</summary>
+    /// <summary>Reply to a client that sent a message to the client_inputs port.</summary>
     public sealed record ReplyToClient(byte[][] Frames) : BrokerEffect;
 
-    /// <summary>Publish a line to all workers (worker_inputs).</summary>
+    /// <summary>Publish a line to all workers on the worker_inputs port.</summary>
     public sealed record PublishToWorkers(byte[] Line) : BrokerEffect;
 
     /// <summary>Print a line on the broker's console.</summary>

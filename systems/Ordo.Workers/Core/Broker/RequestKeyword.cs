@@ -15,7 +15,7 @@ internal sealed record RequestKeyword
 
     public ReadOnlySpan<byte> Bytes => _bytes;
 
-    /// <summary>Returns the keyword that a line starts with, or null for a chat line.</summary>
+    /// <summary>Returns the keyword that a line starts with, or null if the line starts with no keyword.</summary>
     public static RequestKeyword? MatchPrefix(ReadOnlySpan<byte> line) =>
         line.StartsWith(IsPrimeKeyword._bytes) ? IsPrimeKeyword
         : line.StartsWith(GcdKeyword._bytes) ? GcdKeyword

@@ -4,11 +4,14 @@ using Ordo.Primitives;
 namespace Ordo.Workers.Core.Framing;
 
 /// <summary>Splits the byte stream of a connection into requests.</summary>
-/// <remarks>If the caller dequeues all requests after each chunk, the largest chunk bounds the memory use.</remarks>
+/// <remarks>
+/// The caller should dequeue all requests after each call to <see cref="AppendBytes"/>. Memory use then depends only on
+/// the number of bytes per call.
+/// </remarks>
 internal interface IRequestFraming
 {
     /// <summary>
-    /// The time at which the buffered bytes become a complete request unless more arrive, or
+    /// If no more bytes arrive by this time, the buffered bytes count as a complete request. The value is
     /// <see cref="Instant.DistantFuture"/> if no timeout is pending.
     /// </summary>
     Instant PendingRequestIdleDeadline { get; }

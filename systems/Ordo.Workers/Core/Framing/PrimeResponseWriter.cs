@@ -4,7 +4,9 @@ using Ordo.Workers.Core.Arithmetic;
 namespace Ordo.Workers.Core.Framing;
 
 /// <summary>The format of the prime server's responses.</summary>
-/// <param name="IncludeNumber">Whether a response starts with the number, for clients that print it verbatim.</param>
+/// <param name="IncludeNumber">
+/// Whether a response starts with the tested number. This suits clients that print the response unchanged.
+/// </param>
 /// <param name="AppendNewline">Whether a response ends with a newline.</param>
 internal sealed record PrimeResponseFormat(bool IncludeNumber = false, bool AppendNewline = false);
 

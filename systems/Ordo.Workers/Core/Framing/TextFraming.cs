@@ -6,9 +6,9 @@ namespace Ordo.Workers.Core.Framing;
 
 /// <summary>Reads requests as decimal text. This project's docs/PRIMES.md describes the protocol.</summary>
 /// <remarks>
-/// The clients of the course project that this server reimplements send no terminator after a number. A request
-/// therefore ends at white space, at the end of the stream, or when no data has arrived for
-/// <see cref="EndOfRequestIdleTimeout"/>.
+/// A request ends at white space, at the end of the stream, or when no data has arrived for
+/// <see cref="EndOfRequestIdleTimeout"/>. The timeout is needed because the clients of the original course project send
+/// no terminator after a number.
 /// </remarks>
 internal sealed class TextFraming : IRequestFraming
 {

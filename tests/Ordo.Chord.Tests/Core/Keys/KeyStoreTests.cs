@@ -161,6 +161,9 @@ public sealed class KeyStoreTests
     private static RingId CreateRandomRingId(SeededRandom random) =>
         new(new UInt128(random.NextUInt64(), random.NextUInt64()), (uint)random.NextUInt64());
 
-    /// <summary>Returns a key for sorting IDs clockwise from the start, which itself sorts last.</summary>
+    /// <summary>
+    /// Returns a value that sorts IDs in clockwise order, beginning just after <paramref name="start"/>. The start ID
+    /// itself sorts last.
+    /// </summary>
     private static RingId GetClockwiseOffset(RingId id, RingId start) => id - start - new RingId(0, 1);
 }

@@ -5,7 +5,9 @@ using Ordo.Chord.Simulator;
 
 namespace Ordo.Chord.Tests.Core.Rings;
 
-/// <summary>Nodes that leave at awkward moments either hand over every key or report that they could not.</summary>
+/// <summary>
+/// Tests that a leaving node either hands over every key or reports a failure, even while other nodes join or leave.
+/// </summary>
 public sealed class NodeDepartureTests
 {
     private static readonly TimeSpan SimulatedWaitTimeout = TimeSpan.FromSeconds(30);
@@ -325,7 +327,10 @@ public sealed class NodeDepartureTests
         ring.AssertAllKeysReadable(nodes[1], keys);
     }
 
-    /// <summary>Lets nodes leave at the same instant, and ends each process shortly after it has left.</summary>
+    /// <summary>
+    /// Makes the nodes leave the ring at the same instant, and kills each node's process shortly after the node has
+    /// left.
+    /// </summary>
     private static void LeaveTogetherAndKillHosts(SimulatedRingHarness ring, List<SimulatedChordNode> nodes)
     {
         nodes.ForEach(node => node.Leave());

@@ -62,8 +62,9 @@ public sealed class SimulatedRingTests
         Assert.True(owned > 0, "The node's range contains no keys. Choose another seed.");
         Assert.Equal(300L * replicas, ring.World.GetLiveNodes().Sum(node => node.ChordNode.Store.LiveKeyCount));
 
-        // The new node receives its own range from its successor, and its replicas from their owners. A node that is no
-        // longer a replica offers each surplus copy to its owner once.
+        // The new node fetches the keys that it now owns from its successor. It also receives copies of other keys from
+        // the owners of those keys. Some nodes now hold copies that they no longer need, and they send each such copy
+        // once to the key's owner.
         var copies = (int)joiner.ChordNode.Store.LiveKeyCount - owned;
         Assert.Equal(owned, fetched);
         Assert.Equal(copies + owned + copies, stored);
@@ -231,8 +232,9 @@ public sealed class SimulatedRingTests
     }
 
     /// <summary>
-    /// A node that holds a key for which it is not responsible must keep its copy until the key's owner has replicated
-    /// the key. Otherwise, a crash of the owner would lose the key.
+    /// A stray copy is a key that is stored on a node that is not responsible for it. The node must keep the copy until
+    /// the key's owner has replicated the key. If the node deleted the copy earlier, a crash of the owner would lose
+    /// the key.
     /// </summary>
     [Fact]
     public void A_stray_copy_is_deleted_only_after_its_owner_has_replicated_it()

@@ -42,8 +42,9 @@ internal sealed class CommitSafetyChecker : IStepObserver
     }
 
     /// <summary>
-    /// Asserts that the member has the committed entry if its commit index covers the entry, or if it leads a later
-    /// term than the one in which the entry was committed.
+    /// Asserts that the member has a committed entry in the two cases where Raft requires it. In the first case, the
+    /// member's commit index has reached the entry. In the second, the member is a leader and the entry was committed
+    /// in an earlier term.
     /// </summary>
     private void AssertHasCommittedEntry(RaftTestMember member, LogIndex index)
     {
@@ -83,8 +84,9 @@ internal sealed class CommitSafetyChecker : IStepObserver
     }
 
     /// <summary>
-    /// Returns whether the candidate could win an election with the logs that are on disk. An entry that such a member
-    /// lacks can still be overwritten, even if a quorum stores it (Raft paper, figure 8).
+    /// Returns whether the candidate could win an election, given the logs on the voters' disks. If it could, any entry
+    /// that is missing from its log can still be overwritten. This is true even if a quorum stores the entry (Raft
+    /// paper, figure 8).
     /// </summary>
     private static bool CouldBeElected(List<RaftTestMember> voters, RaftTestMember candidate)
     {

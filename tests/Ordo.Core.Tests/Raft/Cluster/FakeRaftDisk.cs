@@ -21,7 +21,7 @@ internal sealed class FakeRaftDisk
     /// <summary>The latest durable snapshot, or null if no snapshot has been saved.</summary>
     public InMemorySnapshot? Snapshot { get; private set; }
 
-    /// <summary>The index of the last entry, snapshot included.</summary>
+    /// <summary>The index of the last log entry, or the index of the snapshot if that is higher.</summary>
     public LogIndex LastIndex => LogIndex.Max(_indexBeforeFirstEntry + _entries.Count, SnapshotIndex);
 
     public LogIndex SnapshotIndex => Snapshot?.Index ?? default;

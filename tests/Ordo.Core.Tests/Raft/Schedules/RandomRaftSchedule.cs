@@ -93,7 +93,8 @@ internal sealed class RandomRaftSchedule
     }
 
     /// <summary>
-    /// Creates options that randomly disable Raft extensions, with limits that are small enough to be reached.
+    /// Creates options in which Raft extensions, such as pre-vote, are disabled at random. The limits are small, so
+    /// that a test run reaches them.
     /// </summary>
     private RaftOptions CreateRandomOptions(MemberId[] voters, bool canDisablePreVote) =>
         new()

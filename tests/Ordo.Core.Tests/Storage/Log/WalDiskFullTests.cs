@@ -12,7 +12,7 @@ public sealed class WalDiskFullTests
         Assert.False(log.TryEnsureCapacity(40));
         Assert.Equal((4096 - 64 - 256) / 72, written);
 
-        // Writes that may use the reserve succeed until the reserve is also full.
+        // The log keeps some space in reserve. Writes with useReserve: true succeed until that space is also full.
         while (log.TryEnsureCapacity(40, useReserve: true))
         {
             WalTestHelpers.WriteAndFlushRecord(log, new byte[40]);

@@ -206,7 +206,9 @@ public sealed class PeerConnectionHandlerTests : IDisposable
             return null;
         }
 
-        /// <summary>Completes with whether the peer was reachable at the first failed attempt.</summary>
+        /// <summary>
+        /// Completes when the first connection attempt fails. The result indicates whether the peer was reachable.
+        /// </summary>
         public TaskCompletionSource<bool> ReachableAtFirstDialFailureSource { get; } =
             new(TaskCreationOptions.RunContinuationsAsynchronously);
 
