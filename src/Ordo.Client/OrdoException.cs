@@ -88,7 +88,7 @@ public sealed class OrdoOutcomeUnknownException(string message, Exception? inner
 /// <param name="cancellationToken">The token that was canceled.</param>
 public sealed class OrdoCanceledException(Task<IdRange> outcome, CancellationToken cancellationToken)
     : OperationCanceledException(
-        "The call was canceled after its request was sent. The Outcome property reports the result.",
+        "The call was canceled after its request was sent. The Outcome property of this exception reports the result.",
         cancellationToken
     )
 {

@@ -16,7 +16,10 @@ public sealed class Membership
         AllMembers = [.. Voters.Concat(Learners).OrderBy(member => member.Value)];
         if (Voters.Count == 0 || AllMembers.DistinctBy(member => member.Value).Count() != AllMembers.Count)
         {
-            throw new ArgumentException("A membership requires a voter and unique member IDs.", nameof(voters));
+            throw new ArgumentException(
+                "A membership requires at least one voter and " + "unique member IDs.",
+                nameof(voters)
+            );
         }
     }
 

@@ -237,7 +237,9 @@ public sealed partial class RaftMachine
             {
                 if (entry.Index <= CommitIndex)
                 {
-                    throw new RaftInvariantException($"Entry {entry.Index} is committed and would be replaced.");
+                    throw new RaftInvariantException(
+                        $"Entry {entry.Index} cannot be replaced, because it " + $"is committed."
+                    );
                 }
 
                 _log.TruncateAfter(entry.Index - 1);

@@ -431,7 +431,9 @@ public sealed partial class RaftMachine
         _shouldPersistCommitIndex = false;
         var previous = _log.LastIndexTakenForWrite;
         var previousTerm = _log.TermAt(previous)
-            ?? throw new RaftInvariantException($"Cannot persist entries after {previous}, which is not in the log.");
+            ?? throw new RaftInvariantException(
+                $"Cannot persist entries after index {previous}, which is " + $"not in the log."
+            );
         var entries = _log.TakeUnwrittenEntries(_options.MaxPersistBatchBytes);
         _flushingHardStateVersion = _hardStateVersion;
         _isPersistInFlight = true;

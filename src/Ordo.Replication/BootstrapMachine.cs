@@ -401,7 +401,7 @@ public sealed class BootstrapMachine
         {
             return new HandshakeRejection(
                 $"Member {handshake.From} expected member {handshake.To} at this address, and reached member "
-                    + $"{Identity.Member}. Compare the member lists of both."
+                    + $"{Identity.Member}. Compare the member lists in the settings of both members."
             );
         }
 
@@ -516,13 +516,15 @@ public sealed class BootstrapMachine
     private static HandshakeRejection CreateRolledBackRejection(MemberId member) =>
         new(
             $"The directory of member {member} is an older copy that lacks acknowledged entries, so the member does "
-                + "not vote. Put its newest directory back. If that is lost, start the member with an empty directory "
+                + "not vote. Put its newest directory back. If that directory is lost, start the member with an "
+                + "empty directory "
                 + $"and run 'ordo cluster replace {member}'."
         );
 
     private static HandshakeRejection CreateCorruptRejection(MemberId member) =>
         new(
-            $"The directory of member {member} is corrupt. The member is waiting for the leader to replace it.",
+            $"The directory of member {member} is corrupt. The member is waiting for the leader to replace it "
+                + $"in the cluster configuration.",
             IsTransient: true,
             ShouldNotifyLeader: true
         );
@@ -694,8 +696,8 @@ public sealed class BootstrapMachine
         {
             return new HandshakeRejection(
                 $"The directory of member {handshake.From} is not the one that cluster {configuration.ClusterId} "
-                    + "knows, so the member does not vote. Put its directory back. "
-                    + $"If that is lost, run 'ordo cluster replace {handshake.From}'."
+                    + $"knows, so the member does not vote. Put its original directory back. If that directory "
+                    + $"is lost, run 'ordo cluster replace {handshake.From}'."
             );
         }
 

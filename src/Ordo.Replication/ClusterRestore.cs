@@ -87,7 +87,8 @@ public static class ClusterRestore
             {
                 CommandStatus.Ok => null,
                 CommandStatus.UserNotFound => $"The backup has no user '{change.UserName}'. Check the name.",
-                CommandStatus.NoAdminRemaining => $"No admin would be left without the user '{change.UserName}'. "
+                CommandStatus.NoAdminRemaining => $"No admin would be left after dropping the user "
+                    + $"'{change.UserName}'. "
                     + "Use --drop-all-users, which creates a new admin.",
                 var status => $"The user '{change.UserName}' cannot be changed ({status}).",
             };

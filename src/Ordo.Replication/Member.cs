@@ -25,7 +25,7 @@ public sealed class Member
         "The disk of this member is full. Free space, or send the request to another member.";
 
     private const string AdminPermissionLostMessage =
-        "The request no longer has the admin permission. Nothing was changed.";
+        "The user who sent the request no longer has the admin permission. Nothing was changed.";
 
     private readonly MemberOptions _options;
     private readonly ProposalQueue _proposals;
@@ -666,7 +666,7 @@ public sealed class Member
         if (!outdated.IsNone)
         {
             var cause = isSeen
-                ? $"member {outdated} does not support it. Upgrade member {outdated}."
+                ? $"member {outdated} does not support that level. Upgrade member {outdated}."
                 : $"member {outdated} has not connected since this member started. Start member {outdated}.";
             return new Failure(FailureKind.Unavailable, $"This request requires feature level {level}, but {cause}");
         }

@@ -17,9 +17,9 @@ public readonly record struct IncarnationRecord(ulong Incarnation, ulong RecordN
     private const int RandomBitCount = 24;
 
     /// <summary>
-    /// The largest value of <see cref="MemberId.Generation"/>, which must fit in 20 bits of the ID of a process start.
-    /// An added or replaced member gets the version number of the cluster configuration as its generation. A cluster
-    /// therefore cannot have more configuration changes than this value.
+    /// The largest <see cref="MemberId.Generation"/>. Each process start has an ID, whose top 20 bits hold the
+    /// generation. This value also limits how often the cluster configuration can change, because an added or replaced
+    /// member uses the configuration version as its generation.
     /// </summary>
     public const int MaxGeneration = 0xF_FFFF;
 

@@ -320,8 +320,8 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
     }
 
     /// <summary>
-    /// Creates the ID for a member that joins with a new data directory. The next configuration version serves as the
-    /// generation, so the ID differs from that of every earlier member with this number.
+    /// Creates the ID for a member that joins with a new data directory. The ID's generation is the next configuration
+    /// version. This keeps the ID unique even if an earlier member had the same number.
     /// </summary>
     private MemberId CreateNextGenerationId(int number) => new(number, (int)Configuration.Version + 1);
 
@@ -356,13 +356,13 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
                 existing.IsWaitingToJoin
                     ? $"Member {number} is already expected, and joins automatically once it reaches its "
                         + "peers. List those peers in that member's settings."
-                    : $"Member {number} already exists. Start the new member with another number. "
+                    : $"Member {number} already exists. Start the new member with an unused member ID. "
                         + $"If member {number} has lost its data directory, run 'ordo cluster replace {number}'."
             );
         }
 
         return newMember.MaxFeatureLevel < level
-            ? (null, $"Member {number} runs an older version. Update it first.")
+            ? (null, $"Member {number} runs an older version of Ordo. Update that member, and then retry.")
             : (
                 Configuration.WithMember(
                     new MemberEntry(

@@ -255,7 +255,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
                         covered.Input.Callback,
                         new Failure(
                             FailureKind.OutcomeUnknown,
-                            "This member caught up from a snapshot that does not contain the result. "
+                            "This member caught up from a snapshot that does not contain the command's result. "
                                 + "Retry with the same key."
                         )
                     )

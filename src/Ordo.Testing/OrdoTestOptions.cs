@@ -25,7 +25,7 @@ public sealed record OrdoTestOptions
         return options.Timeout >= TimeSpan.FromMilliseconds(10) && options.Timeout <= TimeSpan.FromMinutes(10)
             ? options
             : throw new ArgumentException(
-                $"{nameof(Timeout)} is {options.Timeout}, which is out of range. Use 10 ms to 10 minutes.",
+                $"{nameof(Timeout)} is {options.Timeout}, which is out of range. Use a value from 10 ms to 10 minutes.",
                 nameof(options)
             );
     }

@@ -300,7 +300,7 @@ public sealed class BadInputTests
         ).AssertFailedWithOneErrorLine(2, "cluster of 3 members, not 5");
         (
             await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, "up", "--base-port", "7000")
-        ).AssertFailedWithOneErrorLine(2, "has other ports");
+        ).AssertFailedWithOneErrorLine(2, "with different ports");
     }
 
     [Fact]

@@ -706,7 +706,7 @@ public sealed class EtcdBackendTests
         await Eventually.TrueAsync("member 2 reports its peer", () =>
             cluster
                 .GetMemberStderrLines(2)
-                .Any(line => line.Contains("member 1 already belongs to one", StringComparison.Ordinal))
+                .Any(line => line.Contains("member 1 already belongs to a cluster", StringComparison.Ordinal))
         );
         Assert.False(await cluster.GetMemberClient(2).IsReadyAsync());
         Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
@@ -727,7 +727,7 @@ public sealed class EtcdBackendTests
         await Eventually.TrueAsync("member 1 reports its peer", () =>
             cluster
                 .GetMemberStderrLines(1)
-                .Any(line => line.Contains("member 2 may belong to one", StringComparison.Ordinal))
+                .Any(line => line.Contains("member 2 may belong to a cluster", StringComparison.Ordinal))
         );
         Assert.False(await cluster.GetMemberClient(1).IsReadyAsync());
 

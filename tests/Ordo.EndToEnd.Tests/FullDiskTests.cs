@@ -103,14 +103,10 @@ public sealed class FullDiskTests
             );
             ids += responses.Count(response => response.StatusCode == HttpStatusCode.OK);
             unresolvedKeys.AddRange(keys.Where((_, i) => responses[i].StatusCode == HttpStatusCode.GatewayTimeout));
-            if (
-                Array.Exists(responses, response =>
-                    response.StatusCode != HttpStatusCode.OK
+            if (Array.Exists(responses, response => response.StatusCode != HttpStatusCode.OK
                     && response.Body.Contains("disk", StringComparison.Ordinal)
                     // This text means a slow disk.
-                    && !response.Body.Contains("is not responding", StringComparison.Ordinal)
-                )
-            )
+                    && !response.Body.Contains("is not responding", StringComparison.Ordinal)))
             {
                 return (ids, [.. unresolvedKeys]);
             }

@@ -44,7 +44,7 @@ public static class Prerequisite
         }
     }
 
-    /// <summary>Returns whether a program is in one of the directories of the <c>PATH</c>.</summary>
+    /// <summary>Returns whether a program is on the <c>PATH</c>.</summary>
     public static bool IsOnPath(string program)
     {
         var directories = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator);

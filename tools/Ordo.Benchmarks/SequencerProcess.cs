@@ -44,7 +44,7 @@ internal sealed class SequencerProcess : IAsyncDisposable
             {
                 _startupTimeCompletionSource.SetResult(Stopwatch.GetElapsedTime(startedAt));
             }
-            else if (line.EndsWith("Clients no longer wait for it.", StringComparison.Ordinal))
+            else if (line.EndsWith("without waiting for this server.", StringComparison.Ordinal))
             {
                 Interlocked.Increment(ref _skippedServerCount);
             }

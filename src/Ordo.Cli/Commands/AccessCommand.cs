@@ -69,7 +69,7 @@ internal static partial class AccessCommand
         );
         var write = CreatePrefixOption(
             "--write",
-            "Allow reading, requesting IDs and publishing for the names with this prefix."
+            "Allow reading, requesting IDs and publishing for the sequences and topics with this prefix."
         );
         var admin = CreatePrefixOption(
             "--admin",
@@ -78,7 +78,8 @@ internal static partial class AccessCommand
         );
         var keepToken = new Option<bool>("--keep-token")
         {
-            Description = "Change only the permissions. By default, the user gets a new token, which is printed once.",
+            Description =
+                "Keep the user's current token. By default, the user gets a new token, which is printed " + "once.",
         };
         var quota = CliOptions.IntegerOption(
             "--quota",

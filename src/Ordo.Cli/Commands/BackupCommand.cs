@@ -25,8 +25,8 @@ internal static class BackupCommand
         var path = new Argument<string>("path")
         {
             Description =
-                "A file, which is replaced once the backup is complete; a directory, in which each backup is named "
-                + "after its time; or - for standard output.",
+                "A file, a directory, or - for standard output. An existing file is replaced once the backup is "
+                + "complete. In a directory, each backup gets a file name with a timestamp.",
             HelpName = "FILE|DIR",
             CustomParser = CliOptions.CreateValidatingParser(static text =>
                 text is { Length: > 0 } ? null : "FILE|DIR is empty"

@@ -42,7 +42,7 @@ internal static class BenchCommand
             600
         );
         var roundsDescription =
-            $"How often each run is repeated. The fastest round is reported. Default: {defaultRounds}.";
+            $"The number of rounds for each run. The fastest round is reported. Default: {defaultRounds}.";
         var rounds = CliOptions.IntegerOption("--rounds", roundsDescription, 1, 100);
         var (data, json) = (CreateDataDirectoryOption(), CliOptions.JsonOption());
         foreach (var option in new Option[] { callers, seconds, warmUp, rounds, data, json })
@@ -106,7 +106,7 @@ internal static class BenchCommand
         servers.Description = "Measure an existing cluster at these API addresses: host:port[,host:port or port].";
         var command = new CliCommand(
             "next",
-            "Measures the throughput and latency of IDs, and checks that none is lost or duplicated. "
+            "Measures the throughput and latency of ID requests, and checks that no ID is lost or duplicated. "
                 + "By default, it starts a temporary cluster on this machine and requests one ID at a time.",
             "ordo bench next",
             "ordo bench next --callers 1,64,256 --seconds 5",

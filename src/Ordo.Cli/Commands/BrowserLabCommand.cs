@@ -32,7 +32,8 @@ internal static class BrowserLabCommand
         {
             Arity = ArgumentArity.ZeroOrOne,
             Description =
-                "The folder with the unpacked lab.zip of a release. In a source checkout, omit it to build the page.",
+                "The folder with the unpacked lab.zip of a release. In a source checkout, omit the folder to build "
+                + "the page from source.",
             HelpName = "FOLDER",
         };
         var port = CliOptions.IntegerOption(

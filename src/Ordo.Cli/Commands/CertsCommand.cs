@@ -39,7 +39,9 @@ internal static class CertsCommand
         };
         var user = new Option<string?>("--user")
         {
-            Description = "Create a client certificate for this user instead. It cannot authenticate a member.",
+            Description =
+                "Create a client certificate for this user instead of a member certificate. A client "
+                + "certificate cannot authenticate a member.",
             HelpName = "USER",
         };
         var command = new CliCommand(

@@ -21,7 +21,7 @@ internal static class DemoCommand
         var command = new CliCommand(
             "demo",
             "Demonstrates failover. It requests IDs from a temporary cluster of three processes, kills the leader, "
-                + "measures the downtime and restarts the member.",
+                + "measures the downtime and restarts the killed member.",
             "ordo demo",
             "ordo demo --kills 1 --seconds 1",
             "ordo demo --kills 20 --json"

@@ -32,7 +32,8 @@ internal static class MembershipCommands
             CreateMemberCommand("remove", "Removes a member permanently.", RemoveAsync),
             CreateMemberCommand(
                 "replace",
-                "Lets a member that has lost its disk rejoin. Run this, and start the member with an empty directory.",
+                "Lets a member rejoin after it has lost its data. Run this command, and then start the member with "
+                    + "an empty data directory.",
                 ReplaceAsync
             ),
         ];
@@ -46,11 +47,12 @@ internal static class MembershipCommands
         );
         var learner = new Option<bool>("--learner")
         {
-            Description = "Add it as a learner, which replicates the log and serves requests but does not vote.",
+            Description =
+                "Add the member as a learner, which replicates the log and serves requests but does not " + "vote.",
         };
         var command = new CliCommand(
             "add",
-            "Adds a member, and waits until it votes.",
+            "Adds a member, and waits until it becomes a voter.",
             "ordo cluster add 10.0.0.4:7442",
             "ordo cluster add 10.0.0.5:7452 --learner"
         )
@@ -127,7 +129,7 @@ internal static class MembershipCommands
                 case "unreachable" when Stopwatch.GetElapsedTime(lastReachableAt) > UnreachableTimeout:
                     throw new CommandException(
                         $"Member {id} belongs to the cluster, but cannot be reached. Check its log. "
-                            + "It continues by itself once it is reachable."
+                            + "The member catches up automatically once it is reachable."
                     );
                 case not ("awaited" or "joining" or "unreachable"):
                     Console.Out.WriteLine($"member {id} is a voter");

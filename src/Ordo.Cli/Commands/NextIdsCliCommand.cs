@@ -24,7 +24,8 @@ internal static class NextIdsCliCommand
         var key = new Option<string>("--key")
         {
             Description =
-                "An idempotency key. Repeating the command with it prints the same IDs, by default for 7 days.",
+                "An idempotency key. Repeating the command with the same key prints the same IDs. By default, keys "
+                + "are kept for 7 days.",
             HelpName = "KEY",
             CustomParser = CliOptions.CreateValidatingParser(IdempotencyKeyRules.Validate),
         };

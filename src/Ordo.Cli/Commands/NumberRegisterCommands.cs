@@ -23,7 +23,9 @@ internal static partial class NumberRegisterCommands
         var to = CreateBoundOption("--to", "End at this ID or date.");
         var number = new Option<string>("--number")
         {
-            Description = "Show only this formatted number. Its ID is enough if only one period has issued that ID.",
+            Description =
+                "Show only this formatted number, such as INV-2026-00017. You can shorten it to its ID "
+                + "(17) if only one period has issued that ID.",
             HelpName = "NUMBER",
         };
         var csv = new Option<bool>("--csv") { Description = "Print CSV, for spreadsheets and auditors." };
@@ -115,12 +117,14 @@ internal static partial class NumberRegisterCommands
         var name = CreateNameArgument();
         var number = new Argument<string>("number")
         {
-            Description = "The formatted number. Its ID is enough if only one period has issued that ID.",
+            Description =
+                "The formatted number, such as INV-2026-00017. You can shorten it to its ID (17) if only "
+                + "one period has issued that ID.",
             HelpName = "NUMBER",
         };
         var reason = new Option<string>("--reason")
         {
-            Description = "Why the number never became a document. It is recorded for audits.",
+            Description = "Why the number was never used on a document. The reason is recorded for audits.",
             HelpName = "TEXT",
             Required = true,
         };
@@ -128,7 +132,7 @@ internal static partial class NumberRegisterCommands
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "void",
-            "Marks a number that never became a document. It is never issued again. "
+            "Marks a number as void because no document uses it. The number is never issued again. "
                 + "To cancel a document that exists, issue a credit note with its own number instead.",
             "ordo seq void invoices 1236 --reason \"order 4711 was paid elsewhere\"",
             "ordo seq void invoices INV-2026-01236 --reason \"printer jam\""
@@ -173,7 +177,7 @@ internal static partial class NumberRegisterCommands
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "close",
-            "Closes a period, so that it issues no more numbers.",
+            "Closes a period, so that the sequence issues no more numbers for that period.",
             "ordo seq close invoices 2025",
             "ordo seq close invoices 2025 --reopen"
         )

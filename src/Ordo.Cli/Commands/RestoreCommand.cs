@@ -43,8 +43,8 @@ internal static class RestoreCommand
         var directory = new Argument<string>("directory")
         {
             Description =
-                "The data directory of the surviving member, which must be stopped. Its data is kept, but the "
-                + "directory records that it was opened.",
+                "The data directory of the surviving member, which must be stopped. This command keeps the member's "
+                + "data, but updates metadata in the directory.",
             HelpName = "DIR",
         };
         return AddRestoreOptionsAndAction(

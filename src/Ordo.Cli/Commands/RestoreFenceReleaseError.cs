@@ -23,11 +23,11 @@ internal static class RestoreFenceReleaseError
             { Status: CommandStatus.SequenceAlreadyUsed } =>
                 $"The backup shows that '{release.SequenceName}' has issued numbers. State the last one with "
                     + $"--above {release.SequenceName}=NUMBER.",
-            { Status: CommandStatus.RegisterNotFound } =>
-                $"'{release.SequenceName}' has no format in the backup. State its last ID instead.",
+            { Status: CommandStatus.RegisterNotFound } => $"'{release.SequenceName}' has no format in the backup. "
+                + "Specify its last ID as a plain integer, such as 17.",
             { Status: CommandStatus.FormattedNumberRequired } =>
-                $"A number does not match the format that '{release.SequenceName}' has in the backup. State "
-                    + "the last number as it is printed. "
+                $"A number does not match the format that '{release.SequenceName}' has in the backup. "
+                    + "Specify the last number in its full format, such as INV-2026-00017. "
                     + "If the format changed after the backup, restore without this number, set the format again, "
                     + "and then run 'ordo seq release'.",
             { Payload: ExceededQuota { Resource: QuotaResource.Registers } } =>

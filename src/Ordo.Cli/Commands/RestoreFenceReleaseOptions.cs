@@ -17,7 +17,8 @@ internal sealed class RestoreFenceReleaseOptions
     private readonly Option<string[]> _lastUsedNumbersOption = new("--above")
     {
         Description =
-            "The last ID in use, above which the sequence continues. For a sequence with a format, specify the last "
+            "A sequence and the last ID that it issued. The sequence continues after that ID. For a sequence with a "
+            + "format, specify the last "
             + "formatted number of each period. A file can list one value per line. Can be repeated.",
         HelpName = "NAME=ID|FILE",
         AllowMultipleArgumentsPerToken = false,
@@ -134,7 +135,8 @@ internal sealed class RestoreFenceReleaseOptions
         release switch
         {
             { LastUsedId: > 0 } when !exists =>
-                $"{release.SequenceName} stays removed; to use it again, create it and then state its last ID again",
+                $"{release.SequenceName} stays removed; to use it again, create it and then "
+                    + "pass its last ID to 'ordo seq release --above'",
             { LastUsedId: > 0 } when !existed =>
                 $"{release.SequenceName} did not exist and was created with start 1, step 1 and no format; "
                     + "its next ID is "
@@ -144,8 +146,8 @@ internal sealed class RestoreFenceReleaseOptions
             { AllowNewNamesOrPeriods: true, SequenceName: "" } => "new sequence names are allowed",
             { AllowNewNamesOrPeriods: true } => $"new periods of {release.SequenceName} are allowed",
             { LastUsedNumbers.Count: > 0 } =>
-                $"{release.SequenceName} continues above {string.Join(" and ", release.LastUsedNumbers)}; this does not release "
-                    + "its other periods, including future ones (see --allow-new-periods)",
+                $"{release.SequenceName} continues above {string.Join(" and ", release.LastUsedNumbers)}; "
+                    + "only the periods of the listed numbers are unblocked (for future periods, see --allow-new-periods)",
             { SequenceName.Length: > 0 } => $"{release.SequenceName} is released",
             { SkipIdCount: > 0 } =>
                 "the sequences in the backup can issue IDs again. Sequences that have a format or were "

@@ -38,13 +38,15 @@ internal static class RestoreReport
                     + "is shown only once:"
             );
             output.WriteLine($"  {newAdminToken}");
-            output.WriteLine("Certificates from before this restore identify no user. Issue new ones.");
+            output.WriteLine(
+                "Certificates from before this restore no longer identify any user. Issue new client " + "certificates."
+            );
             return;
         }
 
         output.WriteLine(
             "The restored cluster does not know which users were revoked after the backup. If you "
-                + "create a user with such a name again, the revoked user's certificates work again. To "
+                + "create a user with the name of a revoked user, the revoked user's certificates work again. To "
                 + "prevent that, restore with --drop-user NAME or --drop-all-users."
         );
         if (users.Count == 0)
@@ -99,7 +101,7 @@ internal static class RestoreReport
     {
         if (fence.SequenceName.Length == 0)
         {
-            return "every sequence name that the backup does not know";
+            return "every sequence name that is not in the backup";
         }
 
         if (state.Registers.DescribeRegister(fence.SequenceName) is not { } register)
@@ -111,6 +113,6 @@ internal static class RestoreReport
 
         return fence.PeriodStartDate is { } period
             ? $"{fence.SequenceName}: period {register.PeriodRule.GetPeriodName(period)}"
-            : $"{fence.SequenceName}: every period that the backup does not know";
+            : $"{fence.SequenceName}: every period that is not in the backup";
     }
 }

@@ -67,8 +67,8 @@ internal static partial class SeqCommand
         var start = new Option<string[]>("--start")
         {
             Description =
-                "The first ID. Default: 1. With --period, it is the first ID of each period, "
-                + "and 2026=1236 sets that of a single period. Can be repeated.",
+                "The first ID. Default: 1. With --period, it is the first ID of each period. To set the first ID of "
+                + "a single period, use PERIOD=ID, such as 2026=1236. Can be repeated.",
             HelpName = "N|PERIOD=N",
             AllowMultipleArgumentsPerToken = false,
         };
@@ -278,7 +278,8 @@ internal static partial class SeqCommand
             {
                 throw new CommandException(
                     "Specify how sequences continue: --above NAME=ID, --advance N or --assume-complete. "
-                        + "For new ones, use --allow-new-names or --allow-new-periods NAME.",
+                        + "For sequences or periods that are not in the backup, use --allow-new-names or "
+                        + "--allow-new-periods NAME.",
                     CommandException.UsageExitCode
                 );
             }

@@ -30,7 +30,7 @@ internal static class ServeCommand
         };
         var insecure = new Option<bool>("--insecure")
         {
-            Description = "Allow a new cluster to accept remote connections without TLS and an admin.",
+            Description = "Allow a new cluster to accept remote connections even if it lacks TLS or an admin user.",
         };
         var backend = new Option<string?>("--backend")
         {

@@ -170,7 +170,7 @@ internal static partial class TopicCommand
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "move",
-            "Moves a consumer forward or backward.",
+            "Sets the offset that a consumer reads next.",
             "ordo topic move events mailer 17",
             "ordo topic move events mailer 0"
         )
@@ -367,7 +367,7 @@ internal static partial class TopicCommand
             {
                 Description =
                     "Retain each message until a checkpoint (a saved replica state) includes its effect. "
-                    + "Topics that replicas use need this option.",
+                    + "This option is required if replicas use the topic.",
             };
 
         public TopicRetentionUpdate Parse(ParseResult parsed) =>

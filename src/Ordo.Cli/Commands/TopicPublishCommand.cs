@@ -39,14 +39,16 @@ internal static class TopicPublishCommand
         };
         var expectOffset = CliOptions.IntegerOption(
             "--expect-offset",
-            "Publish only if the message gets this offset. Further lines of standard input must get the next offsets.",
+            "Publish only if the message gets this offset. With standard input, the lines must get consecutive "
+                + "offsets, starting at this one.",
             1,
             long.MaxValue
         );
         var servers = new ServerOption();
         var command = new CliCommand(
             "publish",
-            "Publishes a message, or one for each line of standard input, and prints the offsets. "
+            "Publishes the given message, or each line of standard input as a separate message, and prints the "
+                + "offsets. "
                 + "If a response is lost, the retry does not publish a duplicate.",
             "ordo topic publish events \"The shop is open\"",
             "ordo topic publish events --type application/json < events.jsonl",

@@ -48,8 +48,9 @@ internal static partial class TopicReadCommand
         var consumer = new Option<string>("--consumer")
         {
             Description =
-                "Store the offset in the cluster under this name. The next read with the name continues after the "
-                + "messages that this one printed. Concurrent reads with the same name each get all messages.",
+                "Store the read offset in the cluster under this consumer name. The next read with the same name "
+                + "continues after the last printed message. Concurrent reads with the same name each get all "
+                + "messages.",
             HelpName = "NAME",
             CustomParser = CliOptions.CreateValidatingParser(NameArgument.ValidateConsumerName),
         };

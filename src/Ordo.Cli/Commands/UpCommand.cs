@@ -35,7 +35,7 @@ internal static class UpCommand
         };
         var basePort = CliOptions.IntegerOption(
             "--base-port",
-            "The ports of member i start at this port + 10·i. Default: 7400.",
+            "The base port. The ports of member N start at the base port + 10 * N. Default: 7400.",
             1,
             65_000
         );
@@ -51,7 +51,8 @@ internal static class UpCommand
         };
         var etcdPrefix = new Option<string?>("--etcd-prefix")
         {
-            Description = "The key prefix of a new cluster in etcd; ordo/ by default. Each cluster needs its own.",
+            Description =
+                "The key prefix of a new cluster in etcd; ordo/ by default. Each cluster needs " + "its own prefix.",
             HelpName = "PREFIX",
         };
         backend.AcceptOnlyFromAmong("raft", "etcd");

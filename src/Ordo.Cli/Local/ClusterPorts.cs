@@ -29,7 +29,8 @@ internal static class ClusterPorts
                         : $"cannot be used ({failure.Message})";
                 throw new CommandException(
                     $"Port {endPoint} {reason}. Stop the program that uses it, or choose other ports with "
-                        + "--base-port. An existing cluster keeps its ports, so that also requires another --data "
+                        + "--base-port. An existing cluster keeps its ports, so changing ports also requires "
+                        + "another --data "
                         + "directory."
                 );
             }

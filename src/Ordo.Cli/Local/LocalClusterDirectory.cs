@@ -147,8 +147,8 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             )
             {
                 throw new CommandException(
-                    $"'{path}' describes a cluster with another prefix in etcd. "
-                        + $"If it never started because that prefix is taken, set etcd:prefix to '{etcdPrefix}' in "
+                    $"'{path}' describes a cluster with another prefix in etcd. If the cluster never started "
+                        + $"because its prefix is taken, set etcd:prefix to '{etcdPrefix}' in "
                         + "that file. Otherwise, omit --etcd-prefix, or use another --data.",
                     CommandException.UsageExitCode
                 );
@@ -244,7 +244,8 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         if (cluster is not null && HasDifferentPorts(cluster, basePort))
         {
             throw new CommandException(
-                $"'{path}' has other ports (member 1 has {cluster.Members[0].ApiPort}). Omit --base-port, or "
+                $"'{path}' describes a cluster with different ports (member 1 has "
+                    + $"{cluster.Members[0].ApiPort}). Omit --base-port, or "
                     + "use another --data.",
                 CommandException.UsageExitCode
             );

@@ -57,7 +57,8 @@ internal static class RegisterArchiver
         }
 
         throw new CommandException(
-            "Nothing was archived, because numbers were voided during every attempt. Try again later."
+            "Nothing was archived, because every attempt was interrupted by a client that voided numbers. Try "
+                + "again later."
         );
     }
 

@@ -46,7 +46,8 @@ internal static class InitialConnection
             .GroupBy(endpoint => failures[endpoint].Message.TrimEnd('.'), endpoint => endpoint.Authority)
             .Select(group => $"{string.Join(", ", group)}: {group.Key}");
         var advice = endpoints.Any(endpoint => failures[endpoint].IsTlsFailure)
-            ? " Check that the member uses TLS and that its certificate is trusted (SSL_CERT_FILE names a file of CAs)."
+            ? " Check that the member uses TLS and that its certificate is trusted (SSL_CERT_FILE names a file "
+                + "of CA certificates)."
             : "";
         return $"No member is reachable. {string.Join("; ", causes)}.{advice}";
     }

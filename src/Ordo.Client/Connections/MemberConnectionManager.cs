@@ -379,7 +379,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
                 ClusterMismatchError ??= new OrdoRejectedException(
                     OrdoErrorCode.ClusterMismatch,
                     $"{exclusionReason} List the members of the intended cluster. "
-                        + "If it was restored, restart this application."
+                        + "If the cluster was restored from a backup, restart this application."
                 );
             }
         }
@@ -413,7 +413,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
                 OrdoErrorCode.ClusterMismatch,
                 $"The endpoints belong to several clusters: {FormatAddress(address)} to {clusterId}, "
                     + $"{FormatAddress(foreignMembers[0].Address)} to {foreignMembers[0].ClusterId}. "
-                    + "List the members of one, or set ClusterId."
+                    + "List the members of only one cluster, or set ClusterId."
             );
         }
     }
@@ -479,7 +479,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
                 : _memberSelector.AreAllMembersUntrusted
                     ? new OrdoUnavailableException(
                         "TLS failed with every member. Check that each certificate matches its member's address and "
-                            + "is signed by a trusted CA (SSL_CERT_FILE names a file of CAs). "
+                            + "is signed by a trusted CA (SSL_CERT_FILE names a file of CA certificates). "
                             + $"Last error: {LastFailureMessage}"
                     )
                 : null;

@@ -108,7 +108,7 @@ internal static class ErrorTable
             OrdoErrorCode.CrossOrigin => NotStored("cross-origin", 403, PermissionDenied),
         };
 
-    /// <summary>Returns the row of an error code, with the statuses of one of its variants.</summary>
+    /// <summary>Returns an error code's definition. The variant may override the HTTP and gRPC statuses.</summary>
     public static ErrorDefinition Get(OrdoErrorCode code, ErrorVariant variant) =>
         variant switch
         {

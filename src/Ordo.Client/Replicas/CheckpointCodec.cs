@@ -54,7 +54,7 @@ internal sealed class CheckpointCodec<TState>
         )
         {
             throw new NotSupportedException(
-                $"A checkpoint would lose state: after restoring it, {difference}. Make the serializer restore this "
+                $"A checkpoint would lose state: after a test restore, {difference}. Make the serializer restore this "
                     + "field, or mark the field [NonSerialized] if it is not state."
             );
         }
@@ -70,7 +70,7 @@ internal sealed class CheckpointCodec<TState>
             var separatorIndex = checkpoint.Span.IndexOf(ResultsStateSeparator);
             if (separatorIndex < 0)
             {
-                throw new JsonException("It was not written by a replica.");
+                throw new JsonException("Its data was not written by a replica.");
             }
 
             var results = JsonSerializer.Deserialize<StoredCommandResult[]>(checkpoint.Span[..separatorIndex]) ?? [];

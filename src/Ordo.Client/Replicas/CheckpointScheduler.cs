@@ -140,7 +140,7 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
     [LoggerMessage(
         EventId = 16,
         Level = LogLevel.Error,
-        Message = "Cannot checkpoint the replica of {Topic}, so its messages are not trimmed. {Reason}"
+        Message = "Cannot checkpoint the replica of {Topic}, so the topic's messages are not trimmed. {Reason}"
     )]
     private static partial void LogCheckpointFailed(ILogger logger, Exception cause, string topic, string reason);
 

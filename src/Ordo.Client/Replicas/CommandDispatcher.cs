@@ -23,7 +23,8 @@ internal abstract class CommandDispatcher<TState>
                 )!
             : throw new ArgumentException(
                 $"{typeof(TState).Name} must implement IReplicatedState<TCommand, TResult> once, "
-                    + $"not {interfaces.Count} times. For several commands, use one base type with [JsonDerivedType]."
+                    + $"not {interfaces.Count} times. To support several command types, use one base type with "
+                    + $"[JsonDerivedType]."
             );
     }
 
@@ -47,7 +48,7 @@ internal abstract class CommandDispatcher<TState>
         )
         {
             throw new ArgumentException(
-                $"The command would lose data: after reading its JSON, {difference}. Use settable properties or "
+                $"The command would lose data: after a JSON round trip, {difference}. Use settable properties or "
                     + "constructor parameters, declare derived types with [JsonDerivedType], and mark members that "
                     + "are not data with [JsonIgnore].",
                 nameof(command)

@@ -20,15 +20,15 @@ internal sealed partial class Replica<TState>(
     where TState : class, new()
 {
     /// <summary>
-    /// The start of the content type of a command without an idempotency key. A command ID follows, which the
-    /// submitting replica uses to find the caller that awaits the result.
+    /// If a command has no idempotency key, its content type is this prefix plus a command ID. The replica that
+    /// submitted the command uses the ID to find the waiting caller.
     /// </summary>
     private const string CommandContentTypePrefix = "application/json; id=";
 
     /// <summary>
-    /// The start of the content type of a command with an idempotency key. The key's hash follows. The cluster rejects
-    /// a retry whose message differs from the original. A retry can come from another process, so the content type must
-    /// not identify the submitting replica.
+    /// If a command has an idempotency key, its content type is this prefix plus the key's hash. The content type must
+    /// not identify the replica, because another replica may retry the command. The cluster rejects a retry that
+    /// differs from the original message.
     /// </summary>
     private const string KeyedCommandContentTypePrefix = "application/json; key=";
 
@@ -173,7 +173,7 @@ internal sealed partial class Replica<TState>(
             await _disposeTokenSource.CancelAsync().ConfigureAwait(false);
             await _applyLoopTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             FailPendingCommands(
-                new OrdoOutcomeUnknownException("The replica was closed before the command was applied here.")
+                new OrdoOutcomeUnknownException("The replica was closed before it applied the command.")
             );
             FailAppliedOffsetWaiters(new OrdoUnavailableException("The replica was closed."));
         }

@@ -9,8 +9,8 @@ namespace Ordo.Client.Requests;
 internal sealed class RequestFrameBuilder
 {
     /// <summary>
-    /// The limit for the total size of the topic messages in one frame. It is half of what members accept. A request
-    /// that exceeds the limit shares its frame with no other topic messages.
+    /// Topic messages are batched into one frame up to this total size. A single larger request is still sent, but no
+    /// other topic messages are added to its frame. Members accept frames about twice this size.
     /// </summary>
     private const int MaxPayloadBytes = 512 * 1024;
 

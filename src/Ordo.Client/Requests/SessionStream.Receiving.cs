@@ -71,12 +71,13 @@ internal sealed partial class SessionStream
                 (_, request, _) =>
                     request.UnresolvedAttemptCount == 0
                         ? new OrdoUnavailableException(
-                            "The client failed before the request was executed. Retry, and report the inner exception.",
+                            "The client failed before the request was executed. Retry, and report the inner "
+                                + "exception as a bug.",
                             fault
                         )
                         : new OrdoOutcomeUnknownException(
                             $"The client failed while the request was in flight: {request.OutcomeUnknownPhrase}. "
-                                + "Report the inner exception.",
+                                + "Report the inner exception as a bug.",
                             fault
                         ),
                 now: 0

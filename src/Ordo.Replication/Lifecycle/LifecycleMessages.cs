@@ -20,14 +20,16 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
                 + $"Start every member once with {BootstrapSetting}.",
             BootstrapState.DataLost =>
                 $"The data directory of this member is empty, but cluster {bootstrap.DiscoveredClusterId} knows "
-                    + "another one, so the member does not vote. Put its directory back. If that is lost, run: "
+                    + "another one, so the member does not vote. Put its directory back. If that "
+                    + "directory is lost, run: "
                     + $"ordo cluster replace {self.Id}",
             BootstrapState.RolledBack =>
                 "The data directory of this member is an older copy that lacks acknowledged entries, so the member "
                     + "does not vote. Put its newest directory back.",
             BootstrapState.Corrupt or BootstrapState.Replaced => (
-                $"{corruption} This member waits until a quorum of the others continues without its data directory. "
-                + "It then rejoins with an empty one."
+                $"{corruption} This member waits until a quorum of the other members continues "
+                + "without this data directory. "
+                + "It then rejoins with an empty directory."
             ).TrimStart(),
             BootstrapState.Removed =>
                 "This member was removed from the cluster, or another data directory has replaced its own. "
@@ -102,7 +104,8 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
     public LifecycleEffect.Notify DescribeQuarantine(string folder) =>
         new(
             LifecycleEvent.Quarantined,
-            $"The cluster continues without the data in {Directory}. The files were moved to its folder {folder}, "
+            $"The cluster continues without the data in {Directory}. The files were moved to the "
+                + $"subdirectory {folder}, "
                 + "which can be deleted. The member rejoins with an empty directory."
         );
 
@@ -114,13 +117,14 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
     {
         if (bootstrap.IsWaitingForLeader)
         {
-            return "The cluster has already been bootstrapped, and this member can join only while it has a leader. "
+            return "The cluster has already been bootstrapped, and this member can join only while "
+                + "the cluster has a leader. "
                 + "Start a quorum of the members that have run before.";
         }
 
         var reason = bootstrap.IsDiscoveringCluster
-            ? "this member first listens for an existing cluster. Retry after a moment."
-            : "this member waits for its peers. Each must run with an empty data directory and the same TLS "
+            ? "this member is still checking for an existing cluster. Retry after a moment."
+            : "this member is waiting for its peers. Each peer must run with an empty data directory and the same TLS "
                 + "settings, and must not have found an existing cluster.";
         var notReady = string.Join(", ", bootstrap.UnreadyMembers);
         var waitingFor = notReady.Length > 0 ? $" Members that are not ready: {notReady}." : "";

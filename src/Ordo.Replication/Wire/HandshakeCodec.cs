@@ -41,7 +41,7 @@ public static class HandshakeCodec
             return (
                 null,
                 $"The peer uses protocol version {version}, but this member uses version {PeerProtocolVersion}. "
-                    + "Run the same version of Ordo on both."
+                    + "Run the same version of Ordo on both members."
             );
         }
 

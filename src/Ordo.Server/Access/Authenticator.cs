@@ -71,7 +71,7 @@ internal sealed class Authenticator(
     {
         if (!await CompletesBeforeDeadlineAsync(host.UsersRecoveredTask))
         {
-            return OperationError.Unavailable("This member has not recovered its users yet. Retry in a moment.");
+            return OperationError.Unavailable("This member has not loaded the list of users yet. Retry in a moment.");
         }
 
         if (host.FirstAdminCreatedTask.IsCompleted && (_hasCaughtUp || !host.MayHaveUsers))

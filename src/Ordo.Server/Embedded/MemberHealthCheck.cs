@@ -13,7 +13,7 @@ internal sealed class MemberHealthCheck(EmbeddedMember member, IOrdoClient? clie
     {
         var reason = member.MemberHost is { } host
             ? await host.GetNotReadyReasonAsync().WaitAsync(cancellationToken)
-            : "The member in this process is not started.";
+            : "The member in this process has not started.";
         var memberResult = reason is null
             ? HealthCheckResult.Healthy($"Member {member.Id} is ready.")
             : new HealthCheckResult(context.Registration.FailureStatus, reason);

@@ -58,7 +58,10 @@ internal static class BackupEndpoints
 
     private static Task<JsonResult<FenceListResponse>> ListFencesAsync(
         [Description("Lists only the sequences after this name.")] string? after,
-        [IntegerRange(1, RequestFields.MaxPageSize), Description("The number of sequences. The default is 1,000.")]
+        [
+            IntegerRange(1, RequestFields.MaxPageSize),
+            Description("The maximum number of sequences to list. The default is 1,000.")
+        ]
             long? limit,
         RestCall call
     ) =>
@@ -96,7 +99,7 @@ internal static class BackupEndpoints
 internal sealed record ReleaseBody(
     [property: Union(
         JsonSchemaType.Integer | JsonSchemaType.String | JsonSchemaType.Array,
-        "the last issued ID, or the last number of each period as it is printed"
+        "the last issued ID, or the last formatted number of each period, such as INV-2026-00017"
     )]
         JsonElement? Above = null,
     [property: IntegerRange(0), Description("The number of IDs to skip.")] long Advance = 0,
@@ -146,7 +149,8 @@ internal sealed record FenceListResponse(IEnumerable<FenceResponse> Fences, Fenc
 [Description("A fence, which keeps a sequence or one of its periods from issuing numbers.")]
 internal sealed record FenceResponse(
     string? Sequence,
-    [property: Description("The first day of the period, if the fence applies to one.")] string? PeriodStart,
+    [property: Description("The first day of the period, if the fence applies to a single period.")]
+        string? PeriodStart,
     [property: Description("Whether a release must state the last number in use.")] bool NeedsLastNumber,
     string BackupTime
 )

@@ -35,7 +35,7 @@ internal static class CheckpointEndpoints
             .AcceptsRawBody()
             .WithName("saveCheckpoint")
             .WithSummary("Save the body as a checkpoint of up to 64 MiB")
-            .WithDescription("With a cursor, the checkpoint is rejected if the topic was recreated or restored.");
+            .WithDescription("A checkpoint saved with a cursor is rejected if the topic was recreated or restored.");
     }
 
     private static async Task LoadAsync(string name, RestCall call)

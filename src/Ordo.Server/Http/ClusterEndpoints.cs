@@ -110,19 +110,23 @@ internal sealed record MemberResponse(
         new(member.Id, member.Role, member.Voter, member.Applied, member.Address, member.Version);
 }
 
-[Description("The member that should lead. Without one, the leader chooses.")]
+[Description("The member that should lead. If omitted, the current leader chooses its successor.")]
 internal sealed record TransferLeaderBody([property: IntegerRange(1, MemberId.MaxValue)] long? To = null);
 
 [Description("The new leader.")]
 internal sealed record LeaderResponse(uint Leader);
 
-[Description("A change of the members. It has exactly one of add, promote, remove and replace.")]
+[Description("A membership change. Set exactly one of the fields add, promote, remove and replace.")]
 internal sealed record ChangeMembersBody(
     [property: Description("The HOST:PORT of the new member's peer port.")] string? Add = null,
     [property: Description("Whether the new member stays a learner.")] bool Learner = false,
-    [property: IntegerRange(1, MemberId.MaxValue), Description("A learner that becomes a voter.")] long? Promote = null,
+    [property: IntegerRange(1, MemberId.MaxValue), Description("The ID of the learner to promote to a voter.")]
+        long? Promote = null,
     [property: IntegerRange(1, MemberId.MaxValue)] long? Remove = null,
-    [property: IntegerRange(1, MemberId.MaxValue), Description("A member that has lost its data directory.")]
+    [property:
+        IntegerRange(1, MemberId.MaxValue),
+        Description("The ID of the member to replace because it has lost its data directory.")
+    ]
         long? Replace = null
 )
 {

@@ -55,8 +55,11 @@ internal static class MessageEndpoints
 
     private static async Task<JsonResult<PublishResponse>> PublishAsync(
         string name,
-        [Description("Whether to create a missing topic. The default is true.")] bool? create,
-        [Description("Whether each line is a message. All lines are published consecutively, or none.")] bool? lines,
+        [Description("Whether to create the topic if it does not exist. The default is true.")] bool? create,
+        [Description(
+            "Whether each line of the body is a message. Either all lines are published consecutively, or none is."
+        )]
+            bool? lines,
         [IntegerRange(1), Description("Publishes only if the first message would get this offset.")] long? expectOffset,
         [FromHeader(Name = RestHeaders.IdempotencyKey), NotEmpty, Description(NextBody.KeyHelp)] string? key,
         SessionHeaders session,
@@ -123,7 +126,7 @@ internal static class MessageEndpoints
             )
         ]
             string? consumer,
-        [FromHeader(Name = LastEventIdHeader), Description("The ID of the last event. It overrides from.")]
+        [FromHeader(Name = LastEventIdHeader), Description("The ID of the last event received. It overrides `from`.")]
             string? lastEventId,
         RestCall call
     )
@@ -194,7 +197,8 @@ internal static class MessageEndpoints
 internal sealed record PublishResponse(
     string Name,
     long Offset,
-    [property: Description("With a key: when the key expires, in UTC.")] string? KeyExpires = null
+    [property: Description("When the idempotency key expires, in UTC. Present only if the request had a key.")]
+        string? KeyExpires = null
 );
 
 [Description("Messages, and the position at which to continue. The page is empty at the end of the topic.")]

@@ -46,7 +46,7 @@ internal static class RegisterEndpoints
             .Calls(RegisterOperations.Archive)
             .WithName("archiveNumbers")
             .WithSummary("Remove numbers from a register after they were archived")
-            .WithDescription("Removes nothing if one of the numbers was voided after it was read.");
+            .WithDescription("Removes nothing if one of the numbers was voided after the client read the register.");
     }
 
     private static Task ReadAsync(
@@ -54,7 +54,7 @@ internal static class RegisterEndpoints
         [Description("Returns only this period, such as 2026.")] string? period,
         [Description("The first ID or date to return.")] string? from,
         [Description("The last ID or date to return.")] string? to,
-        [Description("Returns only this number, given as it is printed or as its ID.")] string? number,
+        [Description("Returns only this number, given as the full formatted number or as its ID.")] string? number,
         RestCall call
     )
     {
@@ -162,7 +162,7 @@ internal sealed record RegisterResponse(IEnumerable<NumberResponse> Numbers);
 
 [Description("An issued number.")]
 internal sealed record NumberResponse(
-    [property: Description("The number as it is printed.")] string Number,
+    [property: Description("The full formatted number, such as INV-2026-00017.")] string Number,
     string Period,
     long Id,
     [property: Description("The date of the document.")] string? Date,
@@ -217,8 +217,12 @@ internal sealed record ClosePeriodBody(bool Closed);
 
 [Description("The numbers that were archived.")]
 internal sealed record ArchiveBody(
-    [property: IntegerRange(1), Description("The Ordo-Position of the register that was read.")] long Position,
-    [property: Description("The period, if only one was archived.")] string? Period = null
+    [property:
+        IntegerRange(1),
+        Description("The value of the Ordo-Position header that was returned when you read the register.")
+    ]
+        long Position,
+    [property: Description("The period that was archived. Omit it if all periods were archived.")] string? Period = null
 );
 
 [Description("How many numbers were removed.")]

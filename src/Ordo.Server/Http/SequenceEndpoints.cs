@@ -48,12 +48,12 @@ internal static class SequenceEndpoints
             .MapPatch("/v1/sequences/{name}", UpdateAsync)
             .Calls(SequenceOperations.SetKeyRetention, RegisterOperations.SetFormat)
             .WithName("updateSequence")
-            .WithSummary("Change the retention of new keys, or the format from the next period on");
+            .WithSummary("Change how long new idempotency keys are kept, or the number format of future periods");
         routes
             .MapDelete("/v1/sequences/{name}", RemoveAsync)
             .Calls(SequenceOperations.Remove)
             .WithName("removeSequence")
-            .WithSummary("Remove a sequence and its keys");
+            .WithSummary("Remove a sequence and its idempotency keys");
         routes
             .MapGet("/v1/sequences/{name}/keys/{**key}", GetKeyAsync)
             .Calls(SequenceOperations.DescribeKey)
@@ -120,7 +120,7 @@ internal static class SequenceEndpoints
             );
 
     private static Task ListAsync(
-        [Description("Lists only the names after this one.")] string? after,
+        [Description("Lists only the names that sort after the given name.")] string? after,
         [IntegerRange(1), Description("The maximum number of sequences. The default is all.")] long? limit,
         RestCall call
     ) =>
@@ -230,7 +230,10 @@ internal static class SequenceEndpoints
     }
 }
 
-[Description("An alternative to the parameters of the request. A value that is in both must be the same.")]
+[Description(
+    "An alternative to the parameters of the request. If an option is sent both in the body and "
+        + "as a parameter, the two values must match."
+)]
 [AllowsNullMembers]
 internal sealed record NextBody(
     [property: IntegerRange(1, StateMachine.SequenceRules.MaxIdsPerCommand), Description(NextBody.CountHelp)]
@@ -247,15 +250,21 @@ internal sealed record NextBody(
     public const string DateHelp = "The date of the document. A sequence with a format requires it.";
 }
 
-[Description("The IDs from first to last, one step apart.")]
+[Description("The issued IDs. They run from `first` to `last` in increments of the sequence's step.")]
 internal sealed record NextResponse(
     string Name,
     long First,
     long Last,
-    [property: Description("With a format: the first number as it is printed.")] string? Text = null,
-    [property: Description("With a format: all numbers, if there are several.")] string[]? Texts = null,
-    [property: Description("With a format: the date that the document must have.")] string? Date = null,
-    [property: Description("With a key: when the key expires, in UTC.")] string? KeyExpires = null
+    [property: Description(
+        "The first issued number, such as INV-2026-00017. Present only if the sequence has a format."
+    )]
+        string? Text = null,
+    [property: Description("All issued numbers. Present only if the sequence has a format and several were requested.")]
+        string[]? Texts = null,
+    [property: Description("The date that the document must have. Present only if the sequence has a format.")]
+        string? Date = null,
+    [property: Description("When the idempotency key expires, in UTC. Present only if the request had a key.")]
+        string? KeyExpires = null
 )
 {
     public static NextResponse From(string name, NextReply reply)
@@ -284,9 +293,13 @@ internal sealed record CreateSequenceBody(
         long? KeyRetentionMs = null,
     [property: Description("How numbers are printed, such as INV-{yyyy}-{id:00000}.")] string? Format = null,
     [property: NotEmpty, Description("When numbers restart: year, month or day.")] string? Period = null,
-    [property: NotEmpty, Description("The first day of the year, such as 07-01.")] string? YearBegins = null,
+    [property: NotEmpty, Description("The month and day on which the fiscal year begins, such as 07-01 for July 1.")]
+        string? YearBegins = null,
     [property: Description("Whether dates must not decrease within a period.")] bool Chronological = false,
-    [property: Description("The first ID of individual periods.")] Dictionary<string, long>? Starts = null
+    [property: Description(
+        "Maps a period, such as 2026, to its first ID. Periods that are not listed begin at `start`."
+    )]
+        Dictionary<string, long>? Starts = null
 )
 {
     public CreateRequest ToSequenceRequest(string name, SessionRequest? session) =>
@@ -320,7 +333,7 @@ internal sealed record CreateSequenceBody(
             : throw BindingException.Invalid("Numbers with a format always increase by 1, so leave out step.");
 }
 
-[Description("A change to a sequence. It has exactly one of the fields.")]
+[Description("A change to a sequence. Set either `keyRetentionMs` or `format`, but not both.")]
 internal sealed record UpdateSequenceBody(
     [property: IntegerRange(
         StateMachine.IdempotencyKeyRules.MinRetentionMs,
@@ -330,10 +343,14 @@ internal sealed record UpdateSequenceBody(
     string? Format = null
 );
 
-[Description("A sequence. The fields from format to periods are present if it has a format, except in lists.")]
+[Description(
+    "A sequence. The fields about formats and periods are present only if the sequence has a "
+        + "format. Lists of sequences omit those fields."
+)]
 internal sealed record SequenceResponse(
     string Name,
-    [property: Description("The last ID that was issued, or one step before the start.")] long Last,
+    [property: Description("The last ID that was issued. If none was issued yet, this is the start minus the step.")]
+        long Last,
     long Step,
     long KeyRetentionMs,
     string? Format = null,
@@ -342,7 +359,10 @@ internal sealed record SequenceResponse(
     bool? Chronological = null,
     IEnumerable<FormatResponse>? Formats = null,
     IEnumerable<PeriodResponse>? Periods = null,
-    [property: Description("After creation: the next ID of the removed sequence that had this name.")]
+    [property: Description(
+        "Present only when the request recreates a removed sequence. It is the ID that the removed "
+            + "sequence would have issued next."
+    )]
         long? RemovedNext = null
 )
 {
@@ -396,7 +416,10 @@ internal sealed record PeriodResponse(
 [Description("Sequences in ordinal order of their names.")]
 internal sealed record SequenceListResponse(IEnumerable<SequenceResponse> Sequences);
 
-[Description("The IDs of an idempotency key. Text, date and void are present if the sequence has a format.")]
+[Description(
+    "The IDs issued for an idempotency key. The fields `text`, `date` and `void` are present if "
+        + "the sequence has a format."
+)]
 internal sealed record KeyResponse(
     string Name,
     string Key,

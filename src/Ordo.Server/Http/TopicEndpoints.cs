@@ -70,7 +70,7 @@ internal static class TopicEndpoints
     }
 
     private static Task ListAsync(
-        [Description("Lists only the names after this one.")] string? after,
+        [Description("Lists only the names that sort after the given name.")] string? after,
         [IntegerRange(1), Description("The maximum number of topics. The default is all.")] long? limit,
         RestCall call
     ) =>
@@ -176,7 +176,7 @@ internal static class TopicEndpoints
         );
 }
 
-[Description("When the oldest messages of a topic are trimmed. A limit of 0 means no limit.")]
+[Description("The limits above which a topic's oldest messages are removed. A limit of 0 means no limit.")]
 internal sealed record RetentionBody(
     [property: IntegerRange(0)] long? MaxMessages = null,
     [property: IntegerRange(0)] long? MaxBytes = null,
@@ -228,12 +228,13 @@ internal sealed record ConsumerOffsetBody(
 [Description("A topic.")]
 internal sealed record TopicResponse(
     string Name,
-    [property: Description("Changes when the topic is recreated or restored.")] ulong Id,
+    [property: Description("The ID of the topic. It changes when the topic is recreated or restored.")] ulong Id,
     [property: Description("The oldest retained offset. It is last + 1 if no message is retained.")] long First,
     long Last,
     long Bytes,
     RetentionResponse Limits,
-    [property: Description("The offset of the newest checkpoint, or 0.")] long Checkpoint,
+    [property: Description("The offset of the newest checkpoint, or 0 if the topic has no checkpoint.")]
+        long Checkpoint,
     [property: Description("The next offset of each consumer.")] IDictionary<string, long> Readers
 )
 {

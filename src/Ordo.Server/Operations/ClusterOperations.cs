@@ -145,7 +145,8 @@ internal static class ClusterOperations
         if (GetAddressToAdd(request) is { } address)
         {
             return MemberAddress.TryParse(address) is null
-                ? $"Invalid address {ClientInputText.QuoteAndTruncate(address)}. Use the HOST:PORT of the peer port."
+                ? $"Invalid address {ClientInputText.QuoteAndTruncate(address)}. Use HOST:PORT, where PORT is "
+                    + "the member's peer port."
                 : null;
         }
 

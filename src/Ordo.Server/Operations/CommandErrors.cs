@@ -109,11 +109,13 @@ internal static class CommandErrors
             ),
             CommandStatus.NoAdminRemaining => new(
                 OrdoErrorCode.LastAdmin,
-                "No user would have the admin permission on all names. Grant it to another user first."
+                "After this change, no user would have the admin permission on all names. Grant that "
+                    + "permission to another user first."
             ),
             CommandStatus.UserLimitExceeded => new(
                 OrdoErrorCode.UserLimitExceeded,
-                "The cluster has the maximum number of users. Revoke one first."
+                "The cluster has the maximum number of users. Remove a user with 'ordo access revoke' before "
+                    + "you add another."
             ),
 
             // Client sessions and idempotency keys.
@@ -124,7 +126,7 @@ internal static class CommandErrors
             ),
             CommandStatus.SessionNotFound => new(
                 OrdoErrorCode.SessionNotFound,
-                "The session was closed, was idle for 24 hours, or belongs to another user. Open a new one."
+                "The session was closed, was idle for 24 hours, or belongs to another user. Open a new session."
             ),
             CommandStatus.SessionWindowExceeded => new(
                 OrdoErrorCode.SessionWindowExceeded,
@@ -168,7 +170,8 @@ internal static class CommandErrors
             ),
             CommandStatus.SequenceAlreadyUsed => new(
                 OrdoErrorCode.ConfigurationMismatch,
-                $"'{name}' has issued numbers. State the last one with {FormatRelease(name)}."
+                $"'{name}' has already issued numbers, so it cannot be released as never used. State the last "
+                    + $"one with {FormatRelease(name)}."
             ),
 
             // Registers.
@@ -184,7 +187,8 @@ internal static class CommandErrors
             ),
             CommandStatus.PeriodClosed => new(
                 OrdoErrorCode.PeriodClosed,
-                $"The period of this date was closed on {FormatDay(result.GetPayload<ClosedPeriod>().ClosedAtMs)}. "
+                "The period that contains the document date was closed on "
+                    + $"{FormatDay(result.GetPayload<ClosedPeriod>().ClosedAtMs)}. "
                     + "Use a date in an open period."
             ),
             CommandStatus.PeriodNotFound => new(
@@ -195,8 +199,10 @@ internal static class CommandErrors
             CommandStatus.NumberVoided => NumbersVoided(IssuedRange.From(result)),
             CommandStatus.FormattedNumberRequired => new(
                 OrdoErrorCode.NumberRequired,
-                $"'{name}' has a format. State the last number of each period in use as it is printed, such as "
-                    + "INV-2026-00017. If the format changed after the backup, set it again first."
+                $"'{name}' has a format. State the last number of each period in use. Give the full formatted "
+                    + "number, such as "
+                    + "INV-2026-00017. If the format changed after the backup, repeat that format change before "
+                    + "you release the sequence."
             ),
             CommandStatus.NumberNotFound => new(
                 OrdoErrorCode.NumberNotFound,
@@ -205,7 +211,7 @@ internal static class CommandErrors
             CommandStatus.NumberAmbiguous => new(
                 OrdoErrorCode.NumberAmbiguous,
                 $"Several periods of '{name}' have issued the ID {ClientInputText.QuoteAndTruncate(number)}. Use "
-                    + "the number as it is printed."
+                    + "the full formatted number, such as INV-2026-00017, instead of the ID."
             ),
             CommandStatus.NumberArchived => new(
                 OrdoErrorCode.NumberArchived,
@@ -259,7 +265,8 @@ internal static class CommandErrors
             CommandStatus.OffsetMismatch => new(
                 OrdoErrorCode.OffsetMismatch,
                 $"The next offset of the topic '{name}' is {result.GetPayload<NextTopicOffset>().NextOffset}, which is "
-                    + "not the expected one. Nothing was published. Read the new messages, and try again."
+                    + "not the offset that the request expected. Nothing was published. Read the new messages, and "
+                    + "try again."
             ),
             CommandStatus.MessageAlreadyApplied => new(
                 OrdoErrorCode.CheckpointOutdated,
@@ -275,7 +282,8 @@ internal static class CommandErrors
             ),
             CommandStatus.CheckpointIncomplete => new(
                 OrdoErrorCode.CheckpointIncomplete,
-                "Another upload of a checkpoint has started. Save this checkpoint again if it is still needed."
+                "Another upload of a checkpoint has started and interrupted this upload. Save this "
+                    + "checkpoint again if it is still needed."
             ),
         };
 
@@ -318,7 +326,8 @@ internal static class CommandErrors
         {
             return new(
                 code,
-                "The quota for registers is too small to record every number up to this one. Check the number for "
+                "The quota for registers is too small to record every number up to the last number that you "
+                    + "stated. Check the number for "
                     + $"typos, or archive the register with 'ordo seq register {name} --archive FILE'.",
                 ErrorVariant.ReleasingFence
             );

@@ -130,7 +130,9 @@ internal static class RegisterOperations
     )
     {
         Validate = request =>
-            request.Position == 0 ? "The position is missing. Send the position at which the register was read." : null,
+            request.Position == 0
+                ? "The position is missing. Send the position that was returned when you read the register."
+                : null,
         ToCommand = request => new ArchiveNumbersCommand(request.Name, request.Period, request.Position),
         Session = request => request.Session,
         ToReply = (_, result) => new ArchiveReply { Removed = result.GetPayload<ArchivedNumbers>().Count },

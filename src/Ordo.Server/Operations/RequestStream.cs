@@ -21,8 +21,8 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
     public const int MaxItemsPerRequestFrame = SessionRequestId.RequestWindowSize;
 
     /// <summary>
-    /// The size limit of a request frame. It is large enough for the longest topic message, or for a full frame of
-    /// requests with the longest names and idempotency keys.
+    /// The size limit of a request frame. The longest topic message fits within it. So does a full frame in which every
+    /// name and idempotency key has the maximum length.
     /// </summary>
     public const int MaxRequestFrameBytes = CommandCodec.MaxCommandBytes;
 

@@ -48,7 +48,7 @@ internal static class DataDirectories
             {
                 throw new MemberInvariantException(
                     $"{path} belongs to a member that has already been started. "
-                        + "Restore the ordo.json of its cluster next to it, or use a different --data directory."
+                        + "Restore the ordo.json of its cluster next to that directory, or use a different --data directory."
                 );
             }
 

@@ -228,7 +228,7 @@ internal sealed class MemberMetrics : IDisposable
     private void RegisterRaftMetrics()
     {
         AddGauge("ordo.term", "The current term.", stats => stats.Term);
-        AddLabeledGauge("ordo.role", "1 for the role this member has.", stats =>
+        AddLabeledGauge("ordo.role", "1 for this member's current role, and 0 for the other roles.", stats =>
             Enum.GetValues<ConsensusRole>()
                 .Select(role => CreateMeasurement(role == stats.Role ? 1 : 0, "role", ClusterStatus.FormatRole(role)))
         );
@@ -251,7 +251,7 @@ internal sealed class MemberMetrics : IDisposable
         );
         AddLabeledGauge(
             "ordo.lag.entries",
-            "Committed entries that a peer has not applied, according to its last status.",
+            "Committed entries that a peer has not applied, according to the last status that the peer sent.",
             stats =>
                 Volatile
                     .Read(ref _peerAppliedIndexes)
@@ -272,7 +272,7 @@ internal sealed class MemberMetrics : IDisposable
             Features.RegisteredNumberCount
         );
         AddGauge("ordo.topics", "The number of topics.", _ => Features.TopicCount);
-        AddGauge("ordo.topic.bytes", "The bytes of all messages and checkpoints.", _ => Features.TopicBytes, "By");
+        AddGauge("ordo.topic.bytes", "Bytes of topic messages and checkpoints.", _ => Features.TopicBytes, "By");
         AddGauge(
             "ordo.quota.used_percent",
             "The used percentage of the cluster quota that is closest to its limit.",
@@ -291,7 +291,9 @@ internal sealed class MemberMetrics : IDisposable
         AddGauge("ordo.pending_commands", "Client commands that are pending at this member.", stats =>
             stats.PendingCommandCount
         );
-        AddGauge("ordo.disk.has_free_space", "0 while the disk is full.", stats => stats.HasFreeDiskSpace ? 1 : 0);
+        AddGauge("ordo.disk.has_free_space", "1 if the disk has free space, or 0 if the disk is full.", stats =>
+            stats.HasFreeDiskSpace ? 1 : 0
+        );
     }
 
     private void RegisterActivityMetrics()
@@ -299,7 +301,7 @@ internal sealed class MemberMetrics : IDisposable
         AddCounter("ordo.flushes", "Flushes of the log.", () => Interlocked.Read(ref _flushCount));
         AddCounter(
             "ordo.flushed",
-            "Bytes of log records that the flushes made durable.",
+            "Bytes of log records flushed to disk.",
             () => Interlocked.Read(ref _flushedBytes),
             "By"
         );
@@ -307,7 +309,7 @@ internal sealed class MemberMetrics : IDisposable
             "ordo.flush",
             () => Interlocked.Read(ref _flushTotalMicroseconds) / MicrosecondsPerSecond,
             "s",
-            "Total duration of all flushes."
+            "Total duration of all log flushes."
         );
         Meter.CreateObservableGauge(
             "ordo.flush.max",
@@ -330,7 +332,7 @@ internal sealed class MemberMetrics : IDisposable
         AddCounter("ordo.snapshots.disk_full", "Snapshots that failed because the disk was full.", () =>
             SnapshotDiskFullCount
         );
-        AddCounter("ordo.repairs", "Repairs of corrupt files that the running member found.", () =>
+        AddCounter("ordo.repairs", "Corrupt files found and repaired while the member was running.", () =>
             CorruptionRepairCount
         );
     }

@@ -87,7 +87,7 @@ internal sealed class MemberMilestones
         failure switch
         {
             OutOfMemoryException =>
-                "The member ran out of memory. Give it at least as much as the members had when the state was "
+                "The member ran out of memory. Give it at least as much memory as the members had when the state was "
                     + "written. See 'Memory and quotas' in docs/guides/operations.md.",
             RaftInvariantException
             or MemberInvariantException

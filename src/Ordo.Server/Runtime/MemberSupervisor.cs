@@ -214,7 +214,7 @@ internal sealed class MemberSupervisor : IAsyncDisposable
                 Milestones.OnFailed(report.Failure);
                 break;
             default:
-                throw new MemberInvariantException($"The host cannot carry out {effect.GetType().Name}.");
+                throw new MemberInvariantException($"The host does not support the effect {effect.GetType().Name}.");
         }
     }
 

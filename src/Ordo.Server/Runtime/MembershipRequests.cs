@@ -59,7 +59,7 @@ internal sealed class MembershipRequests(
                 0,
                 new Failure(
                     FailureKind.Rejected,
-                    $"Invalid member address '{address}'. Use its peer port, as HOST:PORT."
+                    $"Invalid member address '{address}'. Use HOST:PORT, where PORT is the member's peer port."
                 )
             );
         }
@@ -69,7 +69,8 @@ internal sealed class MembershipRequests(
         if (handshake is null)
         {
             var reason =
-                $"No member answers at {address}: {error} Start it first, and give the address of its peer port.";
+                $"No member answers at {address}: {error} Start the new member first, and give the address "
+                + "of its peer port.";
             return (0, new Failure(FailureKind.Rejected, reason));
         }
 

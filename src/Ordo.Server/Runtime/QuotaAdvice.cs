@@ -14,11 +14,13 @@ internal static class QuotaAdvice
                 "Wait for keys to expire, and shorten their retention with 'ordo seq set NAME --key-retention 1d'.",
             QuotaResource.Registers => "Archive a large register with 'ordo seq register NAME --archive FILE'.",
             QuotaResource.Sessions => "Close sessions, or wait for idle ones to expire.",
-            QuotaResource.Responses => "Clients must raise the lowest awaited request number of their sessions.",
+            QuotaResource.Responses => "Clients must acknowledge the responses they have received, by raising the "
+                + "lowest awaited request number of their sessions.",
             QuotaResource.Topics => "Remove topics that are no longer needed.",
             QuotaResource.Consumers => "Remove consumers that are no longer needed.",
             QuotaResource.Messages =>
-                "Set a retention on a topic, remove a topic, or raise topics:maxBytes and the memory of all members.",
+                "Set a retention limit on a topic, remove a topic, or raise topics:maxBytes and the memory "
+                    + "of all members.",
             _ => throw new UnreachableException(),
         };
 }

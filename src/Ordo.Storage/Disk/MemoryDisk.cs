@@ -267,7 +267,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
         {
             if (incarnation != disk._processIncarnationNumber)
             {
-                throw new IOException($"The process that had '{name}' open has ended.");
+                throw new IOException($"The process that opened '{name}' has ended.");
             }
         }
     }

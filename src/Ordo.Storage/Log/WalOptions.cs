@@ -56,7 +56,8 @@ public sealed record WalOptions
         if (DiskFullReserveBytes < 0 || DiskFullReserveBytes > SegmentBytes / 2)
         {
             throw new ArgumentException(
-                $"{nameof(DiskFullReserveBytes)} is {DiskFullReserveBytes}. Use 0 to half of {nameof(SegmentBytes)}."
+                $"{nameof(DiskFullReserveBytes)} is {DiskFullReserveBytes}. Use a value between 0 and half "
+                    + $"of {nameof(SegmentBytes)}."
             );
         }
     }

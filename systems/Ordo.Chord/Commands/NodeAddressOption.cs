@@ -24,7 +24,7 @@ internal static class NodeAddressOption
     public static Option<HostAndPort?> Create() =>
         CliOptions.AddressOption(
             "--node",
-            $"Any node of the ring. [{EnvironmentVariableName}, default: {DefaultAddress}]"
+            $"The address of any node of the ring. [{EnvironmentVariableName}, default: {DefaultAddress}]"
         );
 
     public static HostAndPort GetNodeAddress(this ParseResult parseResult, Option<HostAndPort?> option)

@@ -15,7 +15,7 @@ internal static class NodeCommand
     public static CliCommand Create()
     {
         var addresses = ChordArguments.CreateAddressListArgument(
-            "The node's address. To use a registry, give the registry's address first."
+            "The node's address. To use a registry, give two addresses: the registry's, then the node's."
         );
         var join = CliOptions.AddressOption("--join", "Join a ring through the node at this address.");
         var bits = CliOptions.IntegerOption(
@@ -151,7 +151,8 @@ internal static class NodeCommand
                     $"cannot connect to a registry at {registry} ({failure.Status.Detail}). Start one with "
                         + $"'ordo chord registry {registry} 5'.",
                 StatusCode.Unimplemented =>
-                    $"{registry} is a node, not a registry. Give the registry's address first, or use '--join "
+                    $"{registry} is a node, not a registry. Give the registry's address before the new "
+                        + "node's address, or use '--join "
                         + $"{registry}' to join through an Ordo node.",
                 StatusCode.FailedPrecondition =>
                     $"the registry at {registry} did not assign an ID: {failure.Status.Detail}.",

@@ -79,7 +79,7 @@ internal static class RegistryCommand
         await using var printer = new LinePrinter(output);
         await using var server = await RegistryServer.StartAsync(options, printer.EnqueueLine, StandardError.WriteLine);
         var listeningMessage =
-            $"registry listening on {options.Address} with {1L << options.IdBits} IDs. Its table is in "
+            $"registry listening on {options.Address} with {1L << options.IdBits} IDs. Its node table is in "
             + $"'{options.DataDirectory}'.";
         if (exitOnStdinClose)
         {

@@ -29,14 +29,14 @@ internal static class UpCommand
         );
         var basePort = CliOptions.IntegerOption(
             "--base-port",
-            "Node i listens on this port plus 10·i, and serves its web page on the next port. Default "
+            "The base port. Node N listens on the base port plus 10 times N. Its web page is one port higher. Default "
                 + $"{DefaultBasePort}.",
             1,
             ushort.MaxValue - (PortSpacingPerNode * (MaxNodes + 1))
         );
         var registry = CliOptions.IntegerOption(
             "--registry",
-            "Also start a registry on the base port, which assigns IDs of this many bits.",
+            "Also start a registry on the base port. The registry assigns node IDs of this many bits.",
             1,
             IdSpace.MaxLegacyBits
         );

@@ -125,7 +125,7 @@ internal sealed class ChordProtocol(
         {
             if (result.Owner is not { } successor || successor == Self)
             {
-                OnJoinFailed($"could not find a successor through {seed.Address}");
+                OnJoinFailed($"could not find this node's successor through {seed.Address}");
             }
             else if (successor.Id == Self.Id)
             {
@@ -146,7 +146,7 @@ internal sealed class ChordProtocol(
             }
             else if (!Self.Id.IsInRange(neighbors.RangeStart, successor.Id))
             {
-                OnJoinFailed($"the range of {successor.Address} changed during the join");
+                OnJoinFailed($"the key range of {successor.Address} changed during the join");
             }
             else
             {

@@ -33,7 +33,7 @@ internal static class RegistryTableLoader
             ? stored
             : throw new CommandException(
                 $"'{options.DataDirectory}' holds a ring with {stored.IdBits}-bit IDs. Start the registry with "
-                    + $"M = {stored.IdBits}, or choose another directory with --data."
+                    + $"M = {stored.IdBits} (the ID length in bits), or choose another directory with --data."
             );
     }
 

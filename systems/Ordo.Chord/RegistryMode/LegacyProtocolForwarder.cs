@@ -272,7 +272,7 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
             return CreateOutcome(operation, ResolveOwner(saved.Message, node, table), OutcomeKind.Success);
         }
 
-        var cause = "another write stored a text first";
+        var cause = "a concurrent write has already stored a text under this key";
         try
         {
             await peer.RemoveAsync(operation.Key);

@@ -106,7 +106,8 @@ internal sealed class RegistryClient(
                     ?? throw new RpcException(
                         new Status(
                             StatusCode.FailedPrecondition,
-                            $"node {AssignedNodeId} is missing from the table after registering"
+                            $"node {AssignedNodeId} is missing from the registry's table, although it has "
+                                + "just registered"
                         )
                     );
             }
@@ -130,7 +131,10 @@ internal sealed class RegistryClient(
                 _isRefreshFailing = true;
                 var isFull = failure.StatusCode == StatusCode.FailedPrecondition;
                 var error = isFull ? "could not register this node again" : "is unavailable";
-                warn($"the registry at {registry} {error} ({failure.Status.Detail}). Using the last known table.");
+                warn(
+                    $"the registry at {registry} {error} ({failure.Status.Detail}). This node keeps using the "
+                        + "last known table."
+                );
             }
         }
         finally

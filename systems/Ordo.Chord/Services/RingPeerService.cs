@@ -104,7 +104,7 @@ internal sealed class RingPeerService(Task<NodeHost> hostReady, CancellationToke
 
         if (from.Address != sender || sender == host.Address)
         {
-            var error = $"invalid sender: the stream belongs to {sender}, and the message is from {from.Address}";
+            var error = $"invalid sender: the stream belongs to {sender}, but the message is from {from.Address}";
             throw new RpcException(new Status(StatusCode.InvalidArgument, error));
         }
 

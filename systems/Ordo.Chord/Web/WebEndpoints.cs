@@ -24,7 +24,7 @@ internal static class WebEndpoints
 
     private const int NodeIdHexDigits = 40;
 
-    /// <summary>The prefix of the resource names of the files in <c>Web/Pages</c>.</summary>
+    /// <summary>The files in <c>Web/Pages</c> are embedded as resources whose names have this prefix.</summary>
     private const string EmbeddedResourcePrefix = "Web/";
 
     /// <summary>Raises Kestrel's request line limit of 8 KiB, so that the longest key fits.</summary>

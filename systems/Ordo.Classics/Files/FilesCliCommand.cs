@@ -62,7 +62,9 @@ internal static class FilesCliCommand
                         printer.EnqueueLine(
                             "    $ ordo classic files <int server_num> <config file path> [<transaction-history-file>]"
                         );
-                        throw new CommandException("A server needs its number and the configuration file.");
+                        throw new CommandException(
+                            "To start one server, specify both its number and the configuration file."
+                        );
                 }
             }
         );

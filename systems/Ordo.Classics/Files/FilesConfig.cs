@@ -49,7 +49,9 @@ internal static class FilesConfig
             .ToList();
         return servers.DistinctBy(server => server.Number).Count() == servers.Count && servers.Count > 0
             ? servers
-            : throw new CommandException($"{path} must list servers with unique numbers.");
+            : throw new CommandException(
+                $"{path} must list at least one server, and each server must have a unique number."
+            );
     }
 
     private static FilesServerConfig? ParseLine(string line) =>

@@ -112,12 +112,14 @@ internal sealed class FilesHost
             {
                 if (!owner.StartsWith("files server ", StringComparison.Ordinal))
                 {
-                    throw new FormatException("The first record does not name a files server.");
+                    throw new FormatException(
+                        "The journal's first record does not identify a server of 'ordo classic files'."
+                    );
                 }
 
                 throw new CommandException(
                     $"The data directory {directory} belongs to {owner}, but this is {identity}. "
-                        + "Restore the configuration, or start a new cluster from a history file."
+                        + "Restore the previous configuration file, or start a new cluster from a history file."
                 );
             }
 

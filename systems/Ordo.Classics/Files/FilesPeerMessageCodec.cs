@@ -110,7 +110,7 @@ internal static class FilesPeerMessageCodec
             ["transaction_commit", .. var fields] => new TransactionCommit(ParseTransaction(fields)),
             ["heartbeat", var number] => new Heartbeat(Parse<long>(number)),
             ["heartbeat_acknowledge", var number] => new HeartbeatAck(Parse<long>(number)),
-            _ => throw new FormatException("The line is not a known message."),
+            _ => throw new FormatException("The line received from another server is not a known message."),
         };
 
     private static object[] ToFields(ElectionRank rank) =>
@@ -155,7 +155,7 @@ internal static class FilesPeerMessageCodec
     private static ElectionRank ParseRank(string[] fields) =>
         fields is [var server, var epoch, var counter]
             ? new ElectionRank(Parse<int>(server), new Zxid(ParseEpochOrCounter(epoch), ParseEpochOrCounter(counter)))
-            : throw new FormatException("A rank must have three elements.");
+            : throw new FormatException("The rank in an election message must have three elements.");
 
     private static Transaction ParseTransaction(string[] fields) =>
         fields is [var command, var epoch, var counter, var origin, var request]
@@ -175,11 +175,11 @@ internal static class FilesPeerMessageCodec
     private static long ParseEpochOrCounter(string text) =>
         Parse<long>(text) is <= MaxEpochOrCounter and var number
             ? number
-            : throw new FormatException("A number is too large.");
+            : throw new FormatException("A number in a message from another server is too large.");
 
     private static T Parse<T>(string text)
         where T : struct, IBinaryInteger<T> =>
         T.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             ? number
-            : throw new FormatException("An element is not a valid number.");
+            : throw new FormatException("An element of a message from another server is not a valid number.");
 }

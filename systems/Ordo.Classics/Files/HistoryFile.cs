@@ -86,7 +86,7 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            throw new CommandException($"The server stops, because it cannot write {path}: {error.Message}");
+            throw new CommandException($"The server is stopping, because it cannot write {path}: {error.Message}");
         }
     }
 

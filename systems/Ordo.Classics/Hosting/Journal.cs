@@ -51,7 +51,8 @@ internal sealed class Journal : IDisposable
         catch (DirectoryLockedException)
         {
             throw new CommandException(
-                $"The data directory {directory} is in use by another process. Stop it, or use another directory."
+                $"The data directory {directory} is in use by another process. Stop that process, or use "
+                    + "another directory."
             );
         }
         catch (Exception error) when (error is StorageException or IOException or UnauthorizedAccessException)

@@ -46,7 +46,7 @@ internal static class NodeDirectory
         {
             journal.Dispose();
             throw new CommandException(
-                $"The data directory {directory} belongs to another system. Choose another one with --data."
+                $"The data directory {directory} belongs to another system. Choose a different directory with --data."
             );
         }
         catch

@@ -105,7 +105,9 @@ internal sealed class NodeEventLoop<TMessage>(
             }
             catch (Exception error) when (error is IOException or WalFailedException)
             {
-                throw new CommandException($"The server stops, because it cannot write its state: {error.Message}");
+                throw new CommandException(
+                    $"The server is stopping, because it cannot write its state: {error.Message}"
+                );
             }
         }
 

@@ -25,7 +25,8 @@ internal sealed class IdClusterDataDirectory(string path)
             journal.Dispose();
             throw new CommandException(
                 $"{GetServerPath(number)} was last used with {state.ServerCount} servers and --protocol "
-                    + $"{state.Protocol.ToString().ToLowerInvariant()}. To change either, stop all servers and start "
+                    + $"{state.Protocol.ToString().ToLowerInvariant()}. To change either setting, stop all "
+                    + "servers and start "
                     + "them together with 'ordo classic primary'."
             );
         }

@@ -64,7 +64,7 @@ internal sealed class PeerLink(
                 if (error is XmlRpcFaultException && error.Message != _lastLoggedPeerFault)
                 {
                     _lastLoggedPeerFault = error.Message;
-                    log.Error($"Server {peer} rejected a call of server {settings.ServerNumber}: {error.Message}");
+                    log.Error($"Server {peer} rejected a call from server {settings.ServerNumber}: {error.Message}");
                 }
 
                 // The peer may restart as a different implementation, so detect its kind again. A legacy peer stays

@@ -114,9 +114,21 @@ internal static class PrimaryBackupCliCommand
 
     private static CliCommand CreateServerCommand()
     {
-        var number = CliOptions.IntegerArgument("N", "The number of the server.", 1, PrimaryBackupConfig.MaxServers);
+        var number = CliOptions.IntegerArgument(
+            "N",
+            "The number of the server to run. Servers are numbered from 1.",
+            1,
+            PrimaryBackupConfig.MaxServers
+        );
         var options = new SharedCliOptions();
-        var command = new CliCommand("server", "Runs one of the servers.", "ordo classic primary server 2") { number };
+        var command = new CliCommand(
+            "server",
+            "Runs a single server of the cluster that issues IDs.",
+            "ordo classic primary server 2"
+        )
+        {
+            number,
+        };
         options.AddTo(command);
         command.SetRunUntilShutdownAction(
             async (parseResult, stop) =>
@@ -126,7 +138,8 @@ internal static class PrimaryBackupCliCommand
                 if (server > serverOptions.Config.ServerCount)
                 {
                     throw new CommandException(
-                        $"There is no server {server}. Use 1 to {serverOptions.Config.ServerCount}.",
+                        $"There is no server {server}. Use a server number from 1 to "
+                            + $"{serverOptions.Config.ServerCount}.",
                         CommandException.UsageExitCode
                     );
                 }
@@ -170,7 +183,7 @@ internal static class PrimaryBackupCliCommand
         {
             throw new CommandException(
                 $"No server responds at {server}. "
-                    + $"Try another one, or start them with 'ordo {SystemCommand.Name} primary'."
+                    + $"Try another address, or start the servers with 'ordo {SystemCommand.Name} primary'."
             );
         }
     }
@@ -180,7 +193,9 @@ internal static class PrimaryBackupCliCommand
     {
         private readonly Option<string?> _configOption = new("--config")
         {
-            Description = "The configuration file. Default ./config.json if it exists, otherwise three local servers.",
+            Description =
+                "The configuration file. Default ./config.json if it exists. Without a file, the "
+                + "cluster has three local servers.",
             HelpName = "FILE",
         };
 
@@ -201,7 +216,7 @@ internal static class PrimaryBackupCliCommand
 
         private readonly Option<TimeSpan?> _failureTimeoutOption = CliOptions.SecondsOption(
             "--failure-timeout",
-            "How long a server may be silent before the others consider it down. Default 1.",
+            "How long a server may be silent before the others consider it down. Default 1 second.",
             min: 0.5,
             max: 60
         );

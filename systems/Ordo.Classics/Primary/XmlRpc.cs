@@ -116,7 +116,7 @@ internal static class XmlRpc
             {
                 if (scanner.Depth > MaxXmlNestingDepth)
                 {
-                    throw new XmlException($"Elements are nested more than {MaxXmlNestingDepth} deep.");
+                    throw new XmlException($"XML elements are nested more than {MaxXmlNestingDepth} levels deep.");
                 }
             }
         }

@@ -112,11 +112,13 @@ internal sealed class XmlRpcPeerMessageCodec(OrderingProtocol protocol, IdServer
                     PrimaryBackupNode.InitialPrimaryNumber,
                     new LegacyUpdateIdMessage(id, ToValidServerNumber(requester))
                 )
-                : throw CreateRejection("update_id takes the new ID and the requesting server."),
+                : throw CreateRejection(
+                    "update_id takes two parameters: the new ID and the number of the requesting server."
+                ),
             InsertIntoQueueMethodName when protocol == OrderingProtocol.Primary => ParseParameters(call)
                 is [var requester]
                 ? (ToValidPeerNumber(requester), new LegacyInsertIntoQueueMessage())
-                : throw CreateRejection("insert_into_queue takes the requesting server."),
+                : throw CreateRejection("insert_into_queue takes one parameter: the number of the requesting server."),
             _ when call.Method.StartsWith(MethodPrefix, StringComparison.Ordinal) => DecodeNonLegacyCall(call),
             _ => throw XmlRpcFaultException.ForUnsupportedMethod(call.Method),
         };
@@ -194,7 +196,9 @@ internal sealed class XmlRpcPeerMessageCodec(OrderingProtocol protocol, IdServer
     private int ToValidServerNumber(long number) =>
         number >= 1 && number <= settings.ServerCount
             ? (int)number
-            : throw CreateRejection($"There is no server {number}. Use 1 to {settings.ServerCount}.");
+            : throw CreateRejection(
+                $"There is no server {number}. Use a server number from 1 to {settings.ServerCount}."
+            );
 
     private int ToValidPeerNumber(long number) =>
         number != settings.ServerNumber

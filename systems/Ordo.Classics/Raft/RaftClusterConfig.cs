@@ -56,7 +56,8 @@ internal sealed class RaftClusterConfig
         return config._servers.Count is >= 1 and <= MemberId.MaxValue
             ? config
             : throw new CommandException(
-                $"{path} has {config._servers.Count} servers; allowed: 1 to {MemberId.MaxValue}."
+                $"{path} has {config._servers.Count} servers, but the number of servers must be from 1 to "
+                    + $"{MemberId.MaxValue}."
             );
     }
 

@@ -164,7 +164,10 @@ internal sealed class RaftLabServer : IAsyncDisposable
                 if (seconds is not (>= 0 and <= MaxSuspendSeconds))
                 {
                     throw new RpcException(
-                        new Status(StatusCode.InvalidArgument, $"The period must be 0 to {MaxSuspendSeconds} seconds.")
+                        new Status(
+                            StatusCode.InvalidArgument,
+                            "The suspension period must be from 0 to " + $"{MaxSuspendSeconds} seconds."
+                        )
                     );
                 }
 

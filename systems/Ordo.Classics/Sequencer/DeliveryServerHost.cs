@@ -25,7 +25,10 @@ internal sealed class DeliveryServerHost
         _loop = new NodeEventLoop<SequencerMessage>(
             node,
             journal,
-            send: (_, _) => throw new UnreachableException("A server only responds to requests."),
+            send: (_, _) =>
+                throw new UnreachableException(
+                    "A delivery server cannot send its own messages. It can only respond to requests."
+                ),
             print
         );
         _port = port;

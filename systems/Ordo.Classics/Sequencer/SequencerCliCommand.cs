@@ -51,15 +51,16 @@ internal static class SequencerCliCommand
         var dataPath = CreateDataOption();
         var processes = new Option<bool>("--processes")
         {
-            Description = "Run each server in its own process, so that it can be killed.",
+            Description = "Run each server in its own process, so that you can kill individual servers.",
         };
         var external = new Option<bool>("--external-servers")
         {
-            Description = "Start no servers. Broadcast to servers that you start yourself, such as the original ones.",
+            Description = "Start only the sequencer. It broadcasts IDs to servers that you start yourself.",
         };
         var continueAfter = CliOptions.IntegerOption(
             "--continue-after",
-            "The last ID that was issued. Pass it once if the counter is lost or outdated, and pass 0 on the first "
+            "The last ID that was issued. Use this option for one start if the sequencer's saved counter is "
+                + "lost or outdated. Pass 0 on the first "
                 + "start with --external-servers.",
             0,
             MaxContinueAfterId
@@ -226,7 +227,7 @@ internal static class SequencerCliCommand
         var dataPath = CreateDataOption();
         var command = new CliCommand(
             "server",
-            "Runs one server, which delivers the IDs of any sequencer in order.",
+            "Runs one server, which receives IDs from a sequencer and delivers them in order.",
             "ordo classic sequencer server 127.0.0.1:7003"
         )
         {

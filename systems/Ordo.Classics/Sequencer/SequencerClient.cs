@@ -33,7 +33,8 @@ internal static class SequencerClient
         ) switch
         {
             "" => throw new CommandException(
-                $"The sequencer at {sequencer} closed the connection without an ID. Check its console."
+                $"The sequencer at {sequencer} closed the connection without an ID. Check the sequencer's "
+                    + "console output for errors."
             ),
             var id when id.All(char.IsAsciiDigit) => id,
             _ => throw new CommandException($"The response from {sequencer} is not an ID. Check the address."),

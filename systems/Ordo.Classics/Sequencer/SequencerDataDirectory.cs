@@ -9,7 +9,8 @@ internal sealed class SequencerDataDirectory
 {
     private const string SequencerDirectoryName = "sequencer";
     private const string ServerDirectoryPrefix = "server-";
-    private const string EmptyDirectoryHint = "Choose an empty directory with --data. IDs start at 1 there.";
+    private const string EmptyDirectoryHint =
+        "Choose an empty directory with --data. With an empty directory, " + "IDs start at 1.";
 
     private readonly string _path;
 
@@ -68,7 +69,8 @@ internal sealed class SequencerDataDirectory
                 throw new CommandException(
                     $"{SequencerJournalPath} has no counter, and external servers cannot report their last ID. "
                         + "On the first "
-                        + "start, pass --continue-after 0. If the counter is lost, pass the last ID that was issued."
+                        + "start, pass --continue-after 0. If the counter is lost, set that option to the last "
+                        + "ID that was issued."
                 );
             }
 

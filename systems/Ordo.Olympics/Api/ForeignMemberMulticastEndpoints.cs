@@ -79,7 +79,7 @@ internal sealed class ForeignMemberMulticastEndpoints(
         var incarnation = Random.Shared.NextInt64(1, long.MaxValue);
         if (!await group.SubmitAsync(new GroupChange.Join(pid, incarnation, address, IsForeign: true)))
         {
-            throw new RequestFailedException($"Front end {pid} is already running. Choose another number.");
+            throw new RequestFailedException($"Front end {pid} is already running. Choose another front end number.");
         }
 
         var member = await GetCallingMemberOrThrowAsync(address, foreign => foreign.Incarnation == incarnation);
@@ -130,7 +130,7 @@ internal sealed class ForeignMemberMulticastEndpoints(
     {
         if (!multicast.TryEnqueueReceivedFrame(member.Incarnation, new MulticastFrame(member.View, message)))
         {
-            throw new RequestFailedException("Too many multicast messages are waiting. Repeat the call.");
+            throw new RequestFailedException("Too many multicast messages are waiting. Repeat the call later.");
         }
 
         _latestAcceptedLogicalTime = Math.Max(_latestAcceptedLogicalTime, time);

@@ -71,8 +71,8 @@ internal sealed class RpcRouter(IReadOnlyDictionary<(string Name, int ArgumentCo
             {
                 OrdoRejectedException => failure.Message,
                 OrdoUnavailableException => $"{NoQuorumMessage} Nothing was changed. Try again later.",
-                OrdoOutcomeUnknownException =>
-                    $"{NoQuorumMessage} The outcome is unknown. Read the value before you retry.",
+                OrdoOutcomeUnknownException => $"{NoQuorumMessage} The outcome is unknown. "
+                    + "Read the value before you retry, to see whether the update was applied.",
                 _ => failure.Message,
             };
             return new JsonObject { ["response"] = "failure", ["message"] = reason };

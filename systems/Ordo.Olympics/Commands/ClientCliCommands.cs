@@ -68,7 +68,7 @@ internal static class ClientCliCommands
     {
         var delay = CliOptions.SecondsOption(
             "--request_delay",
-            "The delay before each request of --num_requests.",
+            "The delay before each request when --num_requests is used.",
             0,
             3600
         );
@@ -328,7 +328,9 @@ internal static class ClientCliCommands
         var response = await request;
         await WriteLineAsync(
             parseResult,
-            response is null ? "No response arrived, so the outcome is unknown. Read the value before you retry."
+            response is null
+                    ? "No response arrived, so the outcome is unknown. "
+                        + "Read the value before you retry, to see whether the update was applied."
                 : $"{response["response"]}" == "success" ? "Operation Successful"
                 : $"{response["message"]}"
         );

@@ -76,7 +76,9 @@ internal sealed class OlympicsCliOptions
     );
     private readonly Option<double?> _driftRateOption = new("--rho")
     {
-        Description = "The assumed drift rate. Clocks are synchronized every delta / (2 * rho) seconds. Default 5.",
+        Description =
+            "The assumed drift rate of the clocks. "
+            + "Clocks are synchronized every delta / (2 * rho) seconds. Default 5.",
         HelpName = "RATE",
         CustomParser = ParseDriftRate,
     };
@@ -106,7 +108,8 @@ internal sealed class OlympicsCliOptions
         new("--files")
         {
             Description =
-                "The directory of the JSON score files. With --store files, the default is 'scores' below --data. "
+                "The directory of the JSON score files. With --store files, "
+                + "the default is 'scores' in the --data directory. "
                 + "With --store replicated, the database imports changes from these files. "
                 + "It also writes a copy of the replicated scores to them.",
             HelpName = "DIR",

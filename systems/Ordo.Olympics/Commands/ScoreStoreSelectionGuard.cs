@@ -77,7 +77,8 @@ internal sealed class ScoreStoreSelectionGuard(ServerRegistry registry, string s
         if (await SubmitChangeWithRetryAsync(change, stop) != store)
         {
             throw new CommandException(
-                $"{mismatch} Use --store {current}. To switch, first stop all servers. {running} is still running."
+                $"{mismatch} Use --store {current}. To switch stores, "
+                    + $"first stop all servers. {running} is still running."
             );
         }
     }
@@ -112,7 +113,9 @@ internal sealed class ScoreStoreSelectionGuard(ServerRegistry registry, string s
             }
             catch (OrdoException failure) when (failure is not OrdoRejectedException)
             {
-                StandardError.WriteLine($"Waiting for a quorum to check --store: {failure.Message}");
+                StandardError.WriteLine(
+                    $"Waiting for a quorum to check which --store value the system uses: {failure.Message}"
+                );
                 await Task.Delay(CheckInterval, stop);
             }
         }

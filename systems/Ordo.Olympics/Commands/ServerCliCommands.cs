@@ -62,7 +62,7 @@ internal static class ServerCliCommands
     public static CliCommand CreateDispatcherCommand() =>
         CreateServerCommand(
             "dispatcher",
-            "Run the dispatcher, which assigns clients to front ends and draws the raffle.",
+            "Run the dispatcher, which assigns clients to front ends and draws raffle winners.",
             $"ordo {SystemCommand.Name} dispatcher",
             (options, parseResult, stop) =>
                 OlympicsServer.RunAsync(
@@ -112,7 +112,7 @@ internal static class ServerCliCommands
         );
         var command = CreateServerCommand(
             "frontend",
-            "Run a front end, which serves scores to clients and accepts updates from Cacofonix.",
+            "Run a front end, which serves scores to clients and accepts updates from the Cacofonix client.",
             $"ordo {SystemCommand.Name} frontend 1",
             (options, parseResult, stop) =>
             {

@@ -59,7 +59,9 @@ internal sealed class DatabaseClient(string database, string secret) : IScoreSto
         var response = await _peerClient.CallAsync(database, string.Join('/', call.Select(Uri.EscapeDataString)));
         if (response is null)
         {
-            var advice = isWrite ? "The outcome is unknown. Read the value before you retry." : "Try again later.";
+            var advice = isWrite
+                ? "The outcome is unknown. Read the value before you retry, to see whether the update was applied."
+                : "Try again later.";
             throw new RequestFailedException($"The database at {database} did not respond. {advice}");
         }
 

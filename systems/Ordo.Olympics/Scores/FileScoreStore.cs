@@ -100,7 +100,7 @@ internal sealed class FileScoreStore : IScoreStore
         }
         catch (IOException error)
         {
-            var reason = $"Cannot write {fileState.File.FileName}, and the outcome is unknown: {error.Message}";
+            var reason = $"Cannot write {fileState.File.FileName}, so the update's outcome is unknown: {error.Message}";
             batch.ForEach(write => write.Stored.SetException(new RequestFailedException(reason)));
             return;
         }

@@ -22,7 +22,8 @@ internal sealed class ScoreDirectory(IDisk disk) : IDisposable
         catch (DirectoryLockedException)
         {
             throw new CommandException(
-                $"The directory {path} is in use by another database. Stop it, or choose another with --files."
+                $"The directory {path} is in use by another database. "
+                    + "Stop that database, or choose another directory with --files."
             );
         }
         catch (IOException error)

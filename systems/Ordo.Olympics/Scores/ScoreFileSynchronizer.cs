@@ -118,7 +118,8 @@ internal sealed class ScoreFileSynchronizer
             {
                 throw new CommandException(
                     $"The file {_directory.GetFilePath(file.FileName)} and the replicated store both have changes to "
-                        + $"{file.RowName}. Move the file away to keep the replicated values, or use --store files."
+                        + $"{file.RowName}. Move the file away to keep the replicated values, "
+                        + "or use --store files to keep the file's values."
                 );
             }
         }

@@ -42,7 +42,7 @@ internal sealed class ScoreboardEndpoints(
     private volatile Scoreboard _scoreboard = new();
     private volatile string? _scoreStoreErrorMessage;
 
-    /// <summary>Returns whether a request is for one of the static files of the pages.</summary>
+    /// <summary>Returns whether a request asks for a web page or another static file.</summary>
     public static bool IsStaticFileRequest(HttpRequest request) =>
         request.Path.Value is "/" or "/cacofonix" || StaticFileHandlers.ContainsKey(request.Path.Value ?? "");
 

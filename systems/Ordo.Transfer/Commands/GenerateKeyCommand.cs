@@ -10,7 +10,8 @@ internal static class GenerateKeyCommand
     {
         var command = new CliCommand(
             "key",
-            "Prints a new encryption key. Save it in a private file, and pass that file to --key-file on both sides.",
+            "Prints a new encryption key. Save it in a private file, "
+                + "and pass that file to --key-file on both the sender and the receiver.",
             "(umask 077; ordo transfer key > secret.key)"
         );
         command.SetAction(_ =>

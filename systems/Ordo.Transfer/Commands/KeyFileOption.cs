@@ -9,7 +9,8 @@ internal static class KeyFileOption
         new("--key-file")
         {
             Description =
-                "Require AES-256-GCM encryption with the key in this file. Both sides need the same key. "
+                "Require AES-256-GCM encryption with the key in this file. "
+                + "The sender and the receiver need the same key. "
                 + "Create one with 'ordo transfer key'.",
             HelpName = "FILE",
         };

@@ -61,7 +61,9 @@ internal static class ReceiveCommand
         };
         var overwrite = new Option<bool>("--overwrite")
         {
-            Description = "Replace existing files. By default, the new file is stored as NAME.1, NAME.2 and so on.",
+            Description =
+                "Replace existing files. By default, "
+                + "a file whose name is taken is stored as NAME.1, NAME.2 and so on.",
         };
         var hidden = new Option<bool>("--allow-hidden")
         {

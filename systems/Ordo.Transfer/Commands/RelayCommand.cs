@@ -71,7 +71,8 @@ internal static class RelayCommand
         if (options.ListenEndPoint.Equals(options.ServerEndPoint))
         {
             throw new CommandException(
-                $"The relay at {options.ListenEndPoint} would send to itself. Use a different port than the server.",
+                $"The relay at {options.ListenEndPoint} would send to itself. "
+                    + "Choose a listening port that differs from the server's port.",
                 CommandException.UsageExitCode
             );
         }
@@ -105,7 +106,7 @@ internal static class RelayCommand
                     return percent;
                 }
 
-                result.AddError($"{name} must be 0 to 100, not '{text}'");
+                result.AddError($"{name} must be a percentage from 0 to 100, not '{text}'");
                 return 0;
             },
         };

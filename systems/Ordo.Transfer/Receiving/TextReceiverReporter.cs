@@ -90,7 +90,7 @@ internal sealed class TextReceiverReporter(Action<string> print, Action<string> 
     public static string FormatDroppedLinesNotice(long lines) =>
         string.Create(
             CultureInfo.InvariantCulture,
-            $"ordo: Dropped {lines} lines because the output was not read fast enough."
+            $"ordo: Dropped {lines} output lines because the output was not read fast enough."
         );
 
     public void Warn(string line) => warn(line);

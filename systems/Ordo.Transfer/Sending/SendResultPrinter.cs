@@ -45,7 +45,7 @@ internal sealed class SendResultPrinter(SenderConsole console, bool json)
             }
             else if (results.HasSessionEnded)
             {
-                AddError(items[i], $"The receiver reported no result for '{items[i].LocalPath}'. Send it again.");
+                AddError(items[i], $"The receiver reported no result for '{items[i].LocalPath}'. Send the file again.");
             }
         }
     }
@@ -94,7 +94,7 @@ internal sealed class SendResultPrinter(SenderConsole console, bool json)
         if (name != NormalizeSeparators(item.RemoteName))
         {
             StandardError.WriteLine(
-                $"Stored '{item.LocalPath}' as '{name}' because '{item.RemoteName}' already exists."
+                $"Stored '{item.LocalPath}' as '{name}' because '{item.RemoteName}' already exists on the receiver."
             );
         }
     }

@@ -43,7 +43,7 @@ internal sealed class StopAndWaitBatchSender(
         {
             throw new CommandException(
                 $"{duplicates.Count()} files are named '{duplicates.Key}', and the stop-and-wait protocol "
-                    + "does not support directories. Send them separately under different names."
+                    + "does not support directories. Send the files separately under different names."
             );
         }
     }
@@ -90,7 +90,8 @@ internal sealed class StopAndWaitBatchSender(
         if (outcome == StopAndWaitSenderAction.ServerBufferTooSmall)
         {
             throw new CommandException(
-                $"Failed to send '{item.LocalPath}'. The datagram size limit of {address} is too small for any data."
+                $"Failed to send '{item.LocalPath}'. "
+                    + $"The datagram size limit of {address} is too small to carry any file data."
             );
         }
 

@@ -16,7 +16,7 @@ internal static class GrpcServerCommand
         var host = ServerArguments.CreateHostOption();
         var command = new CliCommand(
             "grpc",
-            "Serve reverse, split and isprime over gRPC. Press Ctrl-C to stop.",
+            "Serve the reverse, split and isprime operations over gRPC. Press Ctrl-C to stop.",
             "ordo work grpc 7720",
             "ordo work grpc 7720 --host 0.0.0.0"
         )

@@ -21,10 +21,13 @@ internal static class TcpPrimeServerCommand
             PrimeServerOptions.MaxWorkers
         );
         var host = ServerArguments.CreateHostOption();
-        var full = new Option<bool>("--full") { Description = "Put the number in front of the answer: '7 is prime'." };
+        var full = new Option<bool>("--full")
+        {
+            Description = "Start each response with the tested number, as in '7 is prime'.",
+        };
         var lines = new Option<bool>("--newline")
         {
-            Description = "End each response with a newline. The original clients do not expect one.",
+            Description = "End each response with a newline. By default, responses have no terminator.",
         };
         var binary = new Option<bool>("--binary")
         {

@@ -11,11 +11,17 @@ internal static class ZmqBrokerCommand
     public static CliCommand Create()
     {
         var clientInputs = CliOptions.PortArgument("The port that receives lines from clients.", "client_inputs");
-        var clientOutputs = CliOptions.PortArgument("The port that publishes to all clients.", "client_outputs");
+        var clientOutputs = CliOptions.PortArgument(
+            "The port that publishes chat lines and results to all clients.",
+            "client_outputs"
+        );
         var workerInputs = CliOptions.PortArgument("The port that publishes requests to workers.", "worker_inputs");
         var workerOutputs = CliOptions.PortArgument("The port that receives results from workers.", "worker_outputs");
         var host = ServerArguments.CreateHostOption();
-        var echoAll = new Option<bool>("--echo-all") { Description = "Also publish the requests to all clients." };
+        var echoAll = new Option<bool>("--echo-all")
+        {
+            Description = "Publish isprime and gcd requests to all clients as well as to the workers.",
+        };
         var command = new CliCommand(
             "broker",
             "Run a broker. It sends lines that start with isprime or gcd to the workers, "

@@ -12,11 +12,15 @@ internal static class ZmqClientCommand
     public static CliCommand Create()
     {
         var inputPort = CliOptions.PortArgument("The broker's port that receives lines from clients.", "client_inputs");
-        var outputPort = CliOptions.PortArgument("The broker's port that publishes to all clients.", "client_outputs");
+        var outputPort = CliOptions.PortArgument(
+            "The broker's port that publishes chat lines and results to all clients.",
+            "client_outputs"
+        );
         var host = ZmqArguments.CreateBrokerHostOption();
         var command = new CliCommand(
             "client",
-            "Send lines from standard input to a broker, and print what it publishes. 'isprime N' and 'gcd A B' go to "
+            "Send lines from standard input to a broker, "
+                + "and print what the broker publishes. 'isprime N' and 'gcd A B' go to "
                 + "the workers, and other lines go to all clients. Press Ctrl-C to stop. "
                 + "The exit code is 1 if the input ends and a line could not be delivered.",
             "ordo work zmq client 5000 5001",

@@ -16,8 +16,14 @@ internal static class ZmqWorkerCommand
 
     private static CliCommand Create(string name, string requestSyntax, RequestKeyword keyword)
     {
-        var inputPort = CliOptions.PortArgument("The broker's port that publishes requests.", "worker_inputs");
-        var outputPort = CliOptions.PortArgument("The broker's port that receives results.", "worker_outputs");
+        var inputPort = CliOptions.PortArgument(
+            "The broker's port that publishes requests to workers.",
+            "worker_inputs"
+        );
+        var outputPort = CliOptions.PortArgument(
+            "The broker's port that receives results from workers.",
+            "worker_outputs"
+        );
         var host = ZmqArguments.CreateBrokerHostOption();
         var command = new CliCommand(
             name,

@@ -16,7 +16,9 @@ internal static class GrpcTextSplitter
         // in memory.
         if (delimiter.Length > 0 && text.AsSpan().Count(delimiter) >= GrpcServiceLimits.MaxSplitParts)
         {
-            var message = $"The text has more than {GrpcServiceLimits.MaxSplitParts} parts. Send a shorter text.";
+            var message =
+                $"Splitting the text would produce more than {GrpcServiceLimits.MaxSplitParts} parts. "
+                + "Send a shorter text.";
             throw new RpcException(new Status(StatusCode.ResourceExhausted, message));
         }
 

@@ -175,7 +175,10 @@ internal sealed class BrokerClient : IDisposable
         if (_unacknowledgedLine is not null || !_inputReader.IsQueueEmpty)
         {
             HasUndeliveredLines = true;
-            Log($"Some lines were not acknowledged within {FinalAckTimeout.TotalSeconds} s. Check the broker.");
+            Log(
+                $"Some lines were not acknowledged within {FinalAckTimeout.TotalSeconds} s. "
+                    + "Check that the broker is running."
+            );
         }
     }
 

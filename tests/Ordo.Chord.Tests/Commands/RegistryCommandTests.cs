@@ -24,12 +24,12 @@ public sealed class RegistryCommandTests : IDisposable
         Assert.Empty(RegistryCommand.Create().Parse(arguments).Errors);
 
     [Theory]
-    [InlineData("x 5", "the address must be HOST:PORT or a port, the port from 1 to 65535, not 'x'")]
+    [InlineData("x 5", "the address must be HOST:PORT or a port (with a port from 1 to 65535), not 'x'")]
     [InlineData(
         "127.0.0.1:0 5",
-        "the address must be HOST:PORT or a port, the port from 1 to 65535, not '127.0.0.1:0'"
+        "the address must be HOST:PORT or a port (with a port from 1 to 65535), not '127.0.0.1:0'"
     )]
-    [InlineData("65536 5", "the address must be HOST:PORT or a port, the port from 1 to 65535, not '65536'")]
+    [InlineData("65536 5", "the address must be HOST:PORT or a port (with a port from 1 to 65535), not '65536'")]
     [InlineData("5000 0", "M must be 1 to 31, not '0'")]
     [InlineData("5000 32", "M must be 1 to 31, not '32'")]
     [InlineData("5000 five", "M must be 1 to 31, not 'five'")]

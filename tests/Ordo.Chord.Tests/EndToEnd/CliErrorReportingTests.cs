@@ -25,7 +25,7 @@ public sealed class CliErrorReportingTests : IDisposable
     [InlineData("chord node 127.0.0.1:5001 --replicas 0", "--replicas must be 1 to 16, not '0'")]
     [InlineData("chord up --nodes 0", "--nodes must be 1 to 64, not '0'")]
     [InlineData("chord get", "'ordo chord get --help'")]
-    [InlineData("chord get a --node nowhere", "--node must be HOST:PORT, the port from 1 to 65535, not 'nowhere'")]
+    [InlineData("chord get a --node nowhere", "--node must be HOST:PORT (with a port from 1 to 65535), not 'nowhere'")]
     [InlineData("chord put a", "'ordo chord put --help'")]
     public async Task Invalid_usage_exits_with_code_2(string arguments, string expectedError)
     {

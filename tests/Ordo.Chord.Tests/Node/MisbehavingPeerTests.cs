@@ -74,7 +74,7 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
         );
         var status = await StreamEnvelopesToFirstNodeAsync("160/sha1/3", [validEnvelope, otherSenderEnvelope]);
         Assert.Equal(
-            "invalid sender: the stream belongs to 127.0.0.1:1, and the message is from 127.0.0.1:2",
+            "invalid sender: the stream belongs to 127.0.0.1:1, but the message is from 127.0.0.1:2",
             status.Detail
         );
         await AssertRingServesRequestsAsync();

@@ -227,7 +227,7 @@ public sealed class RegistryServerTests : IDisposable
 
         var failure = await Assert.ThrowsAsync<CommandException>(() => StartRegistryAsync(bits: 6));
         Assert.Equal(
-            $"'{_tempFolder["data"]}' holds a ring with 5-bit IDs. Start the registry with M = 5, or choose another directory with --data.",
+            $"'{_tempFolder["data"]}' holds a ring with 5-bit IDs. Start the registry with M = 5 (the ID length in bits), or choose another directory with --data.",
             failure.Message
         );
     }

@@ -428,7 +428,7 @@ public sealed class FileServerProcessTests : IAsyncDisposable
     [InlineData("line 1 is 'rubbish'; expected: <command> <epoch> <counter>", "0", "servers.config", "wrong.history")]
     [InlineData("line 2: (1,0) follows (1,1)", "0", "servers.config", "unsorted.history")]
     [InlineData("line 1: (1800000000000,0) is too high", "0", "servers.config", "timestamp.history")]
-    [InlineData("needs its number and the configuration file", "0")]
+    [InlineData("specify both its number and the configuration file", "0")]
     public async Task Invalid_arguments_are_reported_in_one_line(string expectedError, params string[] arguments)
     {
         File.WriteAllText(_tempFolder["timestamp.history"], "create a 1800000000000 0\n");

@@ -20,7 +20,7 @@ public sealed class RaftClusterConfigTests
     }
 
     [Theory]
-    [InlineData("config.conf has 0 servers; allowed: 1 to 255.")]
+    [InlineData("config.conf has 0 servers, but the number of servers must be from 1 to 255.")]
     [InlineData("config.conf lists server 0 twice. Use unique IDs.", "0 127.0.0.1 50000", "0 127.0.0.1 50001")]
     [InlineData(
         "config.conf: invalid line '0 127.0.0.1'. Use 'ID ADDRESS PORT', for example '0 127.0.0.1 50000'.",

@@ -94,7 +94,9 @@ public sealed partial class SequencerProcessTests : IDisposable
 
         await WaitForServerToAcknowledgeIdAsync(sequencer, server: 1, 30);
         await sequencer.WaitForOutputLineAsync(line =>
-            line == $"Server {GetServerPort(1)} has caught up. Clients wait for it again."
+            line
+            == $"Server {GetServerPort(1)} has caught up. "
+                + "From now on, the sequencer will wait for this server to acknowledge each ID."
         );
     }
 

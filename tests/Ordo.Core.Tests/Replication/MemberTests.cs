@@ -255,7 +255,7 @@ public sealed class MemberTests
         AssertUnavailable($"member {others[0]} has not connected since this member started.");
         EnqueueHandshakesWithFeatureLevel(cluster, member, CounterModule.RequiredFeatureLevel, others[0]);
         EnqueueHandshakesWithFeatureLevel(cluster, member, FeatureLevel.Initial, others[1]);
-        AssertUnavailable($"member {others[1]} does not support it.");
+        AssertUnavailable($"member {others[1]} does not support that level.");
         Assert.Equal(last, cluster[cluster.LeaderId].Raft.LastIndex);
 
         // The last member has been upgraded, and sends a new handshake.

@@ -35,7 +35,7 @@ public sealed class ValidationRulesTests
     [InlineData("ключ")]
     public void Rejects_invalid_keys_and_states_the_rule(string? key) =>
         Assert.Equal(
-            "A key must be 1 to 200 visible ASCII characters (! to ~, no space).",
+            "An idempotency key must be 1 to 200 visible ASCII characters (! to ~, no space).",
             IdempotencyKeyRules.Validate(key)
         );
 
@@ -56,7 +56,7 @@ public sealed class ValidationRulesTests
             Assert.Equal("A count must be 1 to 100000.", SequenceRules.ValidateIdCount(count))
         );
         Assert.All([0, long.MaxValue], start => Assert.Null(SequenceRules.ValidateStartId(start)));
-        Assert.Equal("A start must be 0 to 9223372036854775807.", SequenceRules.ValidateStartId(-1));
+        Assert.Equal("A start value must be 0 to 9223372036854775807.", SequenceRules.ValidateStartId(-1));
         Assert.All([1L, 1_000_000_000], step => Assert.Null(SequenceRules.ValidateStep(step)));
         Assert.All([0L, 1_000_000_001], step =>
             Assert.Equal("A step must be 1 to 1000000000.", SequenceRules.ValidateStep(step))

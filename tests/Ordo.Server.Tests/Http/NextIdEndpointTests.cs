@@ -242,7 +242,7 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
             response,
             HttpStatusCode.BadRequest,
             "invalid",
-            "A key must be 1 to 200 visible ASCII characters (! to ~, no space)."
+            "An idempotency key must be 1 to 200 visible ASCII characters (! to ~, no space)."
         );
         Assert.Equal(
             HttpStatusCode.BadRequest,

@@ -3,14 +3,15 @@ using Ordo.Primitives;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Checks that cluster time, the replicated clock of the state machine, follows real time even if a minority of the
-/// members' clocks is wrong. Cluster time must never run faster than the fastest monotonic clock, and may stall only
-/// during faults. The upper limit is not checked in a cluster of one member, which must trust its only clock.
+/// Checks that cluster time follows real time, even if a minority of members have wrong clocks. Cluster time is the
+/// state machine's replicated clock. It may stall only during faults, and must never run faster than the fastest
+/// monotonic clock. A single-member cluster is exempt from this speed limit, because it must trust its only clock.
 /// </summary>
 /// <param name="memberCount">The number of members.</param>
 /// <param name="isRestored">
-/// Whether the cluster was restored from a backup. In such a run, faults can delay the first command for seconds after
-/// it gets its timestamp. Elapsed time is then measured from the start of the run instead of from the first command.
+/// Whether the cluster was restored from a backup. Elapsed time normally counts from the first command. After a
+/// restore, faults can make that command execute seconds later than its timestamp, so elapsed time counts from the
+/// run's start.
 /// </param>
 internal sealed class ClusterTimeChecker(int memberCount, bool isRestored = false)
 {

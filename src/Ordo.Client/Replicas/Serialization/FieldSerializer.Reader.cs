@@ -108,7 +108,7 @@ internal sealed partial class FieldSerializer
             return
                 shape.UnsupportedReason is null && type.IsAssignableTo(expected) && (shape.IsScalar || !type.IsAbstract)
                 ? shape
-                : throw CreateDeserializationException(owner, $"the type {type} is not allowed there");
+                : throw CreateDeserializationException(owner, $"the type {type} is not allowed for this field");
         }
 
         private object? ReadScalar(JsonElement json, TypeShape shape, StateField? owner)

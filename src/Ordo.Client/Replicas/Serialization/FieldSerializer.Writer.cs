@@ -82,7 +82,7 @@ internal sealed partial class FieldSerializer
                         ?? throw CreateUnsupportedException(
                             owner,
                             shape,
-                            "its name is too complex, or no declared type is from its assembly"
+                            "the type's name is too complex, or the state declares no type from the same assembly"
                         );
                     json.WriteString(TypePropertyName, name);
                 }

@@ -273,7 +273,7 @@ internal sealed partial class EtcdConnection : IDisposable
                 _health.Set(
                     EtcdProblem.Unreachable,
                     $"{DisplayName} is unavailable ({reason.TrimEnd('.')}). Check whether a quorum of its servers is "
-                        + "running, and whether etcd:servers is right. With TLS, its addresses begin with https://."
+                        + "running, and whether etcd:servers is right. With TLS, each address must begin with https://."
                 );
             }
         }

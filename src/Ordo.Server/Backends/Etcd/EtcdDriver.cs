@@ -263,7 +263,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
                 : _logCaughtUpSignal;
             _health.Set(
                 EtcdProblem.NotCaughtUp,
-                "This member needs entries that have been trimmed from etcd. It waits for a snapshot from another "
+                "This member needs entries that have been trimmed from etcd. It is waiting for a snapshot from another "
                     + "member, which must be running."
             );
             OnHistoryVerified();
@@ -547,12 +547,12 @@ internal sealed class EtcdDriver : ILogBackendDriver
             var detail when detail.Contains("space exceeded", StringComparison.Ordinal) =>
                 EtcdStorageQuotaExceededMessage,
             var detail when detail.Contains("large", StringComparison.Ordinal) => $"etcd rejected a request: {detail}. "
-                + "Allow requests of 1.5 MiB, which is its default (--max-request-bytes).",
+                + "Configure etcd to allow requests of 1.5 MiB, which is its default (--max-request-bytes).",
             var detail when rpcError.StatusCode == StatusCode.Unimplemented =>
                 $"Expected {_connection.DisplayName}, but the server does not offer the etcd API: "
                     + $"{detail.TrimEnd('.')}. "
                     + "Use the client ports of etcd (etcd:servers).",
-            var detail => $"etcd rejected a request: {detail}. If it requires a user, configure one "
+            var detail => $"etcd rejected a request: {detail}. If etcd requires a user, configure one "
                 + $"that may read and write below '{_keyStore.KeyPrefix}' (etcd:user).",
         };
 }

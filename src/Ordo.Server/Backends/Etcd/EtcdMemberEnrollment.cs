@@ -248,7 +248,7 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
         new(
             $"etcd has lost commands that {memberName} had received. Either it was restored from an older snapshot, "
                 + $"or keys below '{keys.KeyPrefix}' were deleted. This member has saved the state that it could "
-                + "recover. To rebuild the cluster from it, see docs/guides/etcd.md."
+                + "recover. To rebuild the cluster from that state, see docs/guides/etcd.md."
         );
 
     /// <summary>

@@ -342,7 +342,7 @@ internal sealed class EtcdSequencer
             // clone of this process. If this process continued, its callers would receive the results of the sender's
             // commands.
             throw new MemberInvariantException(
-                $"Another process writes to etcd as member {_selfId}, so one of the two is a copy. "
+                $"Another process writes to etcd as member {_selfId}, so one of the two data directories is a copy. "
                     + "Stop one of them, and restart the other."
             );
         }

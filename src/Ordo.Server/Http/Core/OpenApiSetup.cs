@@ -140,8 +140,8 @@ internal static class OpenApiSetup
         var permission = route.Operations.Min(called => called.Permission);
         operation.Description +=
             permission == StateMachine.Permission.None
-                ? " Any user may call it."
-                : $" It needs at least the `{permission.ToString().ToLowerInvariant()}` permission.";
+                ? " Any user may call this operation."
+                : $" The caller needs at least the `{permission.ToString().ToLowerInvariant()}` permission.";
         operation.Description = operation.Description.TrimStart();
 
         var parameters = operation.Parameters ??= [];
@@ -175,7 +175,10 @@ internal static class OpenApiSetup
             );
             parameters.Add(SessionHeader(SessionHeaders.RequestNumber, "The number of the request in its session."));
             parameters.Add(
-                SessionHeader(SessionHeaders.LowestAwaited, "The lowest number that still awaits a response.")
+                SessionHeader(
+                    SessionHeaders.LowestAwaited,
+                    "The lowest request number in the session that still awaits a response."
+                )
             );
         }
     }

@@ -12,7 +12,7 @@ internal sealed class Problem : ProblemDetails
 {
     public const string ContentType = "application/problem+json";
 
-    [Description("Identifies the error for programs.")]
+    [Description("A machine-readable code that identifies the error.")]
     public required string Code { get; init; }
 
     [Description("With offset-out-of-range: the offset of the newest checkpoint, or 0 if there is none.")]

@@ -34,8 +34,11 @@ internal sealed record ValueRule(string Allowed, Func<string, bool> AllowsText, 
             ),
             var type when type == typeof(string) => Text("a string", _ => true),
             var type when type == typeof(string[]) => Json("an array of strings", IsStringArray),
-            var type when type == typeof(Dictionary<string, long>) => Json("an object of whole numbers", json =>
-                json.ValueKind == JsonValueKind.Object && json.EnumerateObject().All(entry => IsInteger(entry.Value))
+            var type when type == typeof(Dictionary<string, long>) => Json(
+                "an object whose values are whole numbers",
+                json =>
+                    json.ValueKind == JsonValueKind.Object
+                    && json.EnumerateObject().All(entry => IsInteger(entry.Value))
             ),
             _ when attributes.FindAttribute<UnionAttribute>() is { } union => Json(union.Allowed, union.Matches),
             _ => null,

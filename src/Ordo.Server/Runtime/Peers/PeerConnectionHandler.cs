@@ -36,7 +36,7 @@ internal sealed partial class PeerConnectionHandler(
         }
 
         ReplaceConnection(peer, connection)
-            ?.Abort(new ConnectionAbortedException("The peer has reconnected or was removed."));
+            ?.Abort(new ConnectionAbortedException("The peer opened a newer connection or was removed."));
         try
         {
             await RunReceiveLoopAsync(peer, connection);

@@ -150,7 +150,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
         }
         catch (ArgumentException failure)
         {
-            throw new IOException("that is not a valid host name.", failure);
+            throw new IOException("the host in the address is not a valid host name.", failure);
         }
     }
 

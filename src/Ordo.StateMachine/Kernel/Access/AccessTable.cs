@@ -52,9 +52,9 @@ internal sealed class AccessTable : StateModule, IAccessView
         }
     }
 
-    /// <summary>Finds the user that a principal stands for. Returns false if its credential is not valid now.</summary>
+    /// <summary>Finds a principal's user. Returns false if the principal's credential is not currently valid.</summary>
     /// <param name="user">
-    /// The user. Null for commands that a member sends itself, and for every client of a cluster without users.
+    /// The user. Null if the command comes from a member rather than a client, or if the cluster has no users.
     /// </param>
     internal bool TryResolveUser(Principal principal, out AccessUser? user)
     {

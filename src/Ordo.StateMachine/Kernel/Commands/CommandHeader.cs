@@ -24,7 +24,7 @@ internal readonly record struct CommandHeader(
     {
         if (!Origin.IsValid)
         {
-            return "The member, incarnation and command number of the origin must be at least 1.";
+            return "The member ID, incarnation and command number in a command's origin must be at least 1.";
         }
 
         return

@@ -42,7 +42,7 @@ internal sealed class ResultCodec
         var definition = payload.GetDefinition();
         if (_definitionsByKind[definition.Kind] != definition)
         {
-            throw new InvalidOperationException($"No module has registered the result {payload.GetType().Name}.");
+            throw new InvalidOperationException($"No module has registered the result type {payload.GetType().Name}.");
         }
 
         writer.WriteByte(definition.Kind);

@@ -26,12 +26,12 @@ public static class IdempotencyKeyRules
         key is { Length: > 0 and <= MaxLength }
         && !key.AsSpan().ContainsAnyExceptInRange(MinVisibleChar, MaxVisibleChar)
             ? null
-            : "A key must be 1 to 200 visible ASCII characters (! to ~, no space).";
+            : "An idempotency key must be 1 to 200 visible ASCII characters (! to ~, no space).";
 
     public static string? ValidateRetention(long milliseconds) =>
         milliseconds is >= MinRetentionMs and <= MaxRetentionMs
             ? null
-            : "A key retention must be 1000 to 2592000000 milliseconds (1 second to 30 days).";
+            : "The retention of idempotency keys must be 1000 to 2592000000 milliseconds (1 second to 30 days).";
 
     internal static bool IsValid(ReadOnlySpan<byte> key) =>
         key.Length is > 0 and <= MaxLength && !key.ContainsAnyExceptInRange((byte)MinVisibleChar, (byte)MaxVisibleChar);

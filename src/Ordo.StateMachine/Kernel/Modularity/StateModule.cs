@@ -6,9 +6,9 @@ namespace Ordo.StateMachine;
 
 /// <summary>One feature of the state machine, with its commands, results, reads, events and snapshot section.</summary>
 /// <remarks>
-/// A module must be deterministic. Its behavior may depend only on the commands that it has executed, and all state
-/// that affects its behavior must be in its snapshot section. The module must keep the hash of each record of that
-/// section in <see cref="ModuleServices.ContentHash"/>.
+/// A module must be deterministic. Its behavior may depend only on the commands that it has executed. Its snapshot
+/// section must hold all state that affects its behavior. The module must also keep
+/// <see cref="ModuleServices.ContentHash"/> up to date, so that the hash covers every record in that section.
 /// </remarks>
 internal abstract class StateModule
 {

@@ -217,7 +217,7 @@ public sealed class NumberFormat
     {
         if (_periodRule.YearStartMonthDay != 101 && (HasField(FormatField.Month) || HasField(FormatField.Day)))
         {
-            return "{MM} and {dd} require a year that begins on 01-01. Remove them from the format.";
+            return "{MM} and {dd} require a year that begins on 01-01. Remove these fields from the format.";
         }
 
         var missingField =

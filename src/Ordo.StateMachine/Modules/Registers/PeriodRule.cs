@@ -84,7 +84,7 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
     public static string? ValidateDate(DateOnly date) =>
         date >= MinDocumentDate && date <= MaxDocumentDate
             ? null
-            : $"A date must be {MinDocumentDate:O} to {MaxDocumentDate:O}.";
+            : $"A date must be in the range {MinDocumentDate:O} to {MaxDocumentDate:O}.";
 
     /// <summary>Parses a date such as 2026-12-31. Returns false for other formats and nonexistent days.</summary>
     public static bool TryParseDate(string? text, out DateOnly date) =>

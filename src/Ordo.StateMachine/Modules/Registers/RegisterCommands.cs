@@ -24,7 +24,7 @@ public abstract record RegisterCommand(string RegisterName) : Command
         && !string.IsNullOrWhiteSpace(reason)
         && !reason.Any(char.IsControl)
             ? null
-            : $"A reason must be 1 to {MaxVoidReasonLength} characters on one line.";
+            : $"The reason for voiding a number must be 1 to {MaxVoidReasonLength} characters on one line.";
 }
 
 /// <summary>Creates a sequence with a register, or confirms that it exists with the same settings.</summary>
@@ -56,7 +56,7 @@ public sealed record CreateRegisterCommand(
         ?? (
             StartIdsByPeriodName is null ? null
             : StartIdsByPeriodName.Count > MaxPeriodStartIdCount
-                ? $"A start can be specified for at most {MaxPeriodStartIdCount} periods."
+                ? $"A start value can be specified for at most {MaxPeriodStartIdCount} periods."
             : StartIdsByPeriodName.Select(ValidatePeriodStartId).FirstOrDefault(static error => error is not null)
         );
 
@@ -198,7 +198,7 @@ public sealed record VoidNumberCommand(string RegisterName, string FormattedNumb
         ?? (
             FormattedNumberOrId is { Length: > 0 and <= 2 * NumberFormat.MaxPatternLength }
                 ? null
-                : "The number is missing or too long. Specify a number such as INV-2026-00017."
+                : "The number is missing or too long. Specify the full formatted number, such as INV-2026-00017."
         )
         ?? ValidateVoidReason(Reason);
 

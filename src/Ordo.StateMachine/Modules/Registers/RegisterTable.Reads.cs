@@ -167,7 +167,7 @@ internal sealed partial class RegisterTable
 
 /// <summary>The settings and periods of a register.</summary>
 /// <param name="Formats">
-/// The formats, each with the name of the period in which it takes effect. That name is empty for the first format.
+/// The number formats. <c>From</c> names the period in which a format takes effect, and is empty for the first format.
 /// </param>
 /// <param name="Periods">The periods, in chronological order.</param>
 public sealed record RegisterDescription(

@@ -66,13 +66,13 @@ public sealed record ReleaseFenceCommand(string SequenceName, long LastUsedId = 
                 || SkipIdCount != 0
                 || LastUsedNumbers.Count > 0
             )
-                ? "The field 'neverUsed' applies to one sequence, and cannot be combined with other fields."
+                ? "The field 'neverUsed' requires a sequence name, and cannot be combined with any other field."
                 : null
         )
         ?? (LastUsedId < 0 || SkipIdCount < 0 ? "The values of 'above' and 'advance' must be 0 or more." : null)
         ?? (
             LastUsedId > 0 && (SkipIdCount > 0 || SequenceName.Length == 0)
-                ? "The field 'above' applies to one sequence, and cannot be combined with 'advance'."
+                ? "The field 'above' requires a sequence name, and cannot be combined with 'advance'."
                 : null
         )
         ?? (

@@ -14,7 +14,7 @@ public static class SequenceRules
         count is >= 1 and <= MaxIdsPerCommand ? null : "A count must be 1 to 100000.";
 
     public static string? ValidateStartId(long start) =>
-        start >= 0 ? null : "A start must be 0 to 9223372036854775807.";
+        start >= 0 ? null : "A start value must be 0 to 9223372036854775807.";
 
     public static string? ValidateStep(long step) =>
         step is >= 1 and <= MaxStep ? null : "A step must be 1 to 1000000000.";

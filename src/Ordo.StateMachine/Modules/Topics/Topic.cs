@@ -74,8 +74,8 @@ internal sealed class Topic(TopicRow row)
         IdempotencyKeys ??= new IdempotencyKeyTable(GetIdempotencyScopeName(Row.Name));
 
     /// <summary>
-    /// Returns the name under which a topic's idempotency keys are stored. The leading slash, which no resource name
-    /// can contain, separates them from the keys of a sequence with the same name.
+    /// Returns the name under which a topic's idempotency keys are stored. A topic and a sequence may have the same
+    /// name, so a leading slash keeps their keys apart. No resource name can contain a slash.
     /// </summary>
     private static string GetIdempotencyScopeName(string name) => "/" + name;
 }

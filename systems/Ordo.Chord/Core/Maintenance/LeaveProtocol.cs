@@ -321,7 +321,7 @@ internal sealed class LeaveProtocol(
     {
         membership.IsHandingOver = true;
         _rangeOfferMayBeAccepted = true;
-        _handoverBlockedReason = $"{successor.Address} had not accepted them";
+        _handoverBlockedReason = $"{successor.Address} had not accepted the keys";
         SendLeaveRequest(successor, response =>
         {
             if (_phase == LeavePhase.Finished)

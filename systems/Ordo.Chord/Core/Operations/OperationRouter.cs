@@ -86,7 +86,8 @@ internal sealed class OperationRouter(
         {
             RejectOperation(
                 operation,
-                $"the lookup found no owner in {context.Options.MaxHops} hops. Try again after the ring stabilizes"
+                $"the lookup did not find the key's owner within {context.Options.MaxHops} hops. Try again "
+                    + "after the ring stabilizes"
             );
         }
         else if (range.Owns(operation.KeyId))

@@ -201,7 +201,9 @@ internal sealed class ZabLeader
         OnDisconnected(server); // A new connection ends the previous session.
         if (!_context.EpochJumpLimiter.TryRaiseToAllow(info.AcceptedEpoch, _ownHistory.HighestEpoch, _context.Now))
         {
-            _context.Print($"LEADER: Ignoring server {server} for now, because its epoch is too far ahead");
+            _context.Print(
+                $"LEADER: Ignoring server {server} for now, because its epoch is too far ahead of this server's epoch"
+            );
             return;
         }
 

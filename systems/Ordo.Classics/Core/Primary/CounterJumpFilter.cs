@@ -61,7 +61,10 @@ internal sealed class CounterJumpFilter(INode<Message> node, int self, Persisted
             or StatusRequest
             or LegacyServerDetected
             or LegacyInsertIntoQueueMessage => 0,
-            _ => throw new ArgumentException($"The filter has no case for the type of {message}.", nameof(message)),
+            _ => throw new ArgumentException(
+                "CounterJumpFilter does not support the type " + $"of {message}.",
+                nameof(message)
+            ),
         };
 
     public void Start(Instant now, Effects<Message> effects) => node.Start(now, effects);

@@ -82,7 +82,10 @@ internal sealed class MulticastNode(IdServerNodeSettings settings, PersistedServ
         else if (message is LegacyServerDetected && !_hasReportedLegacyServer)
         {
             _hasReportedLegacyServer = true;
-            effects.Print($"Server {from.Number} does not support multicast. Replace it, or use --protocol primary");
+            effects.Print(
+                $"Server {from.Number} does not support multicast. Replace it with an Ordo server, or start all "
+                    + "servers with --protocol primary"
+            );
         }
 
         DeliverAndMulticastRequests(now, effects);

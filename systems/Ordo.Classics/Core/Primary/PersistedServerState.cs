@@ -44,7 +44,7 @@ internal sealed record PersistedServerState(OrderingProtocol Protocol, int Serve
         );
         return format == FormatId && reader.IsFullyConsumed
             ? state
-            : throw new FormatException($"The records do not have the format {FormatId}.");
+            : throw new FormatException($"The journal's records are not in the expected format {FormatId}.");
     }
 
     public byte[] Encode()

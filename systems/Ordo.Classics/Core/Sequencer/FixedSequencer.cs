@@ -130,7 +130,10 @@ internal sealed class SequencerNode : INode<SequencerMessage>
         if (server.IsLive && (server.IsRecovering || hasTimedOut))
         {
             server.IsLive = false;
-            effects.Print($"Server {server.Port} has not acknowledged an ID. Clients no longer wait for it.");
+            effects.Print(
+                $"Server {server.Port} has not acknowledged an ID. The sequencer will now respond to clients "
+                    + "without waiting for this server."
+            );
         }
     }
 
@@ -161,7 +164,10 @@ internal sealed class SequencerNode : INode<SequencerMessage>
         {
             server.IsLive = true;
             PersistState(effects);
-            effects.Print($"Server {server.Port} has caught up. Clients wait for it again.");
+            effects.Print(
+                $"Server {server.Port} has caught up. From now on, the sequencer will wait for this server to "
+                    + "acknowledge each ID."
+            );
         }
     }
 

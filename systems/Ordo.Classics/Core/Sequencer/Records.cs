@@ -35,7 +35,7 @@ internal sealed record SequencerStateRecord(
 
         return format == FormatId && reader.IsFullyConsumed
             ? new SequencerStateRecord(lastIssuedId, lastRespondedId, acknowledged)
-            : throw new FormatException($"The records do not have the format {FormatId}.");
+            : throw new FormatException($"The journal's records are not in the expected format {FormatId}.");
     }
 
     public byte[] ToBytes()
@@ -73,7 +73,7 @@ internal sealed record DeliveryServerStateRecord(long LastDeliveredId)
         var lastDeliveredId = (long)reader.ReadVarUInt64();
         return format == FormatId && reader.IsFullyConsumed
             ? new DeliveryServerStateRecord(lastDeliveredId)
-            : throw new FormatException($"The records do not have the format {FormatId}.");
+            : throw new FormatException($"The journal's records are not in the expected format {FormatId}.");
     }
 
     public byte[] ToBytes()

@@ -20,8 +20,8 @@ internal sealed class StreamReceiver
     private const int MaxOutOfOrderRanges = PacketNumberSet.Capacity;
 
     /// <summary>
-    /// The number of bytes in an acknowledgment that are available for the bitmap of received packets and for replies
-    /// about files. The whole datagram must fit in 1,232 bytes, which every IPv6 link supports (RFC 8200, §5).
+    /// The maximum size of an acknowledgment's body, in bytes. The body holds replies about files and the bitmap of
+    /// received packets. The whole datagram must fit in 1,232 bytes, which every IPv6 link supports (RFC 8200, §5).
     /// </summary>
     private const int MaxAckBodySize = 1_100;
 

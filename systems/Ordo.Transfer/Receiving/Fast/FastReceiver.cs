@@ -16,8 +16,8 @@ namespace Ordo.Transfer.Receiving.Fast;
 internal sealed class FastReceiver : IDisposable
 {
     /// <summary>
-    /// How long a session may be idle before it is closed in favor of a newer session from the same IP address. A
-    /// running sender pings four times per second, so a sender that is idle this long has probably exited.
+    /// A session that has been idle this long is closed if the same IP address has opened a newer session. The idle
+    /// sender has probably exited, because a running sender pings four times per second.
     /// </summary>
     private static readonly TimeSpan SupersededSessionTimeout = TimeSpan.FromSeconds(2);
 
@@ -305,7 +305,7 @@ internal sealed class FastReceiver : IDisposable
             _reporter.Warn(
                 "Session timed out for "
                     + $"{session.Parameters.SenderEndPoint.FormatAddress()}:{session.Parameters.SenderEndPoint.Port}. "
-                    + "Resumable partial files are kept."
+                    + "Partial files are kept if their transfer can be resumed."
             );
         }
 

@@ -297,7 +297,7 @@ internal sealed class IncomingFileWorker
                     _senderEndPoint,
                     file.RelativePath,
                     file.Offer.Size,
-                    "the content does not match the sender's SHA-256"
+                    "the content does not match the sender's SHA-256 hash"
                 );
                 _sendReply(new FileReply(FileReplyKind.DigestMismatch, file.Offer.FileIndex));
                 return;

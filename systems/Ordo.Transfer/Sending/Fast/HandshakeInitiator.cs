@@ -189,7 +189,8 @@ internal sealed class HandshakeInitiator(UdpSocket port, PeerEndPoint receiver, 
                 $"The receiver at {options.ReceiverDisplayName} uses a different fast-mode version. "
                     + "Use --classic, or run the same Ordo version on both sides.",
             HandshakeRejectionReason.KeyRequired =>
-                $"The receiver at {options.ReceiverDisplayName} requires encryption. Pass its key with --key-file.",
+                $"The receiver at {options.ReceiverDisplayName} requires encryption. "
+                    + "Pass the receiver's key with --key-file.",
             HandshakeRejectionReason.KeyMismatch =>
                 $"The receiver at {options.ReceiverDisplayName} has a different key or no key. "
                     + "Use the same --key-file on both sides.",

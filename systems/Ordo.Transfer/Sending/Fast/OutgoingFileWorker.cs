@@ -117,7 +117,10 @@ internal sealed class OutgoingFileWorker(
 
         if (results.WaitForResultAndTakeDigestMismatch(fileIndex))
         {
-            results.MarkFileFailed(fileIndex, "SHA-256 verification failed twice. Check whether the file is changing.");
+            results.MarkFileFailed(
+                fileIndex,
+                "SHA-256 verification failed twice. Check whether another program is modifying the file."
+            );
         }
 
         return true;

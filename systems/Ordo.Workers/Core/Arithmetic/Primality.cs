@@ -13,8 +13,8 @@ internal static class Primality
     public static bool IsPrime(ulong number) => TrialDivision.TestPrimality(number) ?? MillerRabin.IsPrime(number);
 
     /// <summary>
-    /// Returns whether a number is prime. The running time grows with the cube of the number of digits. A number with a
-    /// few thousand digits takes seconds.
+    /// Returns whether a number is prime. The test takes O(n³) time for n digits. A number with a few thousand digits
+    /// takes seconds.
     /// </summary>
     public static bool IsPrime(BigInteger number) => IsPrime(number, static () => false)!.Value;
 
