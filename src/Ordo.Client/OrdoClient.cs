@@ -273,7 +273,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         {
             request.SetException(
                 new OperationCanceledException(
-                    "The call was canceled before its request was sent. Nothing happened.",
+                    "The call was canceled before its request was sent. Nothing was changed in the cluster.",
                     cancellationToken
                 )
             );

@@ -88,7 +88,8 @@ public sealed class OrdoOutcomeUnknownException(string message, Exception? inner
 /// <param name="cancellationToken">The token that was canceled.</param>
 public sealed class OrdoCanceledException(Task<IdRange> outcome, CancellationToken cancellationToken)
     : OperationCanceledException(
-        "The call was canceled after its request was sent. The Outcome property of this exception reports the result.",
+        "The call was canceled after its request was sent, so the request may still take effect. Await the "
+            + "Outcome property of this exception to get the result.",
         cancellationToken
     )
 {

@@ -238,7 +238,8 @@ public sealed partial class RaftMachine
         if (!_isPersistInFlight || persistId != _lastPersistId)
         {
             throw new RaftInvariantException(
-                $"Batch {persistId} was reported as flushed but is not in progress. The last batch is {_lastPersistId}."
+                $"Log batch {persistId} was reported as flushed to disk, but a write of that batch is not "
+                    + $"in progress. The most recently started batch is {_lastPersistId}."
             );
         }
 
@@ -454,9 +455,10 @@ public sealed partial class RaftMachine
         if (index > _log.LastIndex)
         {
             throw new RaftInvariantException(
-                $"This member acknowledged committed index {index}, but its log ends at {_log.LastIndex}. "
-                    + "The disk has lost data. Keep this member stopped and quarantine its data directory. The "
-                    + "other members continue if they have a quorum. See docs/reference/guarantees.md."
+                $"This member earlier acknowledged storing the log up to committed index {index}, but its "
+                    + $"log now ends at {_log.LastIndex}. The disk has lost data. Keep this member stopped, and "
+                    + "move its data directory aside so that it is not used again. The other members continue if "
+                    + "they have a quorum. See docs/reference/guarantees.md."
             );
         }
 

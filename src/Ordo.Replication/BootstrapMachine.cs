@@ -379,14 +379,19 @@ public sealed class BootstrapMachine
         if (State == BootstrapState.DuplicateCluster)
         {
             return new HandshakeRejection(
-                $"Member {Identity.Member} belongs to a duplicate cluster and has stopped.",
+                $"Member {Identity.Member} has stopped, because its cluster was bootstrapped while an older "
+                    + "cluster already existed and could issue duplicate numbers.",
                 IsTransient: true
             );
         }
 
         if (handshake.To.IsNone)
         {
-            return new HandshakeRejection("The connection only requested this member's identity.", IsTransient: true);
+            return new HandshakeRejection(
+                "The peer connected only to request this member's identity, so the connection is not used "
+                    + "for replication.",
+                IsTransient: true
+            );
         }
 
         if (
@@ -523,8 +528,9 @@ public sealed class BootstrapMachine
 
     private static HandshakeRejection CreateCorruptRejection(MemberId member) =>
         new(
-            $"The directory of member {member} is corrupt. The member is waiting for the leader to replace it "
-                + $"in the cluster configuration.",
+            $"The directory that holds the data of member {member} is corrupt. The member is waiting for "
+                + "the leader to replace its entry in the cluster configuration. It will then copy the data from "
+                + "the leader.",
             IsTransient: true,
             ShouldNotifyLeader: true
         );
@@ -706,7 +712,8 @@ public sealed class BootstrapMachine
             : handshake.SenderConfiguration is null ? CreateNotBootstrappedRejection(handshake.From)
             : entry.Id != handshake.From
                 ? new HandshakeRejection(
-                    $"Member {handshake.From} sent a handshake with an outdated generation and must reconnect.",
+                    $"Member {handshake.From} identified itself with an outdated version of its entry in "
+                        + "the cluster configuration. It must reconnect with the current version.",
                     IsTransient: true
                 )
             : null;

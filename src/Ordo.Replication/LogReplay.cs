@@ -59,8 +59,9 @@ internal sealed class LogReplay
         if (_baseIndex > index)
         {
             throw new MemberInvariantException(
-                $"The log of member {member} starts after entry {_baseIndex}, but its newest snapshot ends at {index}. "
-                    + "Files are missing. Put them back, or replace this member."
+                $"The log of member {member} starts after entry {_baseIndex}, but its newest snapshot ends "
+                    + $"at entry {index}. The files with the entries in between are missing from its data "
+                    + "directory. Put those files back, or replace this member."
             );
         }
 

@@ -125,7 +125,9 @@ public sealed class Member
     {
         if (_isInStep)
         {
-            throw new MemberInvariantException("A step began before the previous one had ended.");
+            throw new MemberInvariantException(
+                "Member.Step was called again before Member.EndStep was called for the previous step."
+            );
         }
 
         _effects.Clear();
@@ -161,7 +163,7 @@ public sealed class Member
     {
         if (!_isInStep)
         {
-            throw new MemberInvariantException("Cannot end a step that has not begun.");
+            throw new MemberInvariantException("Member.EndStep was called without a matching call to Member.Step.");
         }
 
         foreach (var entry in LogBackend.CommittedEntries)

@@ -354,8 +354,9 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
             return (
                 null,
                 existing.IsWaitingToJoin
-                    ? $"Member {number} is already expected, and joins automatically once it reaches its "
-                        + "peers. List those peers in that member's settings."
+                    ? $"Member {number} is already in the cluster configuration and is expected to join, "
+                        + "so you do not need to add it. It joins automatically once it reaches the other "
+                        + "members. List their addresses in that member's settings."
                     : $"Member {number} already exists. Start the new member with an unused member ID. "
                         + $"If member {number} has lost its data directory, run 'ordo cluster replace {number}'."
             );

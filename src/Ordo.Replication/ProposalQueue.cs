@@ -84,7 +84,8 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
             {
                 return new Failure(
                     FailureKind.Unavailable,
-                    $"Busy: {count} commands of this user are pending on this member. Retry after a moment."
+                    $"Busy: this user already has {count} commands waiting to complete on this member. "
+                        + "Retry after a moment."
                 );
             }
 

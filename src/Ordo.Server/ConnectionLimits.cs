@@ -63,8 +63,9 @@ internal sealed partial class ConnectionLimits : IDisposable
         ApiLimiter = new ConnectionLimiter(
             "API",
             GetMaxApiConnections,
-            "Have clients reuse connections, or raise requests:maxConnections and the open file limit (ulimit -n). "
-                + "Each connection also needs 512 KiB of heap.",
+            "Have clients reuse connections, or raise requests:maxConnections and the open file limit "
+                + "(ulimit -n). The member may also need more memory, because it allows only one connection per "
+                + "512 KiB of heap.",
             log,
             TimeProvider.System
         );

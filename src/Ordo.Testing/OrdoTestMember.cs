@@ -68,8 +68,9 @@ public sealed class OrdoTestMember : IAsyncDisposable
         var timeProvider =
             _timeProvider as ManualWallClock
             ?? throw new InvalidOperationException(
-                $"This member uses the clock in {nameof(OrdoTestOptions)}.{nameof(OrdoTestOptions.TimeProvider)}. "
-                    + "Advance that clock instead."
+                "AdvanceTime cannot be used, because this member uses the clock that you set in "
+                    + $"{nameof(OrdoTestOptions)}.{nameof(OrdoTestOptions.TimeProvider)}. Advance that clock "
+                    + "instead."
             );
         timeProvider.Advance(delta);
     }

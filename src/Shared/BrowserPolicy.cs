@@ -107,7 +107,8 @@ internal sealed class BrowserPolicy
 
         return new BrowserRequestRejection(
             "host-not-allowed",
-            $"The host name '{name}' is not allowed. Connect by IP address, or add the name to {_hostsSettingName}."
+            $"Requests that address this server as '{name}' are not allowed. Connect by IP address, or add "
+                + $"that host name to {_hostsSettingName} on the server."
         );
     }
 
@@ -152,7 +153,8 @@ internal sealed class BrowserPolicy
             if (!isRead || getChangesState(request))
             {
                 return CreateCrossOriginRejection(
-                    "The request changes state, and a browser sent it without naming its origin"
+                    "The request would change data, and the browser did not send its origin, so it may "
+                        + "come from another site"
                 );
             }
         }

@@ -16,7 +16,12 @@ public static class SystemCommand
 
     /// <summary>Creates the command and its subcommands.</summary>
     public static CliCommand Create() =>
-        new(Name, "Runs classic distributed systems that work with their original clients.", $"ordo {Name} sequencer")
+        new(
+            Name,
+            "Runs classic distributed systems that are reimplemented from public course projects. They "
+                + "work with those projects' original clients.",
+            $"ordo {Name} sequencer"
+        )
         {
             SequencerCliCommand.Create(),
             PrimaryBackupCliCommand.Create(),

@@ -11,7 +11,11 @@ public static class SystemCommand
 
     /// <summary>Creates the command and its subcommands.</summary>
     public static CliCommand Create() =>
-        new(Name, "Run prime and text services over TCP, ZeroMQ and gRPC.", $"ordo {Name} tcp 7700")
+        new(
+            Name,
+            "Run services that test whether numbers are prime or that process text. They use TCP, ZeroMQ " + "or gRPC.",
+            $"ordo {Name} tcp 7700"
+        )
         {
             TcpPrimeServerCommand.Create(),
             TcpPrimeClientCommand.Create(),

@@ -75,7 +75,7 @@ internal static class NextIdBenchmarkReport
         table.WriteToConsole();
         Console.Out.WriteLine(
             "Flushes, CPU time and allocated bytes (B) are per ID, summed over all members. The 'own' "
-                + "columns show this client process."
+                + "columns show what the benchmark's client process used."
         );
         foreach (
             var (run, warning) in series.FastestResultPerPlan.SelectMany(run =>

@@ -115,7 +115,8 @@ internal static class ClientFactory
         catch (ArgumentException failure) when (options.Certificate is { Length: > 0 })
         {
             throw new CommandException(
-                $"{CertificateVariable} and {CertificateKeyVariable} must name a certificate and its key. "
+                $"{CertificateVariable} and {CertificateKeyVariable} must be the paths of a certificate "
+                    + "file and its private key file. "
                     + ClientErrors.GetMessage(failure),
                 CommandException.UsageExitCode
             );

@@ -14,8 +14,8 @@ internal sealed class ServerOption : Option<IReadOnlyList<ApiServerAddress>?>
         : base("--server")
     {
         Description =
-            "The API addresses of one or more members: host:port[,host:port or port]. "
-            + $"[{EnvironmentVariable}, default: {DefaultServers}]";
+            "The API addresses of one or more members, as host:port separated by commas. A port alone uses "
+            + $"the previous host. [environment variable: {EnvironmentVariable}, default: {DefaultServers}]";
         HelpName = "host:port,…";
         CustomParser = result =>
         {
@@ -51,5 +51,6 @@ internal sealed class ServerOption : Option<IReadOnlyList<ApiServerAddress>?>
     public Task<OrdoClient> ConnectAsync(ParseResult parsed) => ClientFactory.ConnectAsync(GetServers(parsed));
 
     private static string FormatError(string source, string text) =>
-        $"{source} must be host:port[,host:port or port], not '{text}'";
+        $"{source} must be host:port or a comma-separated list, such as host1:7410,host2:7410 or "
+        + $"localhost:7410,7420, not '{text}'";
 }

@@ -62,7 +62,10 @@ internal static partial class AccessCommand
     private static CliCommand CreateGrantCommand()
     {
         var servers = new ServerOption();
-        var name = NameArgument.ForUser("The user. A client certificate with this name also identifies the user.");
+        var name = NameArgument.ForUser(
+            "The user name. The user authenticates with a token, or with a client certificate that was "
+                + "issued for this name."
+        );
         var read = CreatePrefixOption(
             "--read",
             "Allow reading the sequences and topics with this prefix. Use '' for all."
@@ -83,8 +86,9 @@ internal static partial class AccessCommand
         };
         var quota = CliOptions.IntegerOption(
             "--quota",
-            "The percentage of each cluster quota that the user may use. If omitted, an existing user "
-                + "keeps the current value. A new user gets 25, or 100 if the user is a cluster admin.",
+            "The percentage of each cluster quota that the user may use. If you omit this option, an "
+                + "existing user's percentage does not change, and a new user gets 25% (100% for a cluster "
+                + "admin).",
             1,
             100
         );
@@ -131,7 +135,10 @@ internal static partial class AccessCommand
             {
                 // If the grant took effect, the old token is no longer valid. Print the new token despite the error,
                 // because losing it could lock out the only admin.
-                StandardError.WriteLine($"If the change took effect, this is the token of {user}:");
+                StandardError.WriteLine(
+                    "It is unknown whether the change took effect. If it did, only this new token works "
+                        + $"for {user}, so save it:"
+                );
                 Console.Out.WriteLine(token);
                 throw;
             }
@@ -139,7 +146,8 @@ internal static partial class AccessCommand
             if (token is not null)
             {
                 StandardError.WriteLine(
-                    $"The token of {user} is shown only once. Set it as ORDO_TOKEN, or as Ordo:Token in an application:"
+                    $"The token of {user} is shown only once. Put it in the environment variable ORDO_TOKEN "
+                        + "for the CLI, or in the setting Ordo:Token for an application:"
                 );
                 Console.Out.WriteLine(token);
             }

@@ -42,7 +42,8 @@ internal static class BenchCommand
             600
         );
         var roundsDescription =
-            $"The number of rounds for each run. The fastest round is reported. Default: {defaultRounds}.";
+            "The number of times to run each measurement. Only the fastest result is reported. Default: "
+            + $"{defaultRounds}.";
         var rounds = CliOptions.IntegerOption("--rounds", roundsDescription, 1, 100);
         var (data, json) = (CreateDataDirectoryOption(), CliOptions.JsonOption());
         foreach (var option in new Option[] { callers, seconds, warmUp, rounds, data, json })
@@ -75,7 +76,9 @@ internal static class BenchCommand
     public static Option<string> CreateDataDirectoryOption() =>
         new("--data")
         {
-            Description = "The directory for temporary data, which must be on a disk. Default: /var/tmp.",
+            Description =
+                "The directory for temporary data. It must be on a disk, not on an in-memory file system "
+                + "such as tmpfs. Default: /var/tmp.",
             HelpName = "DIR",
         };
 
@@ -103,7 +106,9 @@ internal static class BenchCommand
             SequenceRules.MaxIdsPerCommand
         );
         var servers = new ServerOption();
-        servers.Description = "Measure an existing cluster at these API addresses: host:port[,host:port or port].";
+        servers.Description =
+            "Measure an existing cluster at these API addresses. Write them as host:port, separated by "
+            + "commas. A port alone uses the previous host.";
         var command = new CliCommand(
             "next",
             "Measures the throughput and latency of ID requests, and checks that no ID is lost or duplicated. "

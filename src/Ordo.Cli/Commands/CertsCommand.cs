@@ -27,7 +27,9 @@ internal static class CertsCommand
         };
         var hosts = new Option<string[]>("--host")
         {
-            Description = "A host name or IP address of the member, in addition to localhost. Can be repeated.",
+            Description =
+                "A host name or IP address of the member to include in its certificate. The certificate "
+                + "always includes localhost. Can be repeated.",
             HelpName = "NAME",
             AllowMultipleArgumentsPerToken = true,
         };
@@ -116,7 +118,7 @@ internal static class CertsCommand
                 return;
             }
 
-            Console.Out.WriteLine("for a member, in its ordo.json:");
+            Console.Out.WriteLine("to use the certificate for a member, add this to its ordo.json:");
             Console.Out.WriteLine(
                 $$"""  "tls": { "certificate": "{{certificate}}.pem", "key": "{{certificate}}.key", "ca": "{{Path.Combine(outputDirectory, "ca.pem")}}" }"""
             );

@@ -13,7 +13,8 @@ internal static class DemoCommand
         var kills = CliOptions.IntegerOption("--kills", "How many times the leader is killed. Default: 3.", 0, 1000);
         var seconds = CliOptions.SecondsOption(
             "--seconds",
-            "How long IDs are requested before each kill and after the last one. Default: 3.",
+            "How long the demo requests IDs before each time it kills the leader. It also runs this long "
+                + "after the last kill. Default: 3.",
             0.1,
             600
         );

@@ -43,7 +43,8 @@ internal static class MembershipCommands
         var servers = new ServerOption();
         var address = CliOptions.AddressArgument(
             "address",
-            "The address of the new member's peer port. Start the member first."
+            "The peer address of the new member, which the other members connect to. Start the member "
+                + "before you run this command."
         );
         var learner = new Option<bool>("--learner")
         {
@@ -117,7 +118,10 @@ internal static class MembershipCommands
         {
             var cluster = await client.DescribeClusterAsync();
             var member = cluster.Members.FirstOrDefault(member => member.Id == id)
-                ?? throw new CommandException($"Member {id} was removed in the meantime.");
+                ?? throw new CommandException(
+                    $"Member {id} was removed while this command was waiting for it to take its role in the "
+                        + "cluster."
+                );
             switch (member.Role)
             {
                 case "awaited" when Stopwatch.GetElapsedTime(startedAt) > MaxWaitForMemberToConnect:

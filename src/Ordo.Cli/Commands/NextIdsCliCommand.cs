@@ -55,7 +55,8 @@ internal static class NextIdsCliCommand
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "next",
-            "Requests the next IDs of a sequence. If a response is lost, the retry does not issue more IDs.",
+            "Requests the next IDs of a sequence. If a response is lost, the command retries automatically "
+                + "and gets the same IDs.",
             "ordo next invoices",
             "ordo next invoices --count 5",
             "ordo next invoices --key order-4711",

@@ -24,8 +24,8 @@ internal static partial class NumberRegisterCommands
         var number = new Option<string>("--number")
         {
             Description =
-                "Show only this formatted number, such as INV-2026-00017. You can shorten it to its ID "
-                + "(17) if only one period has issued that ID.",
+                "Show only this formatted number, such as INV-2026-00017. You can pass just the ID (17), "
+                + "unless the sequence issued that ID in more than one period (year, month or day).",
             HelpName = "NUMBER",
         };
         var csv = new Option<bool>("--csv") { Description = "Print CSV, for spreadsheets and auditors." };
@@ -118,8 +118,8 @@ internal static partial class NumberRegisterCommands
         var number = new Argument<string>("number")
         {
             Description =
-                "The formatted number, such as INV-2026-00017. You can shorten it to its ID (17) if only "
-                + "one period has issued that ID.",
+                "The formatted number, such as INV-2026-00017. You can pass just the ID (17), unless the "
+                + "sequence issued that ID in more than one period (year, month or day).",
             HelpName = "NUMBER",
         };
         var reason = new Option<string>("--reason")
@@ -216,7 +216,9 @@ internal static partial class NumberRegisterCommands
         };
         var archives = new Option<string[]>("--archive")
         {
-            Description = "Also compare the numbers in this archive. Can be repeated.",
+            Description =
+                "Also compare the numbers in this CSV file, which was written by 'ordo seq register "
+                + "--archive'. Can be repeated.",
             HelpName = "FILE",
             AllowMultipleArgumentsPerToken = false,
         };
@@ -292,7 +294,8 @@ internal static partial class NumberRegisterCommands
         if (isEmpty)
         {
             StandardError.WriteLine(
-                $"the register has no matching numbers; 'ordo seq show {name}' shows which are archived"
+                "the register has no matching numbers. They may have been archived. To check, run 'ordo "
+                    + $"seq show {name}'."
             );
         }
     }
@@ -391,7 +394,8 @@ internal static partial class NumberRegisterCommands
     private static Option<string> CreateBoundOption(string name, string description) =>
         new(name) { Description = description, HelpName = "N|DATE" };
 
-    private static Argument<string> CreateNameArgument() => NameArgument.ForSequence("A sequence that has a format.");
+    private static Argument<string> CreateNameArgument() =>
+        NameArgument.ForSequence("The name of a sequence that was created with --format.");
 
     private static EntryJson ToJson(RegisterEntry entry) =>
         new(

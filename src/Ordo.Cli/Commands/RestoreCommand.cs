@@ -22,7 +22,8 @@ internal static class RestoreCommand
         return AddRestoreOptionsAndAction(
             new CliCommand(
                 "restore",
-                "Creates a new cluster from a backup. Its sequences issue no IDs until you specify where to continue.",
+                "Creates a new cluster from a backup. To avoid duplicates, the restored sequences issue no "
+                    + "IDs until you specify where each one continues, for example with --above.",
                 "ordo restore ordo.backup --data ordo-restored",
                 "ordo restore ordo.backup --data ordo-restored --above invoices=1236 --advance 10000",
                 "ordo restore ordo.backup --data ordo-restored --drop-user former-admin",
@@ -67,8 +68,9 @@ internal static class RestoreCommand
         var data = new Option<string>("--data")
         {
             Description =
-                "An empty directory for the new cluster, which 'ordo up' can then run. With --config, it is the "
-                + "data directory of the first member.",
+                "An empty directory for the new cluster. After the restore, start the cluster with 'ordo "
+                + "up'. With --config, this is instead the data directory of the member that --member "
+                + "selects.",
             HelpName = "DIR",
             Required = true,
         };
@@ -80,13 +82,16 @@ internal static class RestoreCommand
         );
         var basePort = CliOptions.IntegerOption(
             "--base-port",
-            "The ports of member i start at this port + 10·i. Default: 7400.",
+            "The base for the members' port numbers. The ports of member 1 start at this port plus 10, "
+                + "those of member 2 at this port plus 20, and so on. Default: 7400.",
             1,
             65_000
         );
         var config = new Option<string?>("--config")
         {
-            Description = "The ordo.json of a cluster whose members are started separately with 'ordo serve'.",
+            Description =
+                "The ordo.json of the new cluster. Use this option if the members will be started "
+                + "separately with 'ordo serve'.",
             HelpName = "FILE",
         };
         var member = CliOptions.IntegerOption(
@@ -182,8 +187,8 @@ internal static class RestoreCommand
             });
             var backupTime = DateTimeOffset.FromUnixTimeMilliseconds(state.ClusterTimeMs);
             Console.Out.WriteLine(
-                $"restored cluster {sourceClusterId} as of {backupTime:yyyy-MM-dd HH:mm:ss} UTC as the new "
-                    + $"cluster {configuration.ClusterId}"
+                $"restored the state that cluster {sourceClusterId} had at {backupTime:yyyy-MM-dd HH:mm:ss} "
+                    + $"UTC; the new cluster has the ID {configuration.ClusterId}"
             );
             Console.Out.WriteLine($"run it: {target.StartInstructions}");
             foreach (var release in releases)
@@ -211,8 +216,9 @@ internal static class RestoreCommand
             foreach (var name in unknownUsers)
             {
                 Console.Out.WriteLine(
-                    $"The backup has no user '{name}', so check the spelling. Certificates from before this "
-                        + "restore will not identify a new user with that name."
+                    $"The backup has no user '{name}', so check the spelling in --drop-user. If you create "
+                        + "a user with that name later, the user cannot authenticate with certificates that were "
+                        + "issued before this restore."
                 );
             }
 
@@ -316,7 +322,9 @@ internal static class RestoreCommand
                         );
             if (!canRepeat)
             {
-                throw new CommandException($"'{DataDirectory}' is in use. Give --data an empty directory.");
+                throw new CommandException(
+                    $"'{DataDirectory}' is in use: it already contains files. Pass an empty directory to " + "--data."
+                );
             }
         }
 

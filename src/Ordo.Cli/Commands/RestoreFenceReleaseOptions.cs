@@ -17,9 +17,9 @@ internal sealed class RestoreFenceReleaseOptions
     private readonly Option<string[]> _lastUsedNumbersOption = new("--above")
     {
         Description =
-            "A sequence and the last ID that it issued. The sequence continues after that ID. For a sequence with a "
-            + "format, specify the last "
-            + "formatted number of each period. A file can list one value per line. Can be repeated.",
+            "A sequence and the last ID that it issued, such as tickets=1236. The sequence continues after "
+            + "that ID. For a sequence with a format, repeat the option with the last formatted number of "
+            + "each period. You can also pass a file with one NAME=ID per line. Can be repeated.",
         HelpName = "NAME=ID|FILE",
         AllowMultipleArgumentsPerToken = false,
     };
@@ -48,8 +48,9 @@ internal sealed class RestoreFenceReleaseOptions
     private readonly Option<string[]> _allowNewPeriodsOption = new("--allow-new-periods")
     {
         Description =
-            "Let this sequence issue numbers in periods that are not in the backup. First use --above for "
-            + "every period that began after the backup. Can be repeated.",
+            "Let this sequence issue numbers in periods (years, months or days) that are not in the "
+            + "backup. If it already issued numbers in such periods, first pass the last number of each to "
+            + "--above, or they will be issued again. Can be repeated.",
         HelpName = "NAME",
         AllowMultipleArgumentsPerToken = false,
     };

@@ -39,8 +39,9 @@ internal static partial class RestoreFenceReleaseWarning
         foreach (var number in tooLow)
         {
             StandardError.WriteLine(
-                $"Warning: '{release.SequenceName}' is already past {number}, so your records may be outdated. "
-                    + "Check them before the next request, and state a higher number if one is in use."
+                $"Warning: '{release.SequenceName}' is already past {number}, which you gave as its last "
+                    + "number, so your records may be outdated. Check them before you request another number. If "
+                    + "a higher number is in use, pass it to 'ordo seq release --above'."
             );
         }
     }

@@ -51,7 +51,10 @@ internal static class RestoreReport
         );
         if (users.Count == 0)
         {
-            output.WriteLine("The backup has no users, so the cluster is open to everyone unless access:admin is set.");
+            output.WriteLine(
+                "The backup has no users, so the cluster is open to everyone unless you configure an admin "
+                    + "with the setting access:admin."
+            );
             return;
         }
 
@@ -65,8 +68,9 @@ internal static class RestoreReport
         }
 
         output.WriteLine(
-            "To drop users before the cluster starts, restore into an empty directory again with --drop-user "
-                + "NAME or --drop-all-users."
+            "To drop any of these users, run the restore again with an empty directory and --drop-user "
+                + "NAME or --drop-all-users. Do this before the cluster starts, so that their old tokens are "
+                + "never accepted."
         );
     }
 
@@ -79,7 +83,10 @@ internal static class RestoreReport
         }
 
         output.WriteLine();
-        output.WriteLine("To avoid duplicates, the following issue no numbers until you specify where to continue:");
+        output.WriteLine(
+            "To avoid duplicates, the following sequences and periods issue no numbers until you specify "
+                + "the last number that each one used:"
+        );
         foreach (var fence in fences.Take(MaxRestoreFencesListed))
         {
             var suffix = fence.State == RestoreFenceState.Inherited ? " (still blocked by an earlier restore)" : "";

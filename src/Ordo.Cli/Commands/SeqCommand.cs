@@ -87,19 +87,23 @@ internal static partial class SeqCommand
         );
         var period = new Option<string>("--period")
         {
-            Description = "With --format: when numbering restarts. By default, it never does.",
+            Description =
+                "With --format: whether numbering restarts every year, month or day. By default, it never "
+                + "restarts.",
             HelpName = "year|month|day",
         };
         var yearBegins = new Option<string>("--year-begins")
         {
-            Description = "The month and day on which a year begins. Default: 01-01.",
+            Description =
+                "The month and day on which the sequence's year begins, such as 04-01 for a fiscal year "
+                + "that starts in April. Default: 01-01.",
             HelpName = "MM-DD",
         };
         var chronological = new Option<bool>("--chronological")
         {
             Description =
-                "Keep document dates in order. A request that is dated earlier than the previous number "
-                + "gets the date of that number instead.",
+                "Keep document dates in order. If a request has an earlier date than the last issued "
+                + "number, the new number gets the same date as that last number.",
         };
         var servers = new ServerOption();
         var json = CliOptions.JsonOption();
@@ -133,7 +137,7 @@ internal static partial class SeqCommand
                 if (stepSize != 1)
                 {
                     throw new CommandException(
-                        "Numbers with a format increase by 1. Omit --step.",
+                        "A sequence with a format always counts in steps of 1. Omit --step.",
                         CommandException.UsageExitCode
                     );
                 }
@@ -154,7 +158,8 @@ internal static partial class SeqCommand
             )
             {
                 throw new CommandException(
-                    "Numbers with periods or dates need a format, such as --format 'INV-{yyyy}-{id:00000}'.",
+                    "The options for periods and dates (--period, --year-begins, --chronological and "
+                        + "--start PERIOD=ID) need a format, such as --format 'INV-{yyyy}-{id:00000}'.",
                     CommandException.UsageExitCode
                 );
             }
@@ -206,8 +211,8 @@ internal static partial class SeqCommand
     {
         var name = CreateNameArgument();
         var retention = DurationOption.ForIdempotencyKeyRetention(
-            "How long new idempotency keys are kept. After you shorten this time, new keys are still "
-                + "kept until all older keys have expired."
+            "How long new idempotency keys are kept. Keys expire in the order in which they were first "
+                + "used, so a shorter time takes full effect only after the existing keys have expired."
         );
         var format = CreateFormatOption("How numbers are formatted, starting with the next period.");
         var servers = new ServerOption();
@@ -350,8 +355,8 @@ internal static partial class SeqCommand
             { RemovedSequenceNextId: null } => $"created {sequence.Name}",
             { Register: null } => $"created {sequence.Name}; the removed sequence would have continued at "
                 + $"{sequence.RemovedSequenceNextId}",
-            _ => $"created {sequence.Name}; a sequence with this name was removed, "
-                + "and its numbers are issued again unless --start skips them",
+            _ => $"created {sequence.Name}; an earlier sequence with this name was removed. Its numbers will "
+                + "be issued again unless you set --start above them when you created this one.",
         };
 
     private static IEnumerable<string> Describe(SequenceInfo sequence)
@@ -420,7 +425,9 @@ internal static partial class SeqCommand
             if (!isValid)
             {
                 throw new CommandException(
-                    $"--start must be 0 to {long.MaxValue}, or PERIOD=N such as 2026=1236, each once, not '{start}'",
+                    $"--start must be an ID from 0 to {long.MaxValue}, or PERIOD=ID such as 2026=1236. You "
+                        + $"can give one plain ID, and one ID for each period. The value '{start}' is invalid or "
+                        + "repeats an earlier --start.",
                     CommandException.UsageExitCode
                 );
             }

@@ -26,7 +26,9 @@ internal static class ServeCommand
         };
         var bootstrap = new Option<bool>("--bootstrap")
         {
-            Description = "Create a new cluster. Use it for the first start only.",
+            Description =
+                "Create a new cluster. Pass this option only the first time that you start the member, and "
+                + "then remove it.",
         };
         var insecure = new Option<bool>("--insecure")
         {

@@ -69,7 +69,8 @@ internal static partial class TopicCommand
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "create",
-            "Creates a topic. It also succeeds if the topic exists with the same retention.",
+            "Creates a topic. If the topic already exists with the same retention limits, the command "
+                + "succeeds and changes nothing.",
             "ordo topic create events --max-age 7d",
             "ordo topic create events --max-messages 100000 --max-bytes 10000000"
         )
@@ -110,7 +111,8 @@ internal static partial class TopicCommand
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "set",
-            "Changes the specified retention limits of a topic. Its oldest messages may be trimmed at once.",
+            "Changes the retention limits of a topic. Limits that you omit stay the same. If you lower a "
+                + "limit, the oldest messages may be deleted immediately.",
             "ordo topic set events --max-age 2h",
             "ordo topic set events --max-messages 0"
         )
@@ -164,8 +166,13 @@ internal static partial class TopicCommand
     private static CliCommand CreateMoveCommand()
     {
         var name = CreateNameArgument();
-        var consumer = NameArgument.ForConsumer("The consumer, as in 'ordo topic read --consumer'.");
-        var offset = CreateOffsetArgument("The offset that the consumer reads next. 0 removes the consumer.", min: 0);
+        var consumer = NameArgument.ForConsumer(
+            "The name of the consumer. This is the name that you pass to 'ordo topic read --consumer'."
+        );
+        var offset = CreateOffsetArgument(
+            "The offset that the consumer reads next. Pass 0 to remove the consumer.",
+            min: 0
+        );
         var servers = new ServerOption();
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
@@ -366,8 +373,8 @@ internal static partial class TopicCommand
             new("--require-checkpoint")
             {
                 Description =
-                    "Retain each message until a checkpoint (a saved replica state) includes its effect. "
-                    + "This option is required if replicas use the topic.",
+                    "Retain each message until a replica has applied it and saved a checkpoint (a copy of "
+                    + "its state). This option is required if replicas use the topic.",
             };
 
         public TopicRetentionUpdate Parse(ParseResult parsed) =>

@@ -39,17 +39,17 @@ internal static class TopicPublishCommand
         };
         var expectOffset = CliOptions.IntegerOption(
             "--expect-offset",
-            "Publish only if the message gets this offset. With standard input, the lines must get consecutive "
-                + "offsets, starting at this one.",
+            "Publish the message only if this offset is the next one in the topic. When you publish lines "
+                + "from standard input, they must get consecutive offsets, starting at this one.",
             1,
             long.MaxValue
         );
         var servers = new ServerOption();
         var command = new CliCommand(
             "publish",
-            "Publishes the given message, or each line of standard input as a separate message, and prints the "
-                + "offsets. "
-                + "If a response is lost, the retry does not publish a duplicate.",
+            "Publishes the given message, or each line of standard input as a separate message, and prints "
+                + "the offsets. If a response is lost, the command retries automatically and does not publish a "
+                + "duplicate.",
             "ordo topic publish events \"The shop is open\"",
             "ordo topic publish events --type application/json < events.jsonl",
             "ordo topic publish events \"Order 4711 is paid\" --key paid-4711",

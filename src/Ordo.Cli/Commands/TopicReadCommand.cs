@@ -32,8 +32,9 @@ internal static partial class TopicReadCommand
         var from = new Option<string>("--from")
         {
             Description =
-                "The offset to begin with, or the 'cursor' that --json printed with a message. Unlike an offset, "
-                + "a cursor is rejected if the topic was recreated or restored. Default: the first retained message.",
+                "Where to start reading. Pass an offset or the 'cursor' value that --json printed with a "
+                + "message. Unlike an offset, a cursor is rejected if the topic has since been recreated or "
+                + "restored. Default: the oldest retained message.",
             HelpName = "OFFSET|CURSOR",
             CustomParser = CliOptions.CreateValidatingParser(static text =>
                 ParseCursor(text) is null

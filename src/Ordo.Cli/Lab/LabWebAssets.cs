@@ -44,8 +44,8 @@ internal sealed class LabWebAssets : IDisposable
             return File.Exists(Path.Combine(folder, "_framework", "dotnet.js"))
                 ? new LabWebAssets(Path.GetFullPath(folder), sourceRoot: null)
                 : throw new CommandException(
-                    $"There is no lab in '{folder}'. Specify the folder into which lab.zip of the release was "
-                        + "unpacked.",
+                    $"There is no built copy of the lab in '{folder}'. Unpack lab.zip from an Ordo release, "
+                        + "and specify the folder that contains the unpacked files.",
                     CommandException.UsageExitCode
                 );
         }
@@ -58,8 +58,8 @@ internal sealed class LabWebAssets : IDisposable
 
         return root is null
             ? throw new CommandException(
-                "The sources of the lab were not found. Unpack lab.zip of the release, and run: "
-                    + $"{ProgramName.AsInvoked} lab FOLDER.",
+                "The source code of the lab was not found, so the lab cannot be built. Unpack lab.zip from "
+                    + $"an Ordo release into a folder, and then run: {ProgramName.AsInvoked} lab FOLDER.",
                 CommandException.UsageExitCode
             )
             : new LabWebAssets(await BuildIfSourcesChangedAsync(root, stop), root);
@@ -124,7 +124,7 @@ internal sealed class LabWebAssets : IDisposable
         var page = Path.Combine(folder, $"page-{GetLastSourceChangeTime(root).Ticks}");
         if (!Directory.Exists(page))
         {
-            StandardError.WriteLine("building the page, which takes about a minute the first time");
+            StandardError.WriteLine("building the lab's web page, which takes about a minute the first time");
             var next = Path.Combine(folder, $"next-{Environment.ProcessId}");
             await RunBuildScriptAsync(root, [next], stop);
             foreach (
@@ -178,8 +178,9 @@ internal sealed class LabWebAssets : IDisposable
         catch (Win32Exception exception)
         {
             throw new CommandException(
-                $"Cannot start the bash script that builds the page ({exception.Message}). Unpack lab.zip of "
-                    + $"a release, and run: {ProgramName.AsInvoked} lab FOLDER."
+                $"Cannot start the bash script that builds the lab ({exception.Message}). To use a prebuilt "
+                    + "lab, unpack lab.zip from an Ordo release into a folder, and then run: "
+                    + $"{ProgramName.AsInvoked} lab FOLDER."
             );
         }
     }

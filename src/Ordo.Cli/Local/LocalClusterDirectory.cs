@@ -133,9 +133,9 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             if (cluster is not null && etcd is not null && etcd != ReadEtcdServers(path))
             {
                 throw new CommandException(
-                    $"'{path}' describes an existing cluster, whose backend cannot be changed. Omit --backend "
-                        + "and --etcd, or use another --data. To change the etcd endpoints, edit etcd:servers in "
-                        + "that file.",
+                    $"'{path}' describes an existing cluster, whose backend cannot be changed. Omit "
+                        + "--backend and --etcd, or pass another directory to --data to create a new cluster. To "
+                        + "change the etcd endpoints, edit etcd:servers in that file.",
                     CommandException.UsageExitCode
                 );
             }
@@ -217,8 +217,9 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         if (cluster is not null && voters is not null)
         {
             throw new CommandException(
-                $"'{path}' describes an existing cluster. Omit --voters, or use another --data. To change the "
-                    + "voters, use 'ordo cluster promote', 'add' and 'remove'.",
+                $"'{path}' describes an existing cluster, but --voters applies only to a new one. Omit "
+                    + "--voters, or pass another directory to --data. To change the voters of a running cluster, "
+                    + "use 'ordo cluster promote', 'add' and 'remove'.",
                 CommandException.UsageExitCode
             );
         }
@@ -226,8 +227,8 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         if (cluster is null && voters > BuildClusterFileFromOptions(members, basePort).Members.Count)
         {
             throw new CommandException(
-                $"--voters {voters} is more than the "
-                    + $"{BuildClusterFileFromOptions(members, basePort).Members.Count} members of the new cluster.",
+                $"--voters {voters} is too high. It cannot exceed the number of members of the new cluster, "
+                    + $"which is {BuildClusterFileFromOptions(members, basePort).Members.Count}.",
                 CommandException.UsageExitCode
             );
         }
@@ -244,9 +245,9 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         if (cluster is not null && HasDifferentPorts(cluster, basePort))
         {
             throw new CommandException(
-                $"'{path}' describes a cluster with different ports (member 1 has "
-                    + $"{cluster.Members[0].ApiPort}). Omit --base-port, or "
-                    + "use another --data.",
+                $"'{path}' describes an existing cluster with different ports (member 1 uses port "
+                    + $"{cluster.Members[0].ApiPort}). Omit --base-port, or pass another directory to --data to "
+                    + "create a new cluster.",
                 CommandException.UsageExitCode
             );
         }

@@ -53,7 +53,8 @@ internal sealed class TemporaryDirectory : IDisposable
         if (fileSystem is "tmpfs" or "ramfs")
         {
             throw new CommandException(
-                $"{description} is in memory ({fileSystem}), so flushes cannot be measured. {hint}."
+                $"{description} is in memory ({fileSystem}), so the time that disk flushes take cannot be "
+                    + $"measured. {hint}."
             );
         }
     }

@@ -37,7 +37,7 @@ internal sealed class TextClusterEventReporter(string dataDirectory) : IClusterE
         var lateSuffix =
             late.Count == 0 ? "" : $" (without member {string.Join(", ", late.Select(member => member.Id))})";
         WriteLine($"ready{lateSuffix}: http://{first.Address}:{first.ApiPort}/");
-        WriteLine("try next, in another terminal:");
+        WriteLine("try these commands in another terminal:");
         WriteLine($"  {ProgramName.AsInvoked} next tickets --count 3{server}");
         WriteLine($"  curl -d '' http://{first.Address}:{first.ApiPort}/v1/sequences/tickets/next");
         WriteLine($"  {ProgramName.AsInvoked} cluster status{server}");

@@ -32,7 +32,8 @@ internal static class RegisterArchiver
                 var removed = await sequence.ArchiveAsync(position, period, CancellationToken.None);
                 var overlap =
                     removed < written
-                        ? $"; {written - removed} more in the file were already archived by another client"
+                        ? $"; another client had already archived the other {written - removed} of the "
+                            + "numbers in the file"
                         : "";
                 return $"archived {RegisterCsvFile.FormatNumberCount(removed)} in {file}{overlap}";
             }
@@ -49,16 +50,17 @@ internal static class RegisterArchiver
             catch (OrdoException failure)
             {
                 throw new CommandException(
-                    $"{file} has {RegisterCsvFile.FormatNumberCount(written)}, "
-                        + "which may still be in the register as well: "
+                    $"The archive {file} was written and contains "
+                        + $"{RegisterCsvFile.FormatNumberCount(written)}. Keep this file. Its entries may or may "
+                        + "not still be in the register, because the request to remove them was not confirmed: "
                         + ClientErrors.GetMessage(failure)
                 );
             }
         }
 
         throw new CommandException(
-            "Nothing was archived, because every attempt was interrupted by a client that voided numbers. Try "
-                + "again later."
+            "Nothing was archived, because every attempt was interrupted: another client voided numbers "
+                + "while the archive file was being written. Try again later."
         );
     }
 

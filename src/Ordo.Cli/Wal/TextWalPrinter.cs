@@ -39,8 +39,8 @@ internal sealed class TextWalPrinter(TextWriter output) : WalPrinter
 
     protected override void WriteUnknownRecord(ScannedRecord record) =>
         output.WriteLine(
-            $"  record {record.RecordNumber} at {record.Offset}: {record.Payload.Length} bytes that this version "
-                + "cannot decode"
+            $"  record {record.RecordNumber} at {record.Offset}: {record.Payload.Length} bytes that this "
+                + "version of Ordo cannot decode"
         );
 
     protected override void WriteLogEnd(LogEndItem end)

@@ -46,8 +46,8 @@ internal static class InitialConnection
             .GroupBy(endpoint => failures[endpoint].Message.TrimEnd('.'), endpoint => endpoint.Authority)
             .Select(group => $"{string.Join(", ", group)}: {group.Key}");
         var advice = endpoints.Any(endpoint => failures[endpoint].IsTlsFailure)
-            ? " Check that the member uses TLS and that its certificate is trusted (SSL_CERT_FILE names a file "
-                + "of CA certificates)."
+            ? " Check that the member uses TLS and that its certificate is trusted. To trust a private "
+                + "CA, set the environment variable SSL_CERT_FILE to a file that contains the CA certificate."
             : "";
         return $"No member is reachable. {string.Join("; ", causes)}.{advice}";
     }

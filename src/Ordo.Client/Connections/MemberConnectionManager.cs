@@ -186,7 +186,10 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
             _transport.SupportsFailover && connection.RecordUnavailableAndCheckThreshold(_settings.ElapsedSinceCreation)
         )
         {
-            ReportFailureAndDisconnect(connection, "The member has been unavailable for several requests.");
+            ReportFailureAndDisconnect(
+                connection,
+                "The member answered several requests in a row by reporting that it is unavailable."
+            );
         }
     }
 
@@ -370,7 +373,8 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
 
         var reason = ClusterMismatchError?.Message
-            ?? $"{FormatAddress(address)} is a member of cluster {clusterId}, not of {_expectedClusterId}.";
+            ?? $"{FormatAddress(address)} is a member of cluster {clusterId}, but this client expects "
+                + $"cluster {_expectedClusterId}.";
         lock (_lock)
         {
             _memberSelector.ExcludeMember(address, reason);
@@ -411,9 +415,10 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         {
             ClusterMismatchError = new OrdoRejectedException(
                 OrdoErrorCode.ClusterMismatch,
-                $"The endpoints belong to several clusters: {FormatAddress(address)} to {clusterId}, "
-                    + $"{FormatAddress(foreignMembers[0].Address)} to {foreignMembers[0].ClusterId}. "
-                    + "List the members of only one cluster, or set ClusterId."
+                $"The endpoints belong to different clusters: {FormatAddress(address)} is in cluster "
+                    + $"{clusterId}, but {FormatAddress(foreignMembers[0].Address)} is in cluster "
+                    + $"{foreignMembers[0].ClusterId}. List the members of only one cluster, or set ClusterId to "
+                    + "the cluster that you want."
             );
         }
     }

@@ -88,7 +88,10 @@ internal sealed class NetworkConnection : ITransportConnection
             ObjectDisposedException.ThrowIf(_isDisposed, this);
             socket = _socket = _socket is null
                 ? new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true }
-                : throw new IOException("The connection is closed. A new connection must check the cluster ID first.");
+                : throw new IOException(
+                    "The connection to the member was closed. The client will check the member's cluster "
+                        + "ID again when it reconnects."
+                );
         }
 
         try

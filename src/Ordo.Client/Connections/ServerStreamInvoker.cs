@@ -63,7 +63,10 @@ internal sealed class ServerStreamInvoker(
                     return call;
                 }
 
-                connections.ReportFailureAndDisconnect(connection, "The member sent an empty stream.");
+                connections.ReportFailureAndDisconnect(
+                    connection,
+                    "The member ended the response stream without sending a response."
+                );
             }
             catch (MemberCallException failure)
             {

@@ -145,7 +145,8 @@ internal sealed class UnaryCallInvoker(
             throw new OrdoUnavailableException(
                 closingToken.IsCancellationRequested
                     ? "The client was closed before the call began."
-                    : $"The call was not sent, because earlier writes did not complete {WithinTimeoutPhrase}.",
+                    : "The call was not sent, because it was waiting for earlier writes from this "
+                        + $"client, which did not complete {WithinTimeoutPhrase}.",
                 canceled
             );
         }

@@ -46,7 +46,8 @@ internal sealed class OrdoHealthCheck(IOrdoClient client) : IHealthCheck
                 )
                 : new HealthCheckResult(
                     context.Registration.FailureStatus,
-                    $"Member {cluster.RespondingMemberId} has no leader. Check that a quorum of members is running."
+                    $"Member {cluster.RespondingMemberId} does not know of a current leader. Check that a "
+                        + "quorum of members is running."
                 );
         }
         catch (OrdoException failure)

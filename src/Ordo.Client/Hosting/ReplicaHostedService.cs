@@ -81,7 +81,8 @@ internal sealed partial class ReplicaHostedService<TState>(Replica<TState> repli
     [LoggerMessage(
         EventId = 17,
         Level = LogLevel.Warning,
-        Message = "The replica of {Topic} did not join within {Seconds} s. It keeps trying in the background."
+        Message = "The replica of {Topic} did not load its state and catch up with the topic within {Seconds} s. "
+            + "It keeps trying in the background."
     )]
     private static partial void LogJoinTimedOut(ILogger logger, string topic, double seconds);
 }

@@ -54,8 +54,9 @@ internal sealed class CheckpointCodec<TState>
         )
         {
             throw new NotSupportedException(
-                $"A checkpoint would lose state: after a test restore, {difference}. Make the serializer restore this "
-                    + "field, or mark the field [NonSerialized] if it is not state."
+                "A checkpoint would lose data. When the state was serialized and restored as a test, "
+                    + $"{difference}. Make the serializer restore this field, or mark the field [NonSerialized] "
+                    + "if it does not need to be saved."
             );
         }
 

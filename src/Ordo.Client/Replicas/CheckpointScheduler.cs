@@ -140,7 +140,8 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
     [LoggerMessage(
         EventId = 16,
         Level = LogLevel.Error,
-        Message = "Cannot checkpoint the replica of {Topic}, so the topic's messages are not trimmed. {Reason}"
+        Message = "Cannot save a checkpoint for the replica of {Topic}. The topic cannot delete old messages "
+            + "until a checkpoint includes them. {Reason}"
     )]
     private static partial void LogCheckpointFailed(ILogger logger, Exception cause, string topic, string reason);
 

@@ -48,9 +48,9 @@ internal abstract class CommandDispatcher<TState>
         )
         {
             throw new ArgumentException(
-                $"The command would lose data: after a JSON round trip, {difference}. Use settable properties or "
-                    + "constructor parameters, declare derived types with [JsonDerivedType], and mark members that "
-                    + "are not data with [JsonIgnore].",
+                $"The command would lose data: after a JSON round trip, {difference}. Use settable "
+                    + "properties or constructor parameters, and declare derived types with [JsonDerivedType]. "
+                    + "Put [JsonIgnore] on class members that do not need to be sent.",
                 nameof(command)
             );
         }

@@ -207,7 +207,7 @@ internal sealed partial class Replica<TState>(
 
         if (_lastTopicFailure is { } failure)
         {
-            return ($"The replica of {topic.Name} cannot follow its topic: {failure.Message}", failure);
+            return ($"The replica of {topic.Name} cannot read new commands from its topic: {failure.Message}", failure);
         }
 
         var applyingSinceMs = Volatile.Read(ref _applyingSinceMs);
@@ -219,11 +219,20 @@ internal sealed partial class Replica<TState>(
             );
         }
 
-        return _hasJoined ? null : ($"The replica of {topic.Name} has not joined yet.", null);
+        return _hasJoined
+            ? null
+            : (
+                $"The replica of {topic.Name} has not joined its topic yet. It must first load its state and "
+                    + "apply the existing commands.",
+                null
+            );
     }
 
     private OrdoUnavailableException CreateNotJoinedException() =>
-        new($"The replica of {topic.Name} has not joined yet, or is reloading its state. Retry after a moment.");
+        new(
+            $"The replica of {topic.Name} is not ready. Either it is still starting and has not joined its "
+                + "topic yet, or it is reloading its state. Retry after a moment."
+        );
 
     private void ThrowIfCannotSubmit()
     {
@@ -307,15 +316,17 @@ internal sealed partial class Replica<TState>(
         if (failure is not null)
         {
             throw new OrdoOutcomeUnknownException(
-                $"The command has offset {offset}, but this replica has not applied it. {failure.Message}",
+                $"The command was published and has offset {offset}, but this replica has not applied it, "
+                    + $"so its result is unknown. {failure.Message}",
                 failure
             );
         }
 
         throw new OrdoResultExpiredException(
             offset,
-            $"The command with the key '{idempotencyKey}' has offset {offset} and was applied or skipped, but its "
-                + "result is not stored. Do not submit it with another key. Read the state instead."
+            $"The command with the key '{idempotencyKey}' was published and has offset {offset}. It was "
+                + "applied, unless an admin skipped it, but its result is not stored. Do not submit it with "
+                + "another key, because it could be applied twice. Read the replica's state to see its effect."
         );
     }
 
@@ -388,8 +399,9 @@ internal sealed partial class Replica<TState>(
                 _state = null;
                 FailPendingCommands(
                     new OrdoOutcomeUnknownException(
-                        "The replica fell behind or its topic was removed, so it is reloading its state. "
-                            + "The command may have been applied."
+                        "The command may or may not have been applied. The replica is reloading its state, "
+                            + "because messages were deleted before it read them or because its topic was "
+                            + "removed."
                     )
                 );
                 continue;
@@ -439,8 +451,9 @@ internal sealed partial class Replica<TState>(
             if (checkpoint is null && topicInfo.FirstOffset > 1)
             {
                 throw new NotSupportedException(
-                    "The first messages of the topic were trimmed, and no checkpoint covers them. "
-                        + $"Use a topic whose retention sets {nameof(TopicRetention.RequireCheckpoint)}."
+                    "The state cannot be rebuilt, because the first messages of the topic were deleted and "
+                        + "no checkpoint (a saved state) exists. Use a topic that has "
+                        + $"{nameof(TopicRetention.RequireCheckpoint)} enabled in its retention settings."
                 );
             }
 
@@ -702,8 +715,9 @@ internal sealed partial class Replica<TState>(
 
     private string FormatStallMessage(StallInfo stall) =>
         stall.OccurredWhileLoadingCheckpoint
-            ? $"The replica of {topic.Name} cannot start at offset {stall.Cursor.Offset} with this version of "
-                + $"{typeof(TState).Name}. {stall.Cause.Message}"
+            ? $"The replica of {topic.Name} cannot load the state that it needs to start at offset "
+                + $"{stall.Cursor.Offset}, using this version of the class {typeof(TState).Name}. "
+                + $"{stall.Cause.Message}"
             : $"The replica of {topic.Name} is stuck at offset {stall.Cursor.Offset}: {stall.Cause.Message} "
                 + "Deploy a version that can apply the command. If no replica has applied it, you can skip it instead "
                 + $"(ordo topic skip {topic.Name} {stall.Cursor.Offset}).";

@@ -198,7 +198,10 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
             // Dispose waits for a running cancellation callback, so the callback cannot affect this object after the
             // pool has given it to another caller.
             _cancellationRegistration.Dispose();
-            Debug.Assert(_completionSource.Version == token, "A result can be read only once.");
+            Debug.Assert(
+                _completionSource.Version == token,
+                "The result of a call can be read only once. Do not await the same ValueTask twice."
+            );
             if (_outcomeSourceAfterCancel is null)
             {
                 ReturnToPool();

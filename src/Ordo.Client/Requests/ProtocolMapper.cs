@@ -108,7 +108,8 @@ internal static class ProtocolMapper
         {
             return new OrdoRejectedException(
                 OrdoErrorCode.InvalidRequest,
-                $"This member's version of Ordo is too old for the call: {detail}"
+                "The member that received this call runs a version of Ordo that is too old to support it: "
+                    + $"{detail}"
             );
         }
 

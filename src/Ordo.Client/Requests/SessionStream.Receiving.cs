@@ -136,7 +136,10 @@ internal sealed partial class SessionStream
             throw new MemberCallException(StatusCode.Unavailable, "The connection was closed.", disposed);
         }
 
-        throw new MemberCallException(StatusCode.Unavailable, "The member ended the stream.");
+        throw new MemberCallException(
+            StatusCode.Unavailable,
+            "The member closed the gRPC stream that carries this client's requests."
+        );
     }
 
     /// <summary>Opens the session. Returns false if the member replied with an error.</summary>

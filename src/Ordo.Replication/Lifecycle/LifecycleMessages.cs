@@ -117,9 +117,9 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
     {
         if (bootstrap.IsWaitingForLeader)
         {
-            return "The cluster has already been bootstrapped, and this member can join only while "
-                + "the cluster has a leader. "
-                + "Start a quorum of the members that have run before.";
+            return "The cluster has already been bootstrapped, and this member can join only while the "
+                + "cluster has a leader. Start the members that were part of the cluster before. They can "
+                + "elect a leader once a quorum is running.";
         }
 
         var reason = bootstrap.IsDiscoveringCluster

@@ -192,8 +192,9 @@ public sealed class MemberLifecycle
         if (handshake.MaxFeatureLevel < Progress.ClusterFeatureLevel)
         {
             rejection = new HandshakeRejection(
-                $"Member {handshake.From} supports only feature level {handshake.MaxFeatureLevel}, "
-                    + $"but this cluster uses level {Progress.ClusterFeatureLevel}. Update it."
+                $"Member {handshake.From} runs a version of Ordo that is too old. That version supports "
+                    + $"only the features up to level {handshake.MaxFeatureLevel}, but this cluster uses level "
+                    + $"{Progress.ClusterFeatureLevel}. Update it."
             );
         }
 

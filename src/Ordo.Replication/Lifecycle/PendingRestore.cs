@@ -122,7 +122,9 @@ public sealed class PendingRestore : IDisposable
         {
             if (names.Any(name => name != StorageLock.FileName))
             {
-                throw new MemberInvariantException($"{path} is in use. Restore into an empty directory.");
+                throw new MemberInvariantException(
+                    $"{path} is in use: it already contains files. Restore into an empty directory."
+                );
             }
 
             _disk.CreateFile(MarkerFileName).Dispose();

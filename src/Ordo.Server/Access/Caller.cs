@@ -96,8 +96,9 @@ internal sealed class Caller
         };
         return new OperationError(
             OrdoErrorCode.Forbidden,
-            $"{subject} lacks the '{permissionName}' permission on {target}. An admin can run "
-                + "'ordo access grant NAME --keep-token' with all permissions that the user should have."
+            $"{subject} lacks the '{permissionName}' permission on {target}. An admin can grant it with "
+                + "'ordo access grant NAME --keep-token'. That command replaces the existing permissions, so it "
+                + "must list all that the user should have."
         );
     }
 
@@ -213,9 +214,9 @@ internal sealed class Caller
         return UnauthenticatedError with
         {
             Message =
-                $"The certificate is not accepted, because it was already valid when '{user.Name}' was revoked at "
-                + $"{UnixTime.ToIsoString(user.CertificatesValidAfterMs)}. "
-                + "Issue a certificate whose validity begins later.",
+                "The certificate is not accepted, because its validity period began before the user "
+                + $"'{user.Name}' was revoked at {UnixTime.ToIsoString(user.CertificatesValidAfterMs)}. Issue "
+                + "a certificate whose validity period begins after that time.",
         };
     }
 

@@ -13,7 +13,11 @@ internal sealed class DenialResultHandler : IAuthorizationMiddlewareResultHandle
     private const string GrpcContentType = "application/grpc";
 
     public static OperationError UndeclaredEndpointError { get; } =
-        new(OrdoErrorCode.Forbidden, "This endpoint declares no permission, so no client may call it.");
+        new(
+            OrdoErrorCode.Forbidden,
+            "No client may call this endpoint, because the server's code does not specify which permission "
+                + "it requires."
+        );
 
     public Task HandleAsync(
         RequestDelegate next,

@@ -42,9 +42,10 @@ internal static partial class StartupSecurity
         if (isBootstrapping && !options.AllowsInsecureBootstrap && !options.IsEmbedded)
         {
             throw new ServerStartException(
-                $"{warning} Set {SettingKeys.TlsCertificate}, {SettingKeys.TlsKey}, {SettingKeys.TlsCa} and "
-                    + $"{SettingKeys.AdminToken} for a new cluster (docs/guides/security.md), or start it "
-                    + "with --insecure."
+                $"{warning} To secure the new cluster, set {SettingKeys.TlsCertificate}, "
+                    + $"{SettingKeys.TlsKey}, {SettingKeys.TlsCa} and {SettingKeys.AdminToken} (see "
+                    + "docs/guides/security.md). To create it without security, start this member with "
+                    + "--insecure."
             );
         }
 

@@ -35,7 +35,10 @@ internal sealed class RequestHandoff<T>
 
             if (_waitingWriter is not null)
             {
-                throw new InvalidOperationException("The previous write has not completed.");
+                throw new InvalidOperationException(
+                    "Cannot write to the request stream until the previous write has completed. Await each "
+                        + "write before starting the next."
+                );
             }
 
             _waitingWriter = writer;

@@ -23,7 +23,8 @@ internal sealed class HealthService(OperationHost host) : Health.HealthBase
             ServingStatus.ServiceUnknown => throw new RpcException(
                 new Status(
                     StatusCode.NotFound,
-                    $"There is no service {ClientInputText.QuoteAndTruncate(request.Service)} here."
+                    $"There is no gRPC service named {ClientInputText.QuoteAndTruncate(request.Service)} on "
+                        + "this member."
                 )
             ),
             var status => new HealthCheckResponse { Status = status },

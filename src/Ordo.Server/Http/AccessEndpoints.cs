@@ -24,7 +24,10 @@ internal static class AccessEndpoints
             .Calls(AccessOperations.Grant)
             .WithName("setUser")
             .WithSummary("Create a user, or replace its permissions")
-            .WithDescription("The first user must be an admin on all names.");
+            .WithDescription(
+                "The first user that you create must have the admin permission on all resources, whatever "
+                    + "their names."
+            );
         routes
             .MapDelete("/v1/access/{user}", RevokeAsync)
             .Calls(AccessOperations.Revoke)
@@ -51,14 +54,21 @@ internal static class AccessEndpoints
     ) => call.RunAsync(AccessOperations.Revoke, new() { Name = user, Session = session.Request });
 }
 
-[Description("The permissions of a user, each as a list of name prefixes. An empty prefix stands for all names.")]
+[Description(
+    "The permissions of a user. Each permission lists prefixes, and applies to the sequences and topics "
+        + "whose names start with one of them. An empty prefix matches all names."
+)]
 internal sealed record GrantBody(
     [property: Description("The SHA-256 hash of the user's token, as 64 hexadecimal digits.")]
         string? TokenSha256 = null,
     string[]? Read = null,
     string[]? Write = null,
     string[]? Admin = null,
-    [property: IntegerRange(1, 100), Description("The user's share of each quota.")] long? QuotaPercent = null
+    [property:
+        IntegerRange(1, 100),
+        Description("The user may use at most this percentage of each of the cluster's quotas.")
+    ]
+        long? QuotaPercent = null
 )
 {
     public GrantRequest ToRequest(string name, SessionRequest? session) =>
@@ -83,7 +93,10 @@ internal sealed record GrantBody(
             : throw BindingException.Invalid("Invalid tokenSha256. Use 64 hexadecimal digits.");
 }
 
-[Description("A user and its permissions, each as a list of name prefixes.")]
+[Description(
+    "A user and its permissions. Each permission lists prefixes, and applies to the sequences and topics "
+        + "whose names start with one of them."
+)]
 internal sealed record UserResponse(
     string Name,
     bool HasToken,

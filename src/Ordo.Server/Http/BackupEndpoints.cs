@@ -34,7 +34,7 @@ internal static class BackupEndpoints
             .MapGet("/v1/cluster/fences", ListFencesAsync)
             .Calls(BackupOperations.ListFences)
             .WithName("listFences")
-            .WithSummary("List the sequences that are fenced after a restore");
+            .WithSummary("List the sequences that are blocked from issuing IDs after a restore");
         routes
             .MapPost("/v1/sequences/{name}/release", ReleaseAsync)
             .Calls(BackupOperations.ReleaseFence)
@@ -46,7 +46,10 @@ internal static class BackupEndpoints
             .Calls(BackupOperations.ReleaseFence)
             .WithMetadata(quotaError)
             .WithName("releaseSequences")
-            .WithSummary("Release all fenced sequences, and the names that the backup does not know");
+            .WithSummary(
+                "Release all sequences that the latest restore blocked from issuing IDs, including the "
+                    + "names of sequences that are not in the backup"
+            );
     }
 
     private static async Task BackupAsync(RestCall call) =>
@@ -57,7 +60,7 @@ internal static class BackupEndpoints
         );
 
     private static Task<JsonResult<FenceListResponse>> ListFencesAsync(
-        [Description("Lists only the sequences after this name.")] string? after,
+        [Description("Lists only the sequences whose names sort after this name.")] string? after,
         [
             IntegerRange(1, RequestFields.MaxPageSize),
             Description("The maximum number of sequences to list. The default is 1,000.")
@@ -95,7 +98,10 @@ internal static class BackupEndpoints
         call.RunAsync(BackupOperations.ReleaseFence, body.Value.AddTo(new() { All = true, Session = session.Request }));
 }
 
-[Description("How to continue after a restore. An empty object continues where the backup ends.")]
+[Description(
+    "Where numbering continues after a restore. Send an empty object only if no IDs were issued after the "
+        + "backup. Numbering then continues after the last ID in the backup."
+)]
 internal sealed record ReleaseBody(
     [property: Union(
         JsonSchemaType.Integer | JsonSchemaType.String | JsonSchemaType.Array,
@@ -103,7 +109,11 @@ internal sealed record ReleaseBody(
     )]
         JsonElement? Above = null,
     [property: IntegerRange(0), Description("The number of IDs to skip.")] long Advance = 0,
-    [property: Description("Releases only the names or periods that the backup does not know.")] bool? AllowNew = null,
+    [property: Description(
+        "Releases only what is not in the backup, so that it can issue IDs. For one sequence, this means "
+            + "its new periods. For the whole cluster, it means the names of new sequences."
+    )]
+        bool? AllowNew = null,
     [property: Description("States that the sequence never issued a number.")] bool? NeverUsed = null
 )
 {
@@ -136,7 +146,10 @@ internal sealed record ReleaseBody(
         flag == false ? throw BindingException.InvalidValue(name, "false", "true, or omit the field") : flag.HasValue;
 }
 
-[Description("The fences of sequences, and the fence on names that the backup does not know.")]
+[Description(
+    "The sequences that are blocked from issuing IDs after a restore. The field `newNames` is set while "
+        + "sequences that are not in the backup are blocked too."
+)]
 internal sealed record FenceListResponse(IEnumerable<FenceResponse> Fences, FenceResponse? NewNames)
 {
     public static FenceListResponse From(ListFencesReply reply) =>
@@ -146,12 +159,21 @@ internal sealed record FenceListResponse(IEnumerable<FenceResponse> Fences, Fenc
         );
 }
 
-[Description("A fence, which keeps a sequence or one of its periods from issuing numbers.")]
+[Description(
+    "A fence. After a restore, it blocks a sequence or one of its periods from issuing numbers until an "
+        + "admin says where to continue."
+)]
 internal sealed record FenceResponse(
     string? Sequence,
-    [property: Description("The first day of the period, if the fence applies to a single period.")]
+    [property: Description(
+        "The first day of the blocked period. It is set only if the block applies to a single period."
+    )]
         string? PeriodStart,
-    [property: Description("Whether a release must state the last number in use.")] bool NeedsLastNumber,
+    [property: Description(
+        "Whether you must send the last number in use as `above` when you release the sequence so that it "
+            + "can issue IDs again."
+    )]
+        bool NeedsLastNumber,
     string BackupTime
 )
 {

@@ -35,7 +35,10 @@ internal static class CheckpointEndpoints
             .AcceptsRawBody()
             .WithName("saveCheckpoint")
             .WithSummary("Save the body as a checkpoint of up to 64 MiB")
-            .WithDescription("A checkpoint saved with a cursor is rejected if the topic was recreated or restored.");
+            .WithDescription(
+                "If `offset` is a cursor, the checkpoint is rejected if the topic was recreated or "
+                    + "restored after you received that cursor."
+            );
     }
 
     private static async Task LoadAsync(string name, RestCall call)

@@ -83,10 +83,13 @@ internal sealed record ClusterResponse(
         );
 }
 
-[Description("The log backend, as the member that answers sees it.")]
+[Description(
+    "The status of the backend that stores the log (Raft or etcd), as seen by the member that answers this "
+        + "request."
+)]
 internal sealed record BackendResponse(
     [property: Description("Either raft or etcd.")] string Name,
-    [property: Description("The servers of an external backend.")] IEnumerable<string> Endpoints,
+    [property: Description("The addresses of the etcd servers, if the backend is etcd.")] IEnumerable<string> Endpoints,
     bool Healthy,
     [property: Description("Why the backend is not healthy.")] string Detail
 )
@@ -98,7 +101,11 @@ internal sealed record BackendResponse(
 [Description("A member of the cluster.")]
 internal sealed record MemberResponse(
     uint Id,
-    [property: Description("One of leader, follower, candidate, learner, joining, awaited and unreachable.")]
+    [property: Description(
+        "The role is leader, follower, candidate, learner, joining, awaited or unreachable. A joining "
+            + "member will vote once it has caught up. An awaited member is being replaced and has not rejoined "
+            + "yet."
+    )]
         string Role,
     bool Voter,
     [property: Description("The index of the last log entry that the member has applied.")] long Applied,
@@ -118,8 +125,12 @@ internal sealed record LeaderResponse(uint Leader);
 
 [Description("A membership change. Set exactly one of the fields add, promote, remove and replace.")]
 internal sealed record ChangeMembersBody(
-    [property: Description("The HOST:PORT of the new member's peer port.")] string? Add = null,
-    [property: Description("Whether the new member stays a learner.")] bool Learner = false,
+    [property: Description(
+        "The address of the member to add, as HOST:PORT. Use the port on which it listens for other " + "members."
+    )]
+        string? Add = null,
+    [property: Description("Whether the new member stays a learner instead of becoming a voter once it has caught up.")]
+        bool Learner = false,
     [property: IntegerRange(1, MemberId.MaxValue), Description("The ID of the learner to promote to a voter.")]
         long? Promote = null,
     [property: IntegerRange(1, MemberId.MaxValue)] long? Remove = null,
@@ -150,7 +161,7 @@ internal sealed record ChangeMembersResponse(uint Member);
 [Description("The quotas of the cluster, followed by each user's usage of them.")]
 internal sealed record QuotaListResponse(IEnumerable<QuotaResponse> Quotas);
 
-[Description("The usage and limit of a quota. The user is null for the whole cluster.")]
+[Description("The usage and limit of a quota. The user field is null if the entry describes the whole cluster.")]
 internal sealed record QuotaResponse(
     string? User,
     string Resource,

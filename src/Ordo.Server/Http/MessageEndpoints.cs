@@ -57,10 +57,15 @@ internal static class MessageEndpoints
         string name,
         [Description("Whether to create the topic if it does not exist. The default is true.")] bool? create,
         [Description(
-            "Whether each line of the body is a message. Either all lines are published consecutively, or none is."
+            "Whether to publish each line of the body as a separate message. Either all lines are "
+                + "published at consecutive offsets, or none is published."
         )]
             bool? lines,
-        [IntegerRange(1), Description("Publishes only if the first message would get this offset.")] long? expectOffset,
+        [
+            IntegerRange(1),
+            Description("Publishes only if the first message in this request would get this offset in the topic.")
+        ]
+            long? expectOffset,
         [FromHeader(Name = RestHeaders.IdempotencyKey), NotEmpty, Description(NextBody.KeyHelp)] string? key,
         SessionHeaders session,
         RestCall call
@@ -121,12 +126,18 @@ internal static class MessageEndpoints
         [
             NotEmpty,
             Description(
-                "The name of a consumer. If `from` is also set, the consumer acknowledges all messages before that "
-                    + "position."
+                "The name of a consumer, which is a reader whose position the cluster stores. If `from` is "
+                    + "also set, all messages before `from` are marked as processed by this consumer."
             )
         ]
             string? consumer,
-        [FromHeader(Name = LastEventIdHeader), Description("The ID of the last event received. It overrides `from`.")]
+        [
+            FromHeader(Name = LastEventIdHeader),
+            Description(
+                "The ID of the last server-sent event that you received. Reading continues after that event, "
+                    + "even if `from` is set."
+            )
+        ]
             string? lastEventId,
         RestCall call
     )
@@ -201,7 +212,10 @@ internal sealed record PublishResponse(
         string? KeyExpires = null
 );
 
-[Description("Messages, and the position at which to continue. The page is empty at the end of the topic.")]
+[Description(
+    "Messages from the topic, and the position at which to continue reading. The list is empty if you have "
+        + "reached the end of the topic."
+)]
 internal sealed record MessagePageResponse(IEnumerable<MessageResponse> Messages, long Next, string Cursor)
 {
     public static MessagePageResponse From(MessageFrame frame) =>
@@ -220,7 +234,11 @@ internal sealed record MessageResponse(
     long Offset,
     [property: Description("When the message was published, in UTC.")] string Time,
     [property: Description("The content type.")] string Type,
-    [property: JsonPropertyOrder(1), Description("The position after this message.")] string Cursor,
+    [property:
+        JsonPropertyOrder(1),
+        Description("The position after this message. Pass it as `from` to continue with the next message.")
+    ]
+        string Cursor,
     string? Data = null,
     byte[]? Base64 = null
 )

@@ -28,13 +28,16 @@ internal static class RegisterEndpoints
             .Calls(RegisterOperations.ReadLines)
             .Produces<RegisterResponse>(additionalContentTypes: CsvContentType, contentType: RestJson.ContentType)
             .WithName("readRegister")
-            .WithSummary("Read the numbers of a register, as JSON or CSV")
-            .WithDescription($"The header {PositionHeader} has the log position at which all numbers were read.");
+            .WithSummary("Read a sequence's register of issued numbers, as JSON or CSV")
+            .WithDescription(
+                $"The header {PositionHeader} has the log position at which the register was read. If you "
+                    + "archive these numbers, send that value as `position` in the archive request."
+            );
         routes
             .MapPost("/v1/sequences/{name}/void", VoidAsync)
             .Calls(RegisterOperations.Void)
             .WithName("voidNumber")
-            .WithSummary("Void a number that never became a document")
+            .WithSummary("Void an issued number that was never used on a document")
             .WithDescription("The number is never issued again, not even for a retry with the same idempotency key.");
         routes
             .MapPut("/v1/sequences/{name}/periods/{period}", ClosePeriodAsync)
@@ -45,15 +48,15 @@ internal static class RegisterEndpoints
             .MapPost("/v1/sequences/{name}/archive", ArchiveAsync)
             .Calls(RegisterOperations.Archive)
             .WithName("archiveNumbers")
-            .WithSummary("Remove numbers from a register after they were archived")
+            .WithSummary("Remove numbers from a register after you have archived them outside Ordo")
             .WithDescription("Removes nothing if one of the numbers was voided after the client read the register.");
     }
 
     private static Task ReadAsync(
         string name,
-        [Description("Returns only this period, such as 2026.")] string? period,
-        [Description("The first ID or date to return.")] string? from,
-        [Description("The last ID or date to return.")] string? to,
+        [Description("Returns only the numbers of this period, such as 2026.")] string? period,
+        [Description("Returns only the numbers from this ID or document date onward.")] string? from,
+        [Description("Returns only the numbers up to and including this ID or document date.")] string? to,
         [Description("Returns only this number, given as the full formatted number or as its ID.")] string? number,
         RestCall call
     )
@@ -204,7 +207,10 @@ internal sealed record NumberResponse(
 
 [Description("The number to void, and why.")]
 internal sealed record VoidBody(
-    [property: Union(JsonSchemaType.String | JsonSchemaType.Integer, "the number as it is printed, or its ID")]
+    [property: Union(
+        JsonSchemaType.String | JsonSchemaType.Integer,
+        "the full number as it is printed on the document, or its numeric ID"
+    )]
         JsonElement Number,
     string Reason
 );
@@ -215,7 +221,9 @@ internal sealed record VoidResponse(string Name, string Number, long Id);
 [Description("Whether the period is closed. A closed period issues no numbers.")]
 internal sealed record ClosePeriodBody(bool Closed);
 
-[Description("The numbers that were archived.")]
+[Description(
+    "Selects the numbers to remove from the register. Send this only after you have archived them outside " + "Ordo."
+)]
 internal sealed record ArchiveBody(
     [property:
         IntegerRange(1),

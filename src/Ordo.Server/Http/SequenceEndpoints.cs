@@ -29,8 +29,8 @@ internal static class SequenceEndpoints
             .WithName("listSequences")
             .WithSummary("List the sequences in ordinal order of their names")
             .WithDescription(
-                "A long list is read while it is sent, so it is not a snapshot. It may reflect changes made "
-                    + "during the request."
+                "A long list is read and sent in parts, so it is not a snapshot of one moment. It may "
+                    + "include changes made during the request."
             );
         routes
             .MapGet("/v1/sequences/{name}", GetAsync)
@@ -58,7 +58,7 @@ internal static class SequenceEndpoints
             .MapGet("/v1/sequences/{name}/keys/{**key}", GetKeyAsync)
             .Calls(SequenceOperations.DescribeKey)
             .WithName("getIdempotencyKey")
-            .WithSummary("Look up the IDs that an idempotency key received");
+            .WithSummary("Look up the IDs that an earlier request received, using its idempotency key");
     }
 
     private static Task<JsonResult<NextResponse>> NextAsync(
@@ -121,7 +121,8 @@ internal static class SequenceEndpoints
 
     private static Task ListAsync(
         [Description("Lists only the names that sort after the given name.")] string? after,
-        [IntegerRange(1), Description("The maximum number of sequences. The default is all.")] long? limit,
+        [IntegerRange(1), Description("The maximum number of sequences to list. The default is all sequences.")]
+            long? limit,
         RestCall call
     ) =>
         call.SendJsonListAsync(
@@ -231,8 +232,8 @@ internal static class SequenceEndpoints
 }
 
 [Description(
-    "An alternative to the parameters of the request. If an option is sent both in the body and "
-        + "as a parameter, the two values must match."
+    "The options of the request, which you can send in the body instead of as parameters. If you send an "
+        + "option in both ways, the two values must match."
 )]
 [AllowsNullMembers]
 internal sealed record NextBody(
@@ -246,7 +247,8 @@ internal sealed record NextBody(
     public const string CountHelp = "The number of IDs. The default is 1.";
     public const string CreateHelp =
         "Whether to create a missing sequence with start 1 and step 1. The default is true.";
-    public const string KeyHelp = "An idempotency key. Until it expires, a retry receives the same result.";
+    public const string KeyHelp =
+        "An idempotency key. Until the key expires, a retry with the same key receives the original result.";
     public const string DateHelp = "The date of the document. A sequence with a format requires it.";
 }
 
@@ -259,9 +261,15 @@ internal sealed record NextResponse(
         "The first issued number, such as INV-2026-00017. Present only if the sequence has a format."
     )]
         string? Text = null,
-    [property: Description("All issued numbers. Present only if the sequence has a format and several were requested.")]
+    [property: Description(
+        "All formatted numbers issued for this request. Present only if the sequence has a format and you "
+            + "requested more than one number."
+    )]
         string[]? Texts = null,
-    [property: Description("The date that the document must have. Present only if the sequence has a format.")]
+    [property: Description(
+        "The date that the document must show. In a chronological sequence, it can be later than the date "
+            + "that you requested. Present only if the sequence has a format."
+    )]
         string? Date = null,
     [property: Description("When the idempotency key expires, in UTC. Present only if the request had a key.")]
         string? KeyExpires = null
@@ -282,7 +290,10 @@ internal sealed record NextResponse(
     }
 }
 
-[Description("The settings of a new sequence. With a format, it issues document numbers and keeps a register.")]
+[Description(
+    "The settings of a new sequence. If you set a format, the sequence issues document numbers and records "
+        + "each one in a register."
+)]
 internal sealed record CreateSequenceBody(
     [property: IntegerRange(0)] long Start = 1,
     [property: IntegerRange(1, StateMachine.SequenceRules.MaxStep)] long Step = 1,
@@ -295,7 +306,11 @@ internal sealed record CreateSequenceBody(
     [property: NotEmpty, Description("When numbers restart: year, month or day.")] string? Period = null,
     [property: NotEmpty, Description("The month and day on which the fiscal year begins, such as 07-01 for July 1.")]
         string? YearBegins = null,
-    [property: Description("Whether dates must not decrease within a period.")] bool Chronological = false,
+    [property: Description(
+        "Whether to keep document dates in order within a period. If a requested date is earlier than the "
+            + "date of the previous number, the new number gets the date of the previous number."
+    )]
+        bool Chronological = false,
     [property: Description(
         "Maps a period, such as 2026, to its first ID. Periods that are not listed begin at `start`."
     )]
@@ -313,7 +328,8 @@ internal sealed record CreateSequenceBody(
                 Session = session,
             }
             : throw BindingException.Invalid(
-                "The fields period, yearBegins, chronological and starts need a format, such as INV-{yyyy}-{id:00000}."
+                "The fields period, yearBegins, chronological and starts need a format for the sequence's "
+                    + "numbers. Omit them, or set the field format to a template, such as INV-{yyyy}-{id:00000}."
             );
 
     public CreateRegisterRequest ToRegisterRequest(string name, SessionRequest? session) =>
@@ -330,7 +346,9 @@ internal sealed record CreateSequenceBody(
                 PeriodStartIds = { Starts ?? [] },
                 Session = session,
             }
-            : throw BindingException.Invalid("Numbers with a format always increase by 1, so leave out step.");
+            : throw BindingException.Invalid(
+                "A sequence with a format always counts up by 1, so leave out step from the request."
+            );
 }
 
 [Description("A change to a sequence. Set either `keyRetentionMs` or `format`, but not both.")]
@@ -387,7 +405,10 @@ internal sealed record SequenceResponse(
     }
 }
 
-[Description("A format, and the first period to which it applies. The period is null for the original format.")]
+[Description(
+    "A number format, and the first period to which it applies. The field `from` is null for the original "
+        + "format, with which the sequence was created."
+)]
 internal sealed record FormatResponse(string? From, string Format);
 
 [Description("A period of a register.")]
@@ -396,7 +417,10 @@ internal sealed record PeriodResponse(
     long Start,
     long Last,
     string? LastText,
-    [property: Description("The first ID that is not archived.")] long KeptFrom,
+    [property: Description(
+        "The first ID of this period that the register still keeps. Any earlier IDs were archived and " + "removed."
+    )]
+        long KeptFrom,
     long Voids,
     [property: Description("When the period was closed, in UTC.")] string? Closed
 )

@@ -20,14 +20,15 @@ internal static class SessionEndpoints
             .WithName("openSession")
             .WithSummary("Open a client session")
             .WithDescription(
-                "A session executes each numbered request once. It ends after 24 hours without a request."
+                "Requests in a session are numbered, so that the cluster executes each request only once, "
+                    + "even if you retry it. A session expires after 24 hours without a request."
             );
         routes
             .MapDelete("/v1/sessions/{id}", CloseAsync)
             .Calls(SessionOperations.CloseSession)
             .WithMetadata(ErrorTable.Get(OrdoErrorCode.SessionNotFound, ErrorVariant.ClosingSession))
             .WithName("closeSession")
-            .WithSummary("Close a client session and discard its responses");
+            .WithSummary("Close a client session and discard the responses that were stored for retries");
     }
 
     private static async Task<IResult> OpenAsync(RestCall call) =>

@@ -20,10 +20,10 @@ internal static class TopicEndpoints
             .Calls(TopicOperations.List)
             .Produces<TopicListResponse>()
             .WithName("listTopics")
-            .WithSummary("List the topics in ordinal order of their names")
+            .WithSummary("List the topics, sorted by name in ordinal order")
             .WithDescription(
-                "A long list is read while it is sent, so it is not a snapshot. It may reflect changes made "
-                    + "during the request."
+                "The member reads a long list in parts while it sends the response, so the list is not a "
+                    + "snapshot. It may include changes made during the request."
             );
         routes
             .MapGet("/v1/topics/{name}", GetAsync)
@@ -36,13 +36,18 @@ internal static class TopicEndpoints
             .Produces<TopicResponse>(StatusCodes.Status201Created)
             .WithName("createTopic")
             .WithSummary("Create a topic")
-            .WithDescription("Returns status 200 if the topic already exists with this retention.");
+            .WithDescription(
+                "Returns status 201 if the topic was created, or status 200 if it already exists with the "
+                    + "same retention limits."
+            );
         routes
             .MapPatch("/v1/topics/{name}", UpdateAsync)
             .Calls(TopicOperations.UpdateRetention)
             .WithName("updateTopic")
             .WithSummary("Change the retention of a topic")
-            .WithDescription("Omitted fields keep their values. Messages may be trimmed immediately.");
+            .WithDescription(
+                "Omitted fields keep their values. Messages that exceed the new limits may be removed " + "immediately."
+            );
         routes
             .MapPost("/v1/topics/{name}/trim", TrimAsync)
             .Calls(TopicOperations.Trim)
@@ -61,7 +66,7 @@ internal static class TopicEndpoints
             .MapPut("/v1/topics/{name}/readers/{reader}", SetConsumerOffsetAsync)
             .Calls(TopicOperations.SetConsumerOffset)
             .WithName("setConsumerOffset")
-            .WithSummary("Move a consumer forward or backward");
+            .WithSummary("Set the offset of the next message that a consumer reads");
         routes
             .MapDelete("/v1/topics/{name}/readers/{reader}", RemoveConsumerAsync)
             .Calls(TopicOperations.SetConsumerOffset)
@@ -71,7 +76,8 @@ internal static class TopicEndpoints
 
     private static Task ListAsync(
         [Description("Lists only the names that sort after the given name.")] string? after,
-        [IntegerRange(1), Description("The maximum number of topics. The default is all.")] long? limit,
+        [IntegerRange(1), Description("The maximum number of topics to return. The default is all topics.")]
+            long? limit,
         RestCall call
     ) =>
         call.SendJsonListAsync(
@@ -181,7 +187,10 @@ internal sealed record RetentionBody(
     [property: IntegerRange(0)] long? MaxMessages = null,
     [property: IntegerRange(0)] long? MaxBytes = null,
     [property: IntegerRange(0)] long? MaxAgeMs = null,
-    [property: Description("Whether to trim only the messages that a checkpoint covers.")] bool? OnlyCovered = null
+    [property: Description(
+        "If true, messages are removed only after a replica has applied them and saved a checkpoint of its " + "state."
+    )]
+        bool? OnlyCovered = null
 )
 {
     public TopicRetention ToRetention() =>
@@ -229,13 +238,17 @@ internal sealed record ConsumerOffsetBody(
 internal sealed record TopicResponse(
     string Name,
     [property: Description("The ID of the topic. It changes when the topic is recreated or restored.")] ulong Id,
-    [property: Description("The oldest retained offset. It is last + 1 if no message is retained.")] long First,
+    [property: Description(
+        "The offset of the oldest message that the topic still stores. If the topic is empty, it is `last` " + "+ 1."
+    )]
+        long First,
     long Last,
     long Bytes,
     RetentionResponse Limits,
     [property: Description("The offset of the newest checkpoint, or 0 if the topic has no checkpoint.")]
         long Checkpoint,
-    [property: Description("The next offset of each consumer.")] IDictionary<string, long> Readers
+    [property: Description("For each consumer, the offset of the next message that it reads.")]
+        IDictionary<string, long> Readers
 )
 {
     public static TopicResponse From(Topic topic)

@@ -24,7 +24,8 @@ internal static class AccessOperations
         // Reject a grant without permissions, because the state machine would treat it as removing the user.
         Validate = request =>
             ToRules(request.Grants).Count == 0
-                ? "The request grants no permission. Grant read, write or admin on at least one prefix."
+                ? "The request does not list any permission for the user. Grant read, write or admin on "
+                    + "at least one prefix of sequence and topic names."
                 : null,
         ToCommand = request => new SetAccessCommand(request.Name, request.TokenSha256.Memory, ToRules(request.Grants))
         {

@@ -131,7 +131,8 @@ internal static class ClusterOperations
 
         var cause = target is null
             ? "No other member has taken over, because no voter is reachable and up to date."
-            : $"Member {target} has not taken over, because it is unreachable, not a voter, or too far behind.";
+            : $"Member {target} has not become the leader, because it is unreachable, is not a voter, or "
+                + "is missing too many log entries.";
         return new OperationError(LeaderTransferFailed, $"{cause} Member {leader} leads.");
     }
 

@@ -43,7 +43,8 @@ internal static class CommandErrors
         };
         return new(
             OrdoErrorCode.NumberVoided,
-            $"This request received {numbers} now void. If the document exists, request a number with a new key."
+            $"An earlier attempt of this request received {numbers} now void. If the document exists and "
+                + "still needs a number, send a new request with a new idempotency key."
         );
     }
 
@@ -56,8 +57,8 @@ internal static class CommandErrors
             CursorError.BeyondEnd =>
                 $"The offset is beyond the end of the topic '{topic}', which may have been recreated or restored.",
             CursorError.UnknownConsumer =>
-                $"The topic '{topic}' does not know this consumer and may have been recreated. To start a new consumer "
-                    + "at an offset, store that offset first.",
+                $"The topic '{topic}' has no consumer with this name. The topic may have been recreated. To "
+                    + "start a new consumer at a specific offset, set the consumer's offset before you read.",
             _ => $"The topic '{topic}' no longer has these messages.",
         };
         var action =
@@ -92,7 +93,7 @@ internal static class CommandErrors
                 $"{result.Status} is not an error."
             ),
             CommandStatus.FeatureLevelTooLow => OperationError.Unavailable(
-                "The cluster has not enabled this feature yet. Retry in a moment."
+                "This request needs a feature that the cluster has not enabled yet. Retry in a moment."
             ),
             CommandStatus.QuotaExceeded => Quota(result.GetPayload<ExceededQuota>(), command, name),
             CommandStatus.ConfigurationMismatch => new(
@@ -109,8 +110,8 @@ internal static class CommandErrors
             ),
             CommandStatus.NoAdminRemaining => new(
                 OrdoErrorCode.LastAdmin,
-                "After this change, no user would have the admin permission on all names. Grant that "
-                    + "permission to another user first."
+                "The change was rejected, because no user would be left with the admin permission on all "
+                    + "sequences and topics. Grant that permission to another user first."
             ),
             CommandStatus.UserLimitExceeded => new(
                 OrdoErrorCode.UserLimitExceeded,
@@ -130,12 +131,14 @@ internal static class CommandErrors
             ),
             CommandStatus.SessionWindowExceeded => new(
                 OrdoErrorCode.SessionWindowExceeded,
-                $"A request number must be less than {SessionRequestId.RequestWindowSize} above the lowest pending "
-                    + "one. Wait for earlier responses first."
+                "This request is too far ahead of the oldest pending request in its session. Their request "
+                    + $"numbers must differ by less than {SessionRequestId.RequestWindowSize}. Wait for the "
+                    + "responses to earlier requests, and then retry."
             ),
             CommandStatus.ResponseDiscarded => new(
                 OrdoErrorCode.ResponseDiscarded,
-                "The client has already acknowledged this request number, so its response is no longer stored."
+                "The response to this request is no longer stored, because the client has already "
+                    + "acknowledged that it no longer needs it. Do not send this request number again."
             ),
             CommandStatus.RequestNumberReused => new(
                 OrdoErrorCode.RequestNumberReused,
@@ -163,10 +166,11 @@ internal static class CommandErrors
             ),
             CommandStatus.LastNumberRequired => new(
                 OrdoErrorCode.FencedAfterRestore,
-                $"'{name}' may have issued numbers that this request does not account for, so the sequence stays "
-                    + $"blocked to prevent duplicates. State its last number with {FormatRelease(name)}. "
-                    + "For a period that never issued any, state its number with "
-                    + $"the ID 0. If the whole sequence never issued any, use --never-used {name}."
+                $"'{name}' may have issued numbers that are not in the restored backup, and this request "
+                    + "does not give the last of them. The sequence stays blocked to prevent duplicates. Run "
+                    + $"{FormatRelease(name)} with the last number that it issued. For a period that issued no "
+                    + "numbers, give a formatted number with the ID 0, such as INV-2026-00000. If the sequence "
+                    + $"never issued any numbers, use --never-used {name}."
             ),
             CommandStatus.SequenceAlreadyUsed => new(
                 OrdoErrorCode.ConfigurationMismatch,
@@ -199,10 +203,9 @@ internal static class CommandErrors
             CommandStatus.NumberVoided => NumbersVoided(IssuedRange.From(result)),
             CommandStatus.FormattedNumberRequired => new(
                 OrdoErrorCode.NumberRequired,
-                $"'{name}' has a format. State the last number of each period in use. Give the full formatted "
-                    + "number, such as "
-                    + "INV-2026-00017. If the format changed after the backup, repeat that format change before "
-                    + "you release the sequence."
+                $"'{name}' issues formatted numbers. To release it, give the last issued number of each "
+                    + "period in use. Write each number in full, such as INV-2026-00017. If the format changed "
+                    + "after the backup was taken, make the same change again before you release the sequence."
             ),
             CommandStatus.NumberNotFound => new(
                 OrdoErrorCode.NumberNotFound,
@@ -225,16 +228,19 @@ internal static class CommandErrors
             ),
             CommandStatus.RegisterChanged => new(
                 OrdoErrorCode.RegisterChanged,
-                "The register has changed since it was read. Read or archive it again."
+                "Numbers in the register were voided or archived after you started to read it. Because the "
+                    + "register has changed, read it again from the start, or run the archive command again."
             ),
             CommandStatus.InvalidFormat => OperationError.Invalid(
-                "A format must contain {id} once, and must distinguish its periods: {yyyy} for years, also {MM} for "
-                    + "months, and also {dd} for days. An example is INV-{yyyy}-{id:00000}."
+                "A format must contain {id} exactly once. It must also contain enough of the date to tell "
+                    + "periods apart. Yearly periods need {yyyy}. Monthly periods need the year and {MM}. Daily "
+                    + "periods need the year, the month and {dd}. An example is INV-{yyyy}-{id:00000}."
             ),
             CommandStatus.FormatConflict => new(
                 OrdoErrorCode.FormatConflict,
-                $"With this format, two numbers of '{name}' could have the same text. Choose a format that "
-                    + "differs more from the earlier formats, for example in its letters."
+                $"With this format, new numbers of '{name}' could look the same as numbers in one of its "
+                    + "earlier formats. Choose a clearly different format, for example one that starts with "
+                    + "other letters."
             ),
             CommandStatus.FormatImmutable => new(
                 OrdoErrorCode.FormatImmutable,
@@ -246,12 +252,13 @@ internal static class CommandErrors
             CommandStatus.TopicNotFound => TopicNotFound(name),
             CommandStatus.TopicReplaced => new(
                 OrdoErrorCode.TopicNotFound,
-                $"The cursor belongs to a topic '{name}' that was since removed, recreated or restored. Read the "
-                    + "topic again to get a current cursor."
+                $"The topic '{name}' was removed, recreated or restored after you received this cursor. "
+                    + "Read the topic again to get a current cursor."
             ),
             CommandStatus.MessageNotFound => new(
                 OrdoErrorCode.MessageNotFound,
-                "The message was trimmed, or has not been published yet."
+                "The topic has no message at this offset. The message was already removed, or has not been "
+                    + "published yet."
             ),
             CommandStatus.ConsumerNotFound => new(
                 OrdoErrorCode.ConsumerNotFound,
@@ -282,8 +289,8 @@ internal static class CommandErrors
             ),
             CommandStatus.CheckpointIncomplete => new(
                 OrdoErrorCode.CheckpointIncomplete,
-                "Another upload of a checkpoint has started and interrupted this upload. Save this "
-                    + "checkpoint again if it is still needed."
+                "The upload of this checkpoint was interrupted, because another checkpoint upload has "
+                    + "started for the same topic. Save this checkpoint again if it is still needed."
             ),
         };
 
@@ -326,9 +333,9 @@ internal static class CommandErrors
         {
             return new(
                 code,
-                "The quota for registers is too small to record every number up to the last number that you "
-                    + "stated. Check the number for "
-                    + $"typos, or archive the register with 'ordo seq register {name} --archive FILE'.",
+                "To release the sequence, its register must record every number up to the one that you "
+                    + "stated. That would exceed the quota for registers. Check the number for typos. If it is "
+                    + $"correct, free space with 'ordo seq register {name} --archive FILE', and then retry.",
                 ErrorVariant.ReleasingFence
             );
         }
@@ -338,8 +345,8 @@ internal static class CommandErrors
         return exceeded.Scope == QuotaScope.User
             ? new(
                 code,
-                $"This user's {quota} An admin can repeat the user's 'ordo access grant' with --keep-token and a "
-                    + "higher --quota.",
+                $"This user's {quota} To raise the quota, an admin can run 'ordo access grant' for this "
+                    + "user again, with the same permissions, --keep-token and a higher --quota.",
                 ErrorVariant.UserQuota
             )
             : new(code, $"The cluster's {quota} See 'ordo cluster quotas'.");
@@ -356,8 +363,11 @@ internal static class CommandErrors
         command switch
         {
             NextIdsCommand next => DescribeExhaustion(name, next.Count, current: null),
-            ReleaseFenceCommand => $"A sequence would exceed {long.MaxValue}. No sequence was unblocked.",
-            _ => $"'{name}' cannot issue that many numbers in this period.",
+            ReleaseFenceCommand =>
+                $"This request would advance a sequence past the largest possible ID, {long.MaxValue}. No "
+                    + "sequence was unblocked. Check the numbers in the request.",
+            _ => $"'{name}' cannot issue that many numbers in this period, because they would exceed the "
+                + "largest possible ID.",
         };
 
     private static string DescribeMismatch(in CommandResult result, Command? command, string name)
@@ -370,13 +380,14 @@ internal static class CommandErrors
 
         if (command is CreateRegisterCommand)
         {
-            return $"The sequence '{name}' exists with another format, period, start or key retention. See "
-                + $"'ordo seq show {name}'.";
+            return $"The sequence '{name}' already exists, but with another format, period, first ID or "
+                + $"retention time for idempotency keys. Run 'ordo seq show {name}' to see its settings.";
         }
 
         var settings = result.GetPayload<SequenceSettings>();
         return settings.Template is { } template
-            ? $"The sequence '{name}' exists with a format, and issues numbers such as {template.Format(1)}."
+            ? $"The sequence '{name}' already exists and issues formatted numbers, such as "
+                + $"{template.Format(1)}. Choose another name for a sequence of plain IDs."
             : $"The sequence '{name}' exists with start {settings.StartId}, step {settings.Step} and a key retention "
                 + $"of {settings.KeyRetentionMs} ms.";
     }
@@ -391,15 +402,16 @@ internal static class CommandErrors
             + $"numbers of '{name}' were issued after that, or which keys were used.";
         if (period is { Template: var template })
         {
-            return $"{cause} Find the last number in use in the period of {template.DocumentDateText}, and run "
-                + $"{release} with that number in its formatted form. If that period issued nothing after the "
-                + $"backup, use {template.Format(Math.Max(period.LastId, 0))}. For future periods, see "
-                + "--allow-new-periods.";
+            return $"{cause} In your own records, find the last number in use in the period that contains "
+                + $"{template.DocumentDateText}. Then run {release} with the full formatted number. If that "
+                + $"period issued nothing after the backup, use {template.Format(Math.Max(period.LastId, 0))} "
+                + "as the number. After you have done this for all periods in use, release the sequence with "
+                + "--allow-new-periods so that future periods can start.";
         }
 
         return command is IssueNumbersCommand
-            ? $"{cause} Create the sequence with its format, and run {release} with the last number of each period "
-                + "in use."
+            ? $"{cause} Create the sequence again with its original format. Then, for each period in use, "
+                + $"run {release} with the last number that was issued in that period."
             : $"{cause} Find the last ID in use, and run 'ordo seq release --above {name}=ID'. For a name that was "
                 + "never used, see --never-used and --allow-new-names.";
     }

@@ -131,7 +131,8 @@ internal static class RegisterOperations
     {
         Validate = request =>
             request.Position == 0
-                ? "The position is missing. Send the position that was returned when you read the register."
+                ? "The 'position' field is missing from the archive request. First read the register, "
+                    + "and then send the position that was returned with it."
                 : null,
         ToCommand = request => new ArchiveNumbersCommand(request.Name, request.Period, request.Position),
         Session = request => request.Session,

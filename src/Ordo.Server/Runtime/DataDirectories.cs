@@ -47,8 +47,9 @@ internal static class DataDirectories
             if (MemberDirectory.LoadAndValidateIdentity(disk, path) is { HasEverStarted: true })
             {
                 throw new MemberInvariantException(
-                    $"{path} belongs to a member that has already been started. "
-                        + "Restore the ordo.json of its cluster next to that directory, or use a different --data directory."
+                    $"Cannot create a new cluster, because {path} holds the data of a member that has been "
+                        + "started before. To run the existing cluster, put its ordo.json back next to that "
+                        + "directory. To create a new cluster, use a different --data directory."
                 );
             }
 

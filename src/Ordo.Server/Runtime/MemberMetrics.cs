@@ -89,7 +89,7 @@ internal sealed class MemberMetrics : IDisposable
         Meter.CreateObservableGauge(
             "ordo.running",
             () => Statistics is null ? 0 : 1,
-            description: "1 while the member takes part in its cluster."
+            description: "1 while the member is running as part of its cluster, and 0 otherwise."
         );
         RegisterRaftMetrics();
         RegisterStateMetrics();
@@ -275,7 +275,8 @@ internal sealed class MemberMetrics : IDisposable
         AddGauge("ordo.topic.bytes", "Bytes of topic messages and checkpoints.", _ => Features.TopicBytes, "By");
         AddGauge(
             "ordo.quota.used_percent",
-            "The used percentage of the cluster quota that is closest to its limit.",
+            "How full the cluster quotas are, in percent. This is the usage of the quota that is closest "
+                + "to its limit.",
             _ => Features.HighestQuotaUsedPercent
         );
         AddCounter(
@@ -285,7 +286,8 @@ internal sealed class MemberMetrics : IDisposable
         );
         AddCounter(
             "ordo.messages",
-            "The number of messages published through any member, counted as this member applies the log.",
+            "The number of messages published through all members of the cluster. This member counts each "
+                + "message when it applies the message's log entry.",
             _ => Features.PublishedMessageCount
         );
         AddGauge("ordo.pending_commands", "Client commands that are pending at this member.", stats =>

@@ -87,8 +87,9 @@ internal sealed class MemberMilestones
         failure switch
         {
             OutOfMemoryException =>
-                "The member ran out of memory. Give it at least as much memory as the members had when the state was "
-                    + "written. See 'Memory and quotas' in docs/guides/operations.md.",
+                "The member ran out of memory. It must hold all of the cluster's data in memory, so give "
+                    + "it at least as much memory as the members had when that data was written. See 'Memory and "
+                    + "quotas' in docs/guides/operations.md.",
             RaftInvariantException
             or MemberInvariantException
             or StorageException

@@ -11,16 +11,19 @@ internal static class QuotaAdvice
         {
             QuotaResource.Sequences => "Remove sequences that are no longer needed.",
             QuotaResource.Keys =>
-                "Wait for keys to expire, and shorten their retention with 'ordo seq set NAME --key-retention 1d'.",
+                "Wait for idempotency keys to expire. To keep keys for a shorter time, such as one day, "
+                    + "run 'ordo seq set NAME --key-retention 1d'.",
             QuotaResource.Registers => "Archive a large register with 'ordo seq register NAME --archive FILE'.",
             QuotaResource.Sessions => "Close sessions, or wait for idle ones to expire.",
-            QuotaResource.Responses => "Clients must acknowledge the responses they have received, by raising the "
-                + "lowest awaited request number of their sessions.",
+            QuotaResource.Responses =>
+                "Client sessions store responses until the client confirms that it has received them. To "
+                    + "confirm them, clients must send a higher lowest-awaited request number with their next "
+                    + "request. Over HTTP, this is the Ordo-Lowest-Awaited header.",
             QuotaResource.Topics => "Remove topics that are no longer needed.",
             QuotaResource.Consumers => "Remove consumers that are no longer needed.",
             QuotaResource.Messages =>
-                "Set a retention limit on a topic, remove a topic, or raise topics:maxBytes and the memory "
-                    + "of all members.",
+                "Set a retention limit on a topic, or remove a topic. To raise the quota instead, increase "
+                    + "both the topics:maxBytes setting and the available memory on all members.",
             _ => throw new UnreachableException(),
         };
 }

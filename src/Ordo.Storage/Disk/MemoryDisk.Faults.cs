@@ -88,7 +88,7 @@ public sealed partial class MemoryDisk
         if (_operationsUntilTotalFailure-- <= 0)
         {
             _operationsUntilTotalFailure = 0;
-            throw new IOException("Injected: the disk is not responding.");
+            throw new IOException("Injected fault: the disk is not responding.");
         }
     }
 
@@ -100,7 +100,7 @@ public sealed partial class MemoryDisk
         if (_writesUntilFailure >= 0 && _writesUntilFailure-- == 0)
         {
             file.Write(offset, bytes[..Math.Min(_partialWriteBytes, bytes.Length)]);
-            throw new IOException($"Injected: the write to '{name}' fails.");
+            throw new IOException($"Injected fault: the write to '{name}' failed.");
         }
 
         var growth = Math.Max(0, offset + bytes.Length - file.VisibleContent.Length);
@@ -120,7 +120,7 @@ public sealed partial class MemoryDisk
         if (CountFlushAndCheckInjectedFailure())
         {
             file.SimulateFailedFlush(_partialFlushRandom);
-            throw new IOException($"Injected: the flush of '{name}' fails.");
+            throw new IOException($"Injected: the flush of '{name}' failed because of a simulated disk fault.");
         }
 
         file.Flush();

@@ -99,7 +99,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
             CountOperationAndThrowIfFailed();
             if (CountFlushAndCheckInjectedFailure())
             {
-                throw new IOException("Injected: the flush of the directory fails.");
+                throw new IOException("Injected: the flush of the directory failed because of a simulated disk fault.");
             }
 
             _unflushedDirectoryChanges.ForEach(change => change.ApplyTo(_durableFiles));
@@ -267,7 +267,10 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
         {
             if (incarnation != disk._processIncarnationNumber)
             {
-                throw new IOException($"The process that opened '{name}' has ended.");
+                throw new IOException(
+                    $"The file '{name}' was opened by a simulated process that has since ended. Open the "
+                        + "file again."
+                );
             }
         }
     }

@@ -170,5 +170,8 @@ public sealed class PosixDisk : IDisk
     private string GetPath(string name) =>
         Path.GetFileName(name) == name && name.Length > 0
             ? Path.Combine(_directoryPath, name)
-            : throw new ArgumentException($"'{name}' is not a plain file name.", nameof(name));
+            : throw new ArgumentException(
+                $"'{name}' is not a valid file name. Specify a name without a directory.",
+                nameof(name)
+            );
 }

@@ -103,7 +103,9 @@ public sealed partial class WriteAheadLog : IDisposable
         ThrowIfFailed();
         if (FlushedRecordNumber != LastRecordNumber)
         {
-            throw new InvalidOperationException($"Record {LastRecordNumber} is not flushed yet.");
+            throw new InvalidOperationException(
+                $"Record {LastRecordNumber} is not flushed yet. Flush the log before you write another " + "record."
+            );
         }
 
         if (NeedsNewSegment(payloadBytes))

@@ -10,7 +10,7 @@ internal static class ReplCommandParser
     private const string GeneralUsageHint =
         "Commands: connect <ip>:<port>, get_info, save \"<key>\" <text>, find <key>, remove <key>, quit";
     private const string SaveUsageHint = "Put the key in quotes: save \"<key>\" <text>";
-    private const string ConnectUsageHint = "The address is missing: connect <ip>:<port>";
+    private const string ConnectUsageHint = "The address is missing. Use: connect <ip>:<port>";
 
     /// <summary>The double quotation marks that can start a key: the ASCII mark and three typographic marks.</summary>
     private const string OpeningQuotes = "\"\u201C\u201D\u201E";

@@ -294,7 +294,9 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
         var description = await _seedClient.DescribeNodeAsync(null, ct);
         return IsValidDescription(description)
             ? ClampKeyCounts(description)
-            : throw new RpcException(new Status(StatusCode.Internal, "the node returned an invalid description"));
+            : throw new RpcException(
+                new Status(StatusCode.Internal, "the node returned an invalid description of its own state")
+            );
     }
 
     private async Task<(IReadOnlyList<NodeProbeResult> Probes, bool IsComplete)> ProbeAllAsync(

@@ -73,8 +73,8 @@ internal static class NodeAddressOption
                     + "node with --node."
             ),
             StatusCode.Unimplemented => new CommandException(
-                $"{address} is not an Ordo Chord node. For a classic node or a registry, use 'ordo chord "
-                    + $"client {address}'."
+                $"{address} is not an Ordo Chord node. If it is a registry, or a node that uses the classic "
+                    + $"protocol of the original course project, use 'ordo chord client {address}'."
             ),
             _ => new CommandException($"{address}: {failure.Status.Detail}."),
         };

@@ -32,7 +32,8 @@ internal static class NodeCommand
         );
         var virtualNodes = CliOptions.IntegerOption(
             "--virtual",
-            "The number of virtual nodes in this process, for a ring without a registry. Default 1.",
+            "The number of virtual nodes (positions on the ring) that this process runs. Applies only to a "
+                + "ring without a registry. Default 1.",
             1,
             MaxVirtualNodes
         );
@@ -45,8 +46,8 @@ internal static class NodeCommand
         var childOption = ParentWatcher.CreateExitOnStdinCloseOption();
         var command = new CliCommand(
             "node",
-            "Runs a node. It creates a new ring unless you specify a registry or --join. Ctrl-C hands its "
-                + "keys to its successor and stops it.",
+            "Runs a node. It creates a new ring unless you specify a registry or --join. When you press "
+                + "Ctrl-C, the node transfers its keys to its successor and stops.",
             "ordo chord node 127.0.0.1:5000 127.0.0.1:5001",
             "ordo chord node 127.0.0.1:7510 --web 7511",
             "ordo chord node 127.0.0.1:7520 --join 127.0.0.1:7510"
@@ -155,7 +156,7 @@ internal static class NodeCommand
                         + "node's address, or use '--join "
                         + $"{registry}' to join through an Ordo node.",
                 StatusCode.FailedPrecondition =>
-                    $"the registry at {registry} did not assign an ID: {failure.Status.Detail}.",
+                    $"the registry at {registry} did not assign an ID to this node: {failure.Status.Detail}.",
                 _ => $"could not register at {registry}: {failure.Status.Detail}.",
             }
         );

@@ -20,8 +20,9 @@ internal static class RegistryCommand
         var data = new Option<string?>("--data")
         {
             Description =
-                "The directory that stores the node table across restarts. Without this option, the registry "
-                + "uses ./ordo-data/chord-registry-PORT and starts a new ring if no node in that table responds.",
+                "The directory where the registry keeps its list of nodes across restarts. The default is "
+                + "./ordo-data/chord-registry-PORT. If you omit this option and none of the saved nodes "
+                + "responds at startup, the registry discards the list and starts a new ring.",
             HelpName = "DIR",
         };
         var childOption = ParentWatcher.CreateExitOnStdinCloseOption();
@@ -79,8 +80,8 @@ internal static class RegistryCommand
         await using var printer = new LinePrinter(output);
         await using var server = await RegistryServer.StartAsync(options, printer.EnqueueLine, StandardError.WriteLine);
         var listeningMessage =
-            $"registry listening on {options.Address} with {1L << options.IdBits} IDs. Its node table is in "
-            + $"'{options.DataDirectory}'.";
+            $"registry listening on {options.Address} with {1L << options.IdBits} possible node IDs. It "
+            + $"stores its list of nodes in '{options.DataDirectory}'.";
         if (exitOnStdinClose)
         {
             // The parent process waits for this line on standard output.

@@ -29,14 +29,16 @@ internal static class UpCommand
         );
         var basePort = CliOptions.IntegerOption(
             "--base-port",
-            "The base port. Node N listens on the base port plus 10 times N. Its web page is one port higher. Default "
-                + $"{DefaultBasePort}.",
+            "The port from which the nodes' ports are calculated. Node 1 listens on this port plus 10, "
+                + "node 2 on this port plus 20, and so on. Each node serves its web page on its own port plus 1. "
+                + $"Default {DefaultBasePort}.",
             1,
             ushort.MaxValue - (PortSpacingPerNode * (MaxNodes + 1))
         );
         var registry = CliOptions.IntegerOption(
             "--registry",
-            "Also start a registry on the base port. The registry assigns node IDs of this many bits.",
+            "Also start a registry, which assigns node IDs, on the base port. The value is the ID length "
+                + "in bits. For example, 5 allows 32 IDs.",
             1,
             IdSpace.MaxLegacyBits
         );

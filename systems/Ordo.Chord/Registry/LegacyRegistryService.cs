@@ -79,7 +79,11 @@ internal sealed class LegacyRegistryService(RegistryTableManager tableManager) :
         catch (IOException failure)
         {
             throw new RpcException(
-                new Status(StatusCode.Unavailable, $"The registry cannot write its table: {failure.Message}", failure)
+                new Status(
+                    StatusCode.Unavailable,
+                    $"The registry cannot save its list of nodes to disk: {failure.Message}",
+                    failure
+                )
             );
         }
     }

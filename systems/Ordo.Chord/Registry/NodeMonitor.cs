@@ -110,7 +110,10 @@ internal sealed class NodeMonitor(
         }
         catch (IOException failure)
         {
-            log($"could not save the removal of failed node {node.Id} at {node.Address}: {failure.Message}.");
+            log(
+                $"could not remove failed node {node.Id} at {node.Address} from the registry's list of "
+                    + $"nodes on disk: {failure.Message}."
+            );
         }
     }
 

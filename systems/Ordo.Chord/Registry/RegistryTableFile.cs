@@ -32,8 +32,9 @@ internal sealed class RegistryTableFile(IDisk disk)
         var read = file.Read(0, bytes);
         return RegistryTableCodec.TryDecode(bytes.AsSpan(0, read), out var error)
             ?? throw new CommandException(
-                $"the table in '{disk}' is damaged: {error}. Remove that directory, or choose another one with "
-                    + "--data. The nodes will then register again."
+                $"the registry's list of nodes in '{disk}' is damaged: {error}. Remove that directory, or "
+                    + "choose another one with --data, and then restart the registry. The nodes will register "
+                    + "again automatically."
             );
     }
 

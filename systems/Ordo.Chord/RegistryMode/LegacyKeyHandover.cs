@@ -53,8 +53,8 @@ internal sealed class LegacyKeyHandover(NodeHost host, PeerProtocolDetector peer
         catch (RpcException failure)
         {
             warn(
-                $"node {space.FormatId(successor.Id)} at {successor.Address} did not hand over the keys of its "
-                    + $"old range: {failure.Status.Detail}"
+                $"node {space.FormatId(successor.Id)} at {successor.Address} did not hand over the keys "
+                    + $"that now belong to this node: {failure.Status.Detail}"
             );
         }
     }

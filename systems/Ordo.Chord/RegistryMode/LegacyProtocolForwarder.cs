@@ -245,7 +245,8 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
                     operation,
                     node,
                     OutcomeKind.Rejected,
-                    $"{FormatNode(node)} supports only the classic protocol, which cannot read values"
+                    $"{FormatNode(node)} supports only the classic protocol of the original course project, "
+                        + "which has no request for reading a value"
                 );
         }
     }
@@ -272,7 +273,7 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
             return CreateOutcome(operation, ResolveOwner(saved.Message, node, table), OutcomeKind.Success);
         }
 
-        var cause = "a concurrent write has already stored a text under this key";
+        var cause = "another write stored a text value under this key at the same time";
         try
         {
             await peer.RemoveAsync(operation.Key);

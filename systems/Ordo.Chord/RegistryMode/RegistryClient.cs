@@ -51,7 +51,9 @@ internal sealed class RegistryClient(
         var isNumber = int.TryParse(response.M, NumberStyles.None, CultureInfo.InvariantCulture, out var bits);
         if (!isNumber || bits is < 1 or > IdSpace.MaxLegacyBits || response.Id < 0 || response.Id >= 1L << bits)
         {
-            var error = $"invalid response with ID {response.Id} and ID length '{response.M}'";
+            var error =
+                $"the registry's response has an invalid node ID or ID length (node ID {response.Id}, "
+                + $"length in bits '{response.M}')";
             throw new RpcException(new Status(StatusCode.FailedPrecondition, error));
         }
 
@@ -67,7 +69,10 @@ internal sealed class RegistryClient(
         }
         catch (RpcException failure)
         {
-            warn($"could not deregister node {AssignedNodeId} at {registry}: {failure.Status.Detail}");
+            warn(
+                $"could not deregister node {AssignedNodeId} from the registry at {registry}: "
+                    + $"{failure.Status.Detail}"
+            );
         }
     }
 
@@ -132,8 +137,8 @@ internal sealed class RegistryClient(
                 var isFull = failure.StatusCode == StatusCode.FailedPrecondition;
                 var error = isFull ? "could not register this node again" : "is unavailable";
                 warn(
-                    $"the registry at {registry} {error} ({failure.Status.Detail}). This node keeps using the "
-                        + "last known table."
+                    $"the registry at {registry} {error} ({failure.Status.Detail}). This node keeps using "
+                        + "the routing information that it last received from the registry."
                 );
             }
         }

@@ -146,6 +146,9 @@ internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBas
         return await host.InvokeOnEventLoopAsync(
             (nodes, _) => CreateNodeDescription(nodes, id),
             context.CancellationToken
-        ) ?? throw new RpcException(new Status(StatusCode.NotFound, "no node at this address has that ID"));
+        )
+            ?? throw new RpcException(
+                new Status(StatusCode.NotFound, "no node at this address has the requested node ID")
+            );
     }
 }

@@ -98,8 +98,8 @@ internal sealed class FilesHost
         var identity =
             $"files server {options.OwnServerNumber} of the servers {string.Join(", ", options.ServerNumbers)}";
         var advice =
-            "Move the directory away. To keep the replicated files, "
-            + $"pass server_{options.OwnServerNumber}.history as the history file.";
+            "Move the directory elsewhere, then start the server again. To keep the replicated files, pass "
+            + $"server_{options.OwnServerNumber}.history as the history file when you start it.";
         return NodeDirectory.OpenJournalAndRestoreState(directory, advice, Restore, out node);
 
         FilesNode Restore(Journal journal, IReadOnlyList<byte[]> records)
@@ -118,8 +118,9 @@ internal sealed class FilesHost
                 }
 
                 throw new CommandException(
-                    $"The data directory {directory} belongs to {owner}, but this is {identity}. "
-                        + "Restore the previous configuration file, or start a new cluster from a history file."
+                    $"The data directory {directory} was created for '{owner}', but this server is now "
+                        + $"configured as '{identity}'. Restore the previous configuration file, or start a new "
+                        + "cluster from a history file."
                 );
             }
 

@@ -155,7 +155,10 @@ internal static class FilesPeerMessageCodec
     private static ElectionRank ParseRank(string[] fields) =>
         fields is [var server, var epoch, var counter]
             ? new ElectionRank(Parse<int>(server), new Zxid(ParseEpochOrCounter(epoch), ParseEpochOrCounter(counter)))
-            : throw new FormatException("The rank in an election message must have three elements.");
+            : throw new FormatException(
+                "The sender's rank in an election message must have three elements: the server number, the "
+                    + "epoch and the counter."
+            );
 
     private static Transaction ParseTransaction(string[] fields) =>
         fields is [var command, var epoch, var counter, var origin, var request]
@@ -165,7 +168,10 @@ internal static class FilesPeerMessageCodec
                 origin == "-1" ? Transaction.ReplayedOriginSentinel : Parse<int>(origin),
                 Parse<long>(request)
             )
-            : throw new FormatException("A transaction must have five elements.");
+            : throw new FormatException(
+                "A transaction must have five elements: the command, the epoch, the counter, the "
+                    + "originating server and the request ID."
+            );
 
     private static FileCommand ParseWriteCommand(string text) =>
         FileCommand.TryParse(text, out var command) && command.IsWrite

@@ -59,8 +59,9 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
             if (transactions is [.., var previous] && !(transaction.Zxid > previous.Zxid))
             {
                 throw new CommandException(
-                    $"{path}, line {index + 1}: {transaction.Zxid} follows {previous.Zxid}. "
-                        + "Sort the lines by epoch and counter, and remove duplicates."
+                    $"{path}, line {index + 1}: transaction {transaction.Zxid} follows transaction "
+                        + $"{previous.Zxid}, but the transactions must be in ascending order. Sort the lines by "
+                        + "epoch and counter, and remove duplicates."
                 );
             }
 

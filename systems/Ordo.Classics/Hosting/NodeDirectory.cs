@@ -31,8 +31,9 @@ internal static class NodeDirectory
         if (File.Exists(Path.Combine(directory, OrdoMemberFileName)))
         {
             throw new CommandException(
-                $"The data directory {directory} belongs to an Ordo member or to the earlier, topic-based version of "
-                    + $"this server. {upgradeAdvice}"
+                $"This server cannot use the data directory {directory}. It was created by a member of an "
+                    + "Ordo cluster, or by the earlier, topic-based version of this server, which stored its "
+                    + $"data in a different format. {upgradeAdvice}"
             );
         }
 
@@ -46,7 +47,8 @@ internal static class NodeDirectory
         {
             journal.Dispose();
             throw new CommandException(
-                $"The data directory {directory} belongs to another system. Choose a different directory with --data."
+                $"The data directory {directory} seems to belong to another system, because this server "
+                    + "does not recognize the format of its data. Choose a different directory with --data."
             );
         }
         catch

@@ -122,8 +122,9 @@ internal sealed class IdServer
             if (message is LegacyUpdateIdMessage && _peerLinks.GetValueOrDefault(sender) is not { IsLegacyPeer: true })
             {
                 throw new XmlRpcFaultException(
-                    $"Server {_settings.ServerNumber} accepts update_id only when it knows that "
-                        + "server 1 is a legacy server. A legacy server supports only the original protocol."
+                    $"Server {_settings.ServerNumber} rejected the call. It accepts update_id only after it "
+                        + "has detected that server 1 is not an Ordo server and supports only the protocol of "
+                        + "the original course project."
                 );
             }
 

@@ -190,7 +190,7 @@ internal sealed class XmlRpcPeerMessageCodec(OrderingProtocol protocol, IdServer
                     time,
                     ToValidServerNumber(requester)
                 ),
-            _ => throw CreateRejection($"{MethodPrefix}{name} is unknown, or its parameters are invalid."),
+            _ => throw CreateRejection($"The method {MethodPrefix}{name} is unknown, or its parameters are invalid."),
         };
 
     private int ToValidServerNumber(long number) =>
@@ -203,7 +203,10 @@ internal sealed class XmlRpcPeerMessageCodec(OrderingProtocol protocol, IdServer
     private int ToValidPeerNumber(long number) =>
         number != settings.ServerNumber
             ? ToValidServerNumber(number)
-            : throw CreateRejection($"The call names server {number} as its sender, but that is the receiving server.");
+            : throw CreateRejection(
+                $"The call claims to come from server {number}, but that is the number of the server that "
+                    + "received it. A server cannot call itself."
+            );
 
     private static long EncodeBool(bool value) => value ? 1 : 0;
 

@@ -27,7 +27,8 @@ internal sealed class DeliveryServerHost
             journal,
             send: (_, _) =>
                 throw new UnreachableException(
-                    "A delivery server cannot send its own messages. It can only respond to requests."
+                    "A delivery server tried to send a message that is not a response. It may send "
+                        + "messages only in response to requests."
                 ),
             print
         );

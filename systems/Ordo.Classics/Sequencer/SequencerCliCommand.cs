@@ -59,9 +59,10 @@ internal static class SequencerCliCommand
         };
         var continueAfter = CliOptions.IntegerOption(
             "--continue-after",
-            "The last ID that was issued. Use this option for one start if the sequencer's saved counter is "
-                + "lost or outdated. Pass 0 on the first "
-                + "start with --external-servers.",
+            "The last ID that was issued. The sequencer continues with the next ID. Pass this option if "
+                + "the sequencer's saved counter is lost or outdated. Also pass it, with the value 0, the first "
+                + "time that you start a new sequencer with --external-servers. In both cases, remove the option "
+                + "before the next start.",
             0,
             MaxContinueAfterId
         );

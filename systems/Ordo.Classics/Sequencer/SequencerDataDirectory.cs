@@ -67,10 +67,10 @@ internal sealed class SequencerDataDirectory
             if (isCounterUnknown && hasExternalServers)
             {
                 throw new CommandException(
-                    $"{SequencerJournalPath} has no counter, and external servers cannot report their last ID. "
-                        + "On the first "
-                        + "start, pass --continue-after 0. If the counter is lost, set that option to the last "
-                        + "ID that was issued."
+                    $"The sequencer does not know which ID to issue next, because {SequencerJournalPath} "
+                        + "has no counter and external servers cannot report their last ID. If no ID has been "
+                        + "issued yet, pass --continue-after 0. Otherwise, pass --continue-after with the last "
+                        + "ID that was issued. Remove the option once the sequencer has started."
                 );
             }
 
@@ -116,7 +116,8 @@ internal sealed class SequencerDataDirectory
         if (lastId < saved.LastIssuedId)
         {
             throw new CommandException(
-                $"--continue-after is {lastId}, but the counter is already at {saved.LastIssuedId}. Remove the option."
+                $"--continue-after is {lastId}, but the sequencer's saved counter is already at "
+                    + $"{saved.LastIssuedId}. Remove the option to continue from the saved counter."
             );
         }
 

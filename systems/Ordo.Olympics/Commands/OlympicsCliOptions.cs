@@ -53,32 +53,36 @@ internal sealed class OlympicsCliOptions
     );
     private readonly Option<string> _raffleOrderingOption = new("--raffle_order")
     {
-        Description = "How the raffle orders requests: by Lamport's multicast (lamport) or the cluster's log (ordo).",
+        Description =
+            "How the raffle orders the client requests from which it draws a winner. 'lamport' uses "
+            + "Lamport's totally ordered multicast. 'ordo' uses the log of the Ordo cluster.",
         DefaultValueFactory = _ => "lamport",
     };
 
     private readonly Option<string> _scoreStoreOption = new("--store")
     {
-        Description = "Where the scores are stored: replicated on three servers, or in the database server's files.",
+        Description =
+            "Where the scores are stored. 'replicated' keeps them on three servers. 'files' keeps them in "
+            + "the database server's JSON files.",
         DefaultValueFactory = _ => "replicated",
     };
     private readonly Option<TimeSpan?> _electionPeriodOption = CliOptions.SecondsOption(
         "--election_period",
-        "How often each server tries to start an election. Default 6.",
+        "How often each server tries to start a leader election. The default is every 6 seconds.",
         MinPeriodSeconds,
         MaxPeriodSeconds
     );
     private readonly Option<TimeSpan?> _maxClockSkewOption = CliOptions.SecondsOption(
         "--delta",
-        "How far apart synchronized clocks may drift. Default 10.",
+        "How far the servers' clocks may drift apart before they are synchronized again. Default 10 " + "seconds.",
         0.001,
         3600
     );
     private readonly Option<double?> _driftRateOption = new("--rho")
     {
         Description =
-            "The assumed drift rate of the clocks. "
-            + "Clocks are synchronized every delta / (2 * rho) seconds. Default 5.",
+            "The assumed drift rate of the clocks, in seconds per second. Default 5. Together with "
+            + "--delta, it sets how often the clocks are synchronized: every delta / (2 * rho) seconds.",
         HelpName = "RATE",
         CustomParser = ParseDriftRate,
     };
@@ -108,10 +112,10 @@ internal sealed class OlympicsCliOptions
         new("--files")
         {
             Description =
-                "The directory of the JSON score files. With --store files, "
-                + "the default is 'scores' in the --data directory. "
-                + "With --store replicated, the database imports changes from these files. "
-                + "It also writes a copy of the replicated scores to them.",
+                "The directory of the JSON score files. With --store files, the scores are stored there, "
+                + "and the default is 'scores' in the --data directory. With --store replicated, the "
+                + "database writes a copy of the replicated scores to these files, and imports any changes "
+                + "that you make to them.",
             HelpName = "DIR",
         };
 
@@ -203,8 +207,9 @@ internal sealed class OlympicsCliOptions
         if (period is < MinPeriodSeconds or > MaxPeriodSeconds)
         {
             throw new CommandException(
-                $"Clocks would be synchronized every {period} seconds. Choose --delta and --rho so that "
-                    + $"delta / (2 * rho) is between {MinPeriodSeconds} and {MaxPeriodSeconds}.",
+                $"With these options, clocks would be synchronized every {period} seconds, which is outside "
+                    + "the allowed range. The interval is delta / (2 * rho). Change --delta or --rho so that it "
+                    + $"is between {MinPeriodSeconds} and {MaxPeriodSeconds} seconds.",
                 CommandException.UsageExitCode
             );
         }
@@ -217,7 +222,8 @@ internal sealed class OlympicsCliOptions
         if (UsesFileStore(parseResult) && parseResult.GetValue(ScorePullIntervalOption) is not null)
         {
             throw new CommandException(
-                "With --store files, front ends have no cache. Remove --pull_interval, or use --store replicated.",
+                "--pull_interval sets how often front ends refresh their cache, but they have no cache "
+                    + "with --store files. Remove --pull_interval, or use --store replicated.",
                 CommandException.UsageExitCode
             );
         }

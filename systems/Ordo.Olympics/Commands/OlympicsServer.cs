@@ -134,7 +134,8 @@ internal sealed class OlympicsServer : IAsyncDisposable
             catch (OrdoUnavailableException failure)
             {
                 StandardError.WriteLine(
-                    $"Waiting for a quorum of the database and front ends 0 and 1: {failure.Message}"
+                    "Waiting until at least two of the three cluster members (the database server, front "
+                        + $"end 0 and front end 1) are available. The last attempt failed: {failure.Message}"
                 );
             }
         }

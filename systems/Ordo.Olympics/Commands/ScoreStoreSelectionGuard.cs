@@ -65,8 +65,11 @@ internal sealed class ScoreStoreSelectionGuard(ServerRegistry registry, string s
         {
             var steps = recorded is null
                 ? $"run it once with --store {current} --files DIR, stop all servers, and use the same --files DIR"
-                : $"stop all servers and add --files {recorded}";
-            throw new CommandException($"{mismatch} Use --store {current}. To switch and keep the scores, {steps}.");
+                : $"stop all servers, and add --files {recorded} when you restart them with the new " + "--store value";
+            throw new CommandException(
+                $"{mismatch} Restart this server with --store {current}. If you want to switch the system "
+                    + $"to the other store and keep its scores, {steps}."
+            );
         }
 
         // The store must not be switched while another server uses the old store. However, a running server may already
@@ -77,8 +80,8 @@ internal sealed class ScoreStoreSelectionGuard(ServerRegistry registry, string s
         if (await SubmitChangeWithRetryAsync(change, stop) != store)
         {
             throw new CommandException(
-                $"{mismatch} Use --store {current}. To switch stores, "
-                    + $"first stop all servers. {running} is still running."
+                $"{mismatch} Restart this server with --store {current}. If you want to switch the system "
+                    + $"to the other store, first stop all servers. The server at {running} is still running."
             );
         }
     }
@@ -114,7 +117,8 @@ internal sealed class ScoreStoreSelectionGuard(ServerRegistry registry, string s
             catch (OrdoException failure) when (failure is not OrdoRejectedException)
             {
                 StandardError.WriteLine(
-                    $"Waiting for a quorum to check which --store value the system uses: {failure.Message}"
+                    "Cannot check yet which --store value the system uses. Waiting for a quorum of the "
+                        + $"cluster members. The last attempt failed: {failure.Message}"
                 );
                 await Task.Delay(CheckInterval, stop);
             }

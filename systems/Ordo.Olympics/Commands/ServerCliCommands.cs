@@ -101,7 +101,7 @@ internal static class ServerCliCommands
     {
         var number = CliOptions.IntegerArgument(
             "N",
-            "The number of this front end.",
+            "The number that identifies this front end. The first front end is 0.",
             0,
             OlympicsCliOptions.MaxFrontEnds - 1
         );
@@ -112,7 +112,8 @@ internal static class ServerCliCommands
         );
         var command = CreateServerCommand(
             "frontend",
-            "Run a front end, which serves scores to clients and accepts updates from the Cacofonix client.",
+            "Run a front end, which serves scores to clients and accepts score updates from 'ordo olympics "
+                + "cacofonix'.",
             $"ordo {SystemCommand.Name} frontend 1",
             (options, parseResult, stop) =>
             {

@@ -100,7 +100,9 @@ internal sealed class FileScoreStore : IScoreStore
         }
         catch (IOException error)
         {
-            var reason = $"Cannot write {fileState.File.FileName}, so the update's outcome is unknown: {error.Message}";
+            var reason =
+                $"Writing {fileState.File.FileName} failed, and it is unknown whether the update was saved: "
+                + $"{error.Message}";
             batch.ForEach(write => write.Stored.SetException(new RequestFailedException(reason)));
             return;
         }

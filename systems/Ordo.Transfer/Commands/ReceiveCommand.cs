@@ -78,10 +78,10 @@ internal static class ReceiveCommand
         );
         var maxSessions = CliOptions.IntegerOption(
             "--max-sessions",
-            "The maximum number of concurrent senders. Fast-mode senders have priority. "
-                + "To limit memory use, the number of fast-mode senders never exceeds "
-                + $"{new FastReceiverOptions().MaxSessionsByMemory}. "
-                + $"Default: {StopAndWaitReceiverOptions.DefaultMaxSessions}.",
+            "The maximum number of concurrent senders. Senders that use the default protocol (fast mode) "
+                + "have priority over those that use --classic. To limit memory use, at most "
+                + $"{new FastReceiverOptions().MaxSessionsByMemory} senders can use fast mode at once, even if "
+                + $"this option is higher. Default: {StopAndWaitReceiverOptions.DefaultMaxSessions}.",
             1,
             MaxSessionsUpperBound
         );
@@ -94,8 +94,9 @@ internal static class ReceiveCommand
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "receive",
-            "Receives files over UDP from 'ordo transfer send' or any stop-and-wait client until you press Ctrl-C. "
-                + "A file appears in the directory when it is complete.",
+            "Receives files over UDP until you press Ctrl-C. The sender can be 'ordo transfer send' or "
+                + "another client that implements the same stop-and-wait protocol. A file appears in the "
+                + "destination directory only after its transfer is complete.",
             "ordo transfer receive 7600",
             "ordo transfer receive 7600 --host 0.0.0.0 --dir inbox --max-size 1000000000",
             "ordo transfer receive 7600 --dir inbox --json"

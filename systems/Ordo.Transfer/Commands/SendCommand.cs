@@ -25,7 +25,9 @@ internal static class SendCommand
         };
         var all = new Option<bool>("--all", "-a")
         {
-            Description = "Send all listed files and directories under their own names.",
+            Description =
+                "Treat every argument after the receiver's address as a file or directory to send. Each "
+                + "one keeps its name on the receiver.",
         };
         var stopAndWait = new Option<bool>("--classic")
         {
@@ -34,15 +36,16 @@ internal static class SendCommand
         var keyFile = KeyFileOption.Create();
         var timeout = CliOptions.SecondsOption(
             "--timeout",
-            "The number of seconds to wait for an unresponsive receiver in fast mode. Default: 30.",
+            "The number of seconds to wait for an unresponsive receiver before giving up. This applies "
+                + "only to the default protocol (fast mode), not to --classic. Default: 30.",
             0.5,
             86_400
         );
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "send",
-            "Sends files over UDP to 'ordo transfer receive' or any stop-and-wait server. "
-                + "Exits with code 0 if the receiver has every file.",
+            "Sends files over UDP to 'ordo transfer receive', or to another server that implements the "
+                + "same stop-and-wait protocol. Exits with code 0 if every file was delivered.",
             "ordo transfer send 127.0.0.1:7600 photo.jpg",
             "ordo transfer send 127.0.0.1:7600 photo.jpg holiday.jpg",
             "ordo transfer send 127.0.0.1:7600 photo.jpg --key-file secret.key",

@@ -31,7 +31,7 @@ internal sealed class JsonReceiverReporter(Action<string> print, Action<string> 
             var reason =
                 sessionEvent == StopAndWaitSessionEvent.TimedOut
                     ? "the sender stopped responding"
-                    : "the sender started another transfer";
+                    : "the sender started another transfer before finishing this one";
             print(
                 JsonText.Serialize(
                     new

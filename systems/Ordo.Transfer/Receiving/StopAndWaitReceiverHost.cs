@@ -171,10 +171,16 @@ internal sealed class StopAndWaitReceiverHost : IStopAndWaitReceiverEffects, IDi
     ) => _reporter.OnStopAndWaitSessionEvent(sessionEvent, from, start, received);
 
     public void ReportSessionLimitReached(PeerEndPoint from) =>
-        WarnThrottled($"Ignored a start message from {FormatPeer(from)} because the --max-sessions limit was reached.");
+        WarnThrottled(
+            $"Ignored a message from {FormatPeer(from)} that asked to start a transfer, because the number "
+                + "of senders has reached the --max-sessions limit."
+        );
 
     public void ReportUnknownPeer(PeerEndPoint from) =>
-        WarnThrottled($"Ignored data from {FormatPeer(from)}, which has no active session.");
+        WarnThrottled(
+            $"Ignored file data from {FormatPeer(from)} because that sender has no transfer in progress. "
+                + "Its session may have timed out."
+        );
 
     public void Dispose() => _fileWriter.Dispose();
 

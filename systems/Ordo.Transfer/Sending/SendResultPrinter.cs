@@ -45,7 +45,11 @@ internal sealed class SendResultPrinter(SenderConsole console, bool json)
             }
             else if (results.HasSessionEnded)
             {
-                AddError(items[i], $"The receiver reported no result for '{items[i].LocalPath}'. Send the file again.");
+                AddError(
+                    items[i],
+                    $"The receiver reported no result for '{items[i].LocalPath}', so the file may not have "
+                        + "been stored. Send it again."
+                );
             }
         }
     }

@@ -90,8 +90,8 @@ internal sealed class StopAndWaitBatchSender(
         if (outcome == StopAndWaitSenderAction.ServerBufferTooSmall)
         {
             throw new CommandException(
-                $"Failed to send '{item.LocalPath}'. "
-                    + $"The datagram size limit of {address} is too small to carry any file data."
+                $"Failed to send '{item.LocalPath}'. The receiver at {address} reported a maximum datagram "
+                    + "size that leaves no room for file data."
             );
         }
 

@@ -154,8 +154,8 @@ internal sealed class Inbox
         }
 
         throw new IOException(
-            $"There are {MaxDuplicateNameSuffix} files named '{Path.GetFileName(requestedPath)}' already. "
-                + "Send the file under another name."
+            $"The receiver has already used all {MaxDuplicateNameSuffix} numbered suffixes (.1, .2 and so "
+                + $"on) for files named '{Path.GetFileName(requestedPath)}'. Send the file under another name."
         );
     }
 

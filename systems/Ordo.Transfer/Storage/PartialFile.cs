@@ -39,7 +39,10 @@ internal sealed class PartialFile : IDisposable
         // File.OpenHandle first opens the file and then locks it. Another receiver renamed or deleted the file between
         // those steps. The handle may now refer to a completed file, which must not be modified.
         handle.Dispose();
-        throw new IOException($"Another receiver completed or deleted '{path}'.");
+        throw new IOException(
+            $"Cannot open the partly received file '{path}'. Another receiver that uses the same directory "
+                + "has just completed or deleted it."
+        );
     }
 
     /// <summary>Writes bytes at an offset.</summary>
@@ -84,5 +87,8 @@ internal sealed class PartialFile : IDisposable
 
     /// <summary>Converts EFBIG, which .NET reports as an argument exception, to an I/O error.</summary>
     private static IOException CreateTooLargeException(long size, ArgumentException innerException) =>
-        new($"the file exceeds the file system's size limit near offset {size}", innerException);
+        new(
+            $"the file is too large for the receiver's file system (writing failed near byte offset {size})",
+            innerException
+        );
 }

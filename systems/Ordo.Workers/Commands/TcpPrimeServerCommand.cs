@@ -16,7 +16,8 @@ internal static class TcpPrimeServerCommand
         var port = CliOptions.PortArgument("The port to listen on.");
         var workers = CliOptions.IntegerOption(
             "--workers",
-            $"The number of threads, each serving one client. Default {PrimeServerOptions.DefaultWorkerCount}.",
+            "The number of worker threads. Each thread serves one client at a time. Default "
+                + $"{PrimeServerOptions.DefaultWorkerCount}.",
             PrimeServerOptions.MinWorkers,
             PrimeServerOptions.MaxWorkers
         );

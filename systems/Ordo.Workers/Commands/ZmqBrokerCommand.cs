@@ -10,9 +10,12 @@ internal static class ZmqBrokerCommand
 {
     public static CliCommand Create()
     {
-        var clientInputs = CliOptions.PortArgument("The port that receives lines from clients.", "client_inputs");
+        var clientInputs = CliOptions.PortArgument(
+            "The port that receives chat messages and calculation requests from clients.",
+            "client_inputs"
+        );
         var clientOutputs = CliOptions.PortArgument(
-            "The port that publishes chat lines and results to all clients.",
+            "The port that publishes chat messages and calculation results to all clients.",
             "client_outputs"
         );
         var workerInputs = CliOptions.PortArgument("The port that publishes requests to workers.", "worker_inputs");
@@ -72,8 +75,9 @@ internal static class ZmqBrokerCommand
         using var broker = new BrokerHost(ports, echoAll, printer.EnqueueLine, TimeProvider.System);
         using var shutdown = new ShutdownSignals(broker.Stop);
         StandardError.WriteLine(
-            $"The broker listens on {ports.Host}, ports {ports.PortFromClients}, {ports.PortToClients}, "
-                + $"{ports.PortToWorkers} and {ports.PortFromWorkers}."
+            $"The broker listens on {ports.Host}, ports {ports.PortFromClients} (from clients), "
+                + $"{ports.PortToClients} (to clients), {ports.PortToWorkers} (to workers) and "
+                + $"{ports.PortFromWorkers} (from workers)."
         );
         broker.Run();
         return 0;

@@ -11,9 +11,12 @@ internal static class ZmqClientCommand
 {
     public static CliCommand Create()
     {
-        var inputPort = CliOptions.PortArgument("The broker's port that receives lines from clients.", "client_inputs");
+        var inputPort = CliOptions.PortArgument(
+            "The broker's port that receives chat messages and calculation requests from clients.",
+            "client_inputs"
+        );
         var outputPort = CliOptions.PortArgument(
-            "The broker's port that publishes chat lines and results to all clients.",
+            "The broker's port that publishes chat messages and calculation results to all clients.",
             "client_outputs"
         );
         var host = ZmqArguments.CreateBrokerHostOption();

@@ -176,8 +176,9 @@ internal sealed class BrokerClient : IDisposable
         {
             HasUndeliveredLines = true;
             Log(
-                $"Some lines were not acknowledged within {FinalAckTimeout.TotalSeconds} s. "
-                    + "Check that the broker is running."
+                "Some input lines were not acknowledged by the broker within "
+                    + $"{FinalAckTimeout.TotalSeconds} s, so they may not have been delivered. Check that the "
+                    + "broker is running."
             );
         }
     }
@@ -196,7 +197,10 @@ internal sealed class BrokerClient : IDisposable
             if (bytes.Length > 0)
             {
                 HasUndeliveredLines = true;
-                Log($"Skipped a line of {bytes.Length} bytes. The limit is {ZmqLimits.MaxFrameBytes} bytes.");
+                Log(
+                    $"An input line of {bytes.Length} bytes was not sent because it exceeds the limit of "
+                        + $"{ZmqLimits.MaxFrameBytes} bytes."
+                );
             }
         }
 

@@ -149,7 +149,7 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
         string[] keys = [.. Enumerable.Range(0, 32).Select(i => $"key {i}")];
         await ring.SaveKeysAsync(keys, new Random(1));
 
-        // Register an unresponsive node. Its successor must keep serving its range.
+        // Register an unresponsive node. The next node on the ring must keep serving the keys that it had.
         using var client = new LegacyProtocolClient(registry.Address, RingWait.ConditionTimeout);
         await client.RegisterAsync(
             new HostAndPort("127.0.0.1", ((IPEndPoint)unresponsiveListener.LocalEndpoint).Port),

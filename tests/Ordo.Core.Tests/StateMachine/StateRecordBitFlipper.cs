@@ -68,7 +68,7 @@ internal static class StateRecordBitFlipper
             case null:
             case LastAppliedCommandRow { Member.IsNone: true }
             or VoidedNumberRow { RegisterName: null }
-            or NumberFormatRow { RegisterName: null }: // These are unused slots of a collection.
+            or NumberFormatRow { RegisterName: null }: // Lists and dictionaries have spare slots that hold no row.
                 break;
             case IStateRecord record:
                 found.Add((record.GetType(), bit => setValue(FlipBitInField(record, bit))));

@@ -50,7 +50,8 @@ internal sealed partial class FieldSerializer
                 return _objectsById.GetValueOrDefault(reference.GetInt32())
                     ?? throw CreateDeserializationException(
                         owner,
-                        "an immutable collection or a comparer is part of a cycle"
+                        "an immutable collection or a comparer refers back to itself through the objects "
+                            + "that it contains, which is not supported"
                     );
             }
 
@@ -90,7 +91,8 @@ internal sealed partial class FieldSerializer
                     {
                         throw CreateDeserializationException(
                             owner,
-                            $"the checkpoint names more than {MaxTypesPerCheckpoint} types"
+                            "the checkpoint contains more different types than the limit of "
+                                + $"{MaxTypesPerCheckpoint}"
                         );
                     }
 
@@ -108,7 +110,10 @@ internal sealed partial class FieldSerializer
             return
                 shape.UnsupportedReason is null && type.IsAssignableTo(expected) && (shape.IsScalar || !type.IsAbstract)
                 ? shape
-                : throw CreateDeserializationException(owner, $"the type {type} is not allowed for this field");
+                : throw CreateDeserializationException(
+                    owner,
+                    $"the checkpoint contains a value of type {type}, which is not allowed for this field"
+                );
         }
 
         private object? ReadScalar(JsonElement json, TypeShape shape, StateField? owner)
@@ -150,7 +155,8 @@ internal sealed partial class FieldSerializer
             {
                 throw CreateDeserializationException(
                     owner,
-                    "the length of the array differs from the number of its items"
+                    "the checkpoint is corrupt, because the saved length of the array differs from the "
+                        + "number of saved items"
                 );
             }
 

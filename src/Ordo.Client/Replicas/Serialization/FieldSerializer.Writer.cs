@@ -82,7 +82,9 @@ internal sealed partial class FieldSerializer
                         ?? throw CreateUnsupportedException(
                             owner,
                             shape,
-                            "the type's name is too complex, or the state declares no type from the same assembly"
+                            "a restore could not find this type by its name. Either the name is too "
+                                + "complex, or no field in the state is declared with a type from the same "
+                                + "assembly"
                         );
                     json.WriteString(TypePropertyName, name);
                 }
@@ -118,7 +120,12 @@ internal sealed partial class FieldSerializer
                 // restored copy would not equal the static field.
                 if (!shape.HasValueEquality)
                 {
-                    throw CreateUnsupportedException(owner, shape, $"it refers to the mutable static object {name}");
+                    throw CreateUnsupportedException(
+                        owner,
+                        shape,
+                        $"the value is the object in the static field {name}, and a checkpoint cannot "
+                            + "restore a static object that may change"
+                    );
                 }
             }
 
@@ -197,7 +204,12 @@ internal sealed partial class FieldSerializer
             }
             catch (NotSupportedException)
             {
-                throw CreateUnsupportedException(owner, shape, "this value is not supported");
+                throw CreateUnsupportedException(
+                    owner,
+                    shape,
+                    "the built-in serializer can save only some values of this type, and the current value "
+                        + "is not supported"
+                );
             }
         }
 

@@ -150,7 +150,11 @@ internal sealed class ObjectGraphComparer
         var isConsistent = isFirstVisit ? _visitedCopies.Add(copy) : ReferenceEquals(_copyByOriginal[original], copy);
         if (!isConsistent)
         {
-            RecordFirstDifference(owner, "does not share the same objects with the rest of the state");
+            RecordFirstDifference(
+                owner,
+                "does not share objects with the rest of the state as it did before (one shared object "
+                    + "became separate copies, or separate objects became one)"
+            );
         }
 
         return isFirstVisit && isConsistent;
@@ -207,7 +211,7 @@ internal sealed class ObjectGraphComparer
         CompareItems(ToList(collection.GetItems(original)), items, copy, collection, owner);
         if (collection.ContainsItem is { } contains && !items.TrueForAll(item => contains(copy, item)))
         {
-            RecordFirstDifference(owner, "cannot find its own keys");
+            RecordFirstDifference(owner, "contains keys that a lookup in that collection no longer finds");
         }
     }
 

@@ -13,8 +13,9 @@ internal sealed class EtcdDriver : ILogBackendDriver
 {
     private const int MaxBatchesPerAppend = 16;
     private const string EtcdStorageQuotaExceededMessage =
-        "etcd has used up its storage quota (--quota-backend-bytes) and raised the NOSPACE alarm. Free space with "
-        + "'etcdctl compact', 'defrag' and 'alarm disarm', and enable --auto-compaction-retention=5m.";
+        "etcd has used up its storage quota (--quota-backend-bytes) and raised the NOSPACE alarm. Run "
+        + "'etcdctl compact', 'etcdctl defrag' and 'etcdctl alarm disarm', in that order. To keep etcd from "
+        + "filling up again, enable automatic compaction by starting it with --auto-compaction-retention=5m.";
 
     internal static readonly TimeSpan MaintenanceInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan WatchRetryDelay = TimeSpan.FromMilliseconds(100);
@@ -552,7 +553,8 @@ internal sealed class EtcdDriver : ILogBackendDriver
                 $"Expected {_connection.DisplayName}, but the server does not offer the etcd API: "
                     + $"{detail.TrimEnd('.')}. "
                     + "Use the client ports of etcd (etcd:servers).",
-            var detail => $"etcd rejected a request: {detail}. If etcd requires a user, configure one "
-                + $"that may read and write below '{_keyStore.KeyPrefix}' (etcd:user).",
+            var detail => $"etcd rejected a request: {detail}. If etcd requires authentication, configure this member "
+                + $"with an etcd user that may read and write keys with the prefix '{_keyStore.KeyPrefix}' "
+                + "(the etcd:user setting).",
         };
 }

@@ -171,8 +171,8 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
         if (knownCount < 0)
         {
             throw new MemberInvariantException(
-                $"This member received entry {entries[0].Index} from etcd, but its last entry is {_lastIndex}. "
-                    + "Restart it."
+                $"This member received log entry {entries[0].Index} from etcd, which does not directly "
+                    + $"follow the member's last entry, {_lastIndex}. Restart this member."
             );
         }
 

@@ -79,7 +79,8 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
                         continue; // The peer has bootstrapped this very cluster in the meantime.
                     }
 
-                    return $"This member does not bootstrap. There is no cluster below '{keys.KeyPrefix}' in etcd, but "
+                    return "This member will not bootstrap a new cluster. There is no cluster under the key "
+                        + $"prefix '{keys.KeyPrefix}' in etcd, but "
                         + reason;
                 }
             }
@@ -259,8 +260,8 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
         if (isRestored && others.Count > 0)
         {
             throw new MemberInvariantException(
-                $"A cluster already exists below '{keys.KeyPrefix}' in etcd. "
-                    + "Give the restored cluster a new prefix (etcd:prefix)."
+                $"A cluster already exists under the key prefix '{keys.KeyPrefix}' in etcd. Set etcd:prefix "
+                    + "to an unused prefix for the restored cluster."
             );
         }
 

@@ -391,7 +391,8 @@ internal sealed class EtcdSequencer
         if (propose.FirstCommandNumber > _nextCommandNumber)
         {
             throw new MemberInvariantException(
-                $"The member proposed command {propose.FirstCommandNumber}, but command {_nextCommandNumber} was next."
+                "The member proposed commands out of order. It proposed command "
+                    + $"{propose.FirstCommandNumber}, but the etcd backend expected command {_nextCommandNumber}."
             );
         }
 

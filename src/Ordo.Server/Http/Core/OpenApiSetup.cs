@@ -103,7 +103,9 @@ internal static class OpenApiSetup
             [CertificateScheme] = new OpenApiSecurityScheme
             {
                 Type = SecuritySchemeType.MutualTLS,
-                Description = "A certificate from the cluster's CA whose common name is the name of a user.",
+                Description =
+                    "A client certificate issued by the cluster's CA. The certificate's common name must "
+                    + "be the name of a user.",
             },
         };
         document.Security =
@@ -147,7 +149,8 @@ internal static class OpenApiSetup
         var parameters = operation.Parameters ??= [];
         foreach (var name in parameters.OfType<OpenApiParameter>().Where(parameter => parameter.Name == "name"))
         {
-            name.Description = "The name, which has 1 to 200 letters, digits, '.', '_', ':' or '-'.";
+            name.Description =
+                "The name. It has 1 to 200 characters, which can be letters, digits, '.', '_', ':' or '-'.";
         }
 
         if (route.AcceptsReadLevel)
@@ -157,7 +160,9 @@ internal static class OpenApiSetup
                 {
                     Name = RestRoute.ReadLevelParameter,
                     In = ParameterLocation.Query,
-                    Description = "A local read uses this member's state, which can be stale.",
+                    Description =
+                        "The consistency of the read. A `linearizable` read sees all completed writes. A "
+                        + "`local` read uses only this member's state, which can be stale.",
                     Schema = new OpenApiSchema
                     {
                         Type = JsonSchemaType.String,
@@ -171,13 +176,24 @@ internal static class OpenApiSetup
         if (route.AcceptsSession)
         {
             parameters.Add(
-                SessionHeader(SessionHeaders.SessionId, "The client session that deduplicates the request.")
+                SessionHeader(
+                    SessionHeaders.SessionId,
+                    "The ID of the client session. The cluster uses it to detect a duplicate request, so "
+                        + "that a retry is not executed twice."
+                )
             );
-            parameters.Add(SessionHeader(SessionHeaders.RequestNumber, "The number of the request in its session."));
+            parameters.Add(
+                SessionHeader(
+                    SessionHeaders.RequestNumber,
+                    "The number of the request in its session, starting at 1. Use a new number for each "
+                        + "request, and the same number for a retry."
+                )
+            );
             parameters.Add(
                 SessionHeader(
                     SessionHeaders.LowestAwaited,
-                    "The lowest request number in the session that still awaits a response."
+                    "The lowest request number in the session whose response you still need. The cluster "
+                        + "discards its stored responses for lower numbers."
                 )
             );
         }

@@ -36,7 +36,12 @@ internal sealed partial class PeerConnectionHandler(
         }
 
         ReplaceConnection(peer, connection)
-            ?.Abort(new ConnectionAbortedException("The peer opened a newer connection or was removed."));
+            ?.Abort(
+                new ConnectionAbortedException(
+                    "This connection was closed, because the peer opened a newer connection or was removed "
+                        + "from the cluster."
+                )
+            );
         try
         {
             await RunReceiveLoopAsync(peer, connection);

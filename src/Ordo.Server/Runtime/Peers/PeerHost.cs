@@ -126,7 +126,8 @@ internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
     [LoggerMessage(
         EventId = 15,
         Level = LogLevel.Warning,
-        Message = "Rejected member {Peer}: {Reason} This is member {Member}, and its directory is {Directory}."
+        Message = "Rejected member {Peer}: {Reason} The local member is member {Member}, and its data directory "
+            + "is {Directory}."
     )]
     private partial void LogPeerRejected(int peer, string reason, int member, string directory);
 }

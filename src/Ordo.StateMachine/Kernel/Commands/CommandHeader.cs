@@ -29,7 +29,8 @@ internal readonly record struct CommandHeader(
 
         return
             ClusterTimeMs is < 0 or > CommandCodec.MaxUnixTimeMs || WallClockMs is < 0 or > CommandCodec.MaxUnixTimeMs
-            ? "The time must be 0 to 253402300799999 Unix milliseconds (the year 9999)."
+            ? "The timestamps of a command must be between 0 and 253402300799999 Unix milliseconds (the "
+                + "end of the year 9999)."
             : SessionRequestId?.Validate();
     }
 

@@ -21,8 +21,9 @@ public readonly record struct SessionRequestId(ulong SessionId, ulong RequestNum
     public string? Validate() =>
         SessionId > 0 && LowestPendingRequestNumber > 0 && RequestNumber >= LowestPendingRequestNumber
             ? null
-            : "The session ID and the lowest awaited number must be at least 1, and the request number must not be "
-                + "below the lowest awaited number.";
+            : "The session ID and the lowest awaited number must both be at least 1. The lowest awaited "
+                + "number identifies the client's oldest request that has no response yet, so the request "
+                + "number must not be less than it.";
 
     internal void WriteTo(ByteWriter writer)
     {

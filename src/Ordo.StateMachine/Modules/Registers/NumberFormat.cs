@@ -175,7 +175,7 @@ public sealed class NumberFormat
 
             if (end < 0)
             {
-                return "The format has an unmatched brace. Use braces only around a field, such as {id}.";
+                return "The format has an unmatched brace. Use braces only around a placeholder, such as {id}.";
             }
 
             var name = text[(next + 1)..end];
@@ -190,7 +190,7 @@ public sealed class NumberFormat
             {
                 if (_minIdDigits > 0)
                 {
-                    return "The format has several ID fields. Use {id} once.";
+                    return "The format contains the counter more than once. Use {id} exactly once.";
                 }
 
                 (_minIdDigits, segments) = (Math.Max(1, name.Length - 3), _suffixSegments);
@@ -217,7 +217,8 @@ public sealed class NumberFormat
     {
         if (_periodRule.YearStartMonthDay != 101 && (HasField(FormatField.Month) || HasField(FormatField.Day)))
         {
-            return "{MM} and {dd} require a year that begins on 01-01. Remove these fields from the format.";
+            return "{MM} and {dd} cannot be used when the sequence's year starts on a day other than January "
+                + "1. Remove them from the format, or start the year on 01-01.";
         }
 
         var missingField =
@@ -234,8 +235,8 @@ public sealed class NumberFormat
             : null;
         return missingField is null
             ? null
-            : $"Numbers that restart each {_periodRule.KindText} need {missingField} in their format. Otherwise, two "
-                + "numbers would have the same text.";
+            : $"A sequence whose numbers restart each {_periodRule.KindText} needs {missingField} in its "
+                + "format. Otherwise, it would issue the same document number again in a later period.";
     }
 
     private bool HasField(FormatField field) =>

@@ -75,7 +75,7 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
             : YearStartMonthDay == 229
                 ? "A year cannot begin on the 29th of February, which most years do not have. Use 03-01 or 02-28."
             : !TryParseDate($"2001-{month:D2}-{day:D2}", out _)
-                ? "The start of the year must be a month and a day, such as 07-01."
+                ? "The start of the year must be written as MM-DD, such as 07-01 for July 1."
             : YearStartMonthDay != JanuaryFirstMonthDay && Kind != PeriodKind.Year
                 ? "The start of the year can be set only for numbers that restart each year."
             : null;

@@ -80,7 +80,8 @@ internal sealed class LeaveProtocol(
     private Instant _nextSuccessorSearchAt = Instant.DistantPast;
 
     /// <summary>What currently prevents the handover. It is reported if the deadline passes.</summary>
-    private string _handoverBlockedReason = "writes or a join were still in progress";
+    private string _handoverBlockedReason =
+        "this node was still waiting for writes to finish or for another node to finish joining";
 
     /// <summary>
     /// Whether the successor may have taken over this node's range. This is true from the time this node offers the
@@ -300,7 +301,7 @@ internal sealed class LeaveProtocol(
             var isOutdated = versionBefore != (range.Version, _acceptedRangeOfferCount) || successor != table.Successor;
             if (result.IsPeerFull)
             {
-                ScheduleHandoverRetry($"{successor.Address} had no free space");
+                ScheduleHandoverRetry($"the successor at {successor.Address} still had no free space for the keys");
             }
             else if (!result.IsComplete || isOutdated || MustWaitForJoiningPeer())
             {
@@ -321,7 +322,7 @@ internal sealed class LeaveProtocol(
     {
         membership.IsHandingOver = true;
         _rangeOfferMayBeAccepted = true;
-        _handoverBlockedReason = $"{successor.Address} had not accepted the keys";
+        _handoverBlockedReason = $"the successor at {successor.Address} still had not accepted the keys";
         SendLeaveRequest(successor, response =>
         {
             if (_phase == LeavePhase.Finished)

@@ -299,8 +299,8 @@ internal sealed class OperationExecutor(
             CompleteOperation(
                 operation,
                 OutcomeKind.Unknown,
-                "the key's new owner cannot tell whether an earlier attempt succeeded. "
-                    + "Check whether the write was applied"
+                "the key moved to another node, which cannot tell whether an earlier attempt at this write "
+                    + "succeeded. Read the key to check whether the write was applied"
             );
         }
         else if (operation.Kind == OperationKind.PutIfAbsent && current is { IsTombstone: false })
@@ -386,7 +386,8 @@ internal sealed class OperationExecutor(
             CompleteOperation(
                 operation,
                 OutcomeKind.Unknown,
-                "replication timed out. Check whether the operation was applied"
+                "copying the key to its replicas timed out. Read the key to check whether the operation "
+                    + "was applied"
             );
             return;
         }
@@ -531,7 +532,8 @@ internal sealed class OperationExecutor(
             operation,
             OutcomeKind.Unknown,
             null,
-            "the write timed out at the key's owner. Check whether it was applied"
+            "the write timed out on the node that owns the key. Read the key to check whether the write "
+                + "was applied"
         );
         return true;
     }

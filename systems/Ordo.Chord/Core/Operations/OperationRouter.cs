@@ -256,8 +256,8 @@ internal sealed class OperationRouter(
     {
         var isRead = operation.Kind is OperationKind.Find or OperationKind.Get or OperationKind.Locate;
         var error =
-            $"the owner of ID {context.Options.IdSpace.FormatId(operation.KeyId)} did not respond within "
-            + $"{context.Options.OperationTimeout.TotalSeconds} s";
+            $"the node that owns the key (ring ID {context.Options.IdSpace.FormatId(operation.KeyId)}) did "
+            + $"not respond within {context.Options.OperationTimeout.TotalSeconds} s";
         CompleteOperation(
             new OperationOutcome(
                 operation.RequestId,

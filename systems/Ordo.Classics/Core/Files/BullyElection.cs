@@ -187,7 +187,7 @@ internal sealed class BullyElection(FilesNodeContext context, ZabHistory history
 
     private void SendElectionRequests()
     {
-        context.Print($"Sending out election to {context.PeerNumbers.Count} servers");
+        context.Print($"Sending an election message to {context.PeerNumbers.Count} servers");
         _lastElectionAt = context.Now;
         _lowerRankResponseCount = 0;
         _awaitedPeers.UnionWith(context.PeerNumbers);
@@ -254,7 +254,8 @@ internal sealed class BullyElection(FilesNodeContext context, ZabHistory history
     private void DeclareVictory()
     {
         context.Print(
-            $"This server won the election: {_lowerRankResponseCount} servers answered lower_id and none higher_id"
+            $"This server won the election: {_lowerRankResponseCount} servers answered that they rank below "
+                + "it (lower_id), and none reported a higher rank (higher_id)"
         );
         AcceptCoordinator(new CoordinatorMessage(OwnRank, IsLeaderEstablished: false, context.LeaderToken));
         foreach (var peer in context.PeerNumbers)

@@ -220,7 +220,9 @@ internal sealed class ZabLeader
             // The connecting server has accepted a later epoch, so it is not allowed to follow this leader. The leader
             // stores that later epoch and resigns, so that its next attempt uses an epoch that is high enough.
             _ownHistory.AcceptEpoch(info.AcceptedEpoch);
-            ResignationReason = $"server {server} has accepted the later epoch {info.AcceptedEpoch}";
+            ResignationReason =
+                $"server {server} has accepted the epoch {info.AcceptedEpoch}, which is newer than this "
+                + "leader's epoch";
         }
         else if (_phase != Phase.Discovery)
         {
@@ -643,7 +645,7 @@ internal sealed class ZabFollower(
                 break;
             case (_, NewEpoch proposal) when !IsEpochPlausible(proposal.Epoch):
             case (_, NewLeader newLeader) when !IsEpochPlausible(newLeader.Epoch):
-                FailureReason = "its epoch is too far ahead";
+                FailureReason = "its epoch is too far ahead of this server's epoch";
                 break;
 
             // Phase 1: discovery.

@@ -11,8 +11,9 @@ internal sealed class ZabHistory
 {
     /// <summary>What the operator must do about two servers that have committed different histories.</summary>
     public const string ConflictRecoveryHint =
-        "Both servers keep their files. Choose the history file to continue from and copy it. Then stop all servers, "
-        + "move their data directories away, and start each server with the copy as its history file.";
+        "Neither server's files were changed. To resolve the conflict, decide which server has the history "
+        + "that you want to keep, and copy its history file. Then stop all servers, move their data "
+        + "directories elsewhere, and start each server with the copy as its history file.";
 
     private readonly FilesNodeContext _context;
     private readonly ByteWriter _recordWriter = new();
@@ -230,7 +231,10 @@ internal sealed class ZabHistory
                 ApplyAdoptReplay(epoch: reader.ReadVarInt64());
                 break;
             default:
-                throw new InvalidOperationException($"The journal contains a record of the unknown kind {record[0]}.");
+                throw new InvalidOperationException(
+                    $"The journal contains a record of the type {record[0]}, which is unknown to this "
+                        + "version of Ordo."
+                );
         }
     }
 

@@ -106,7 +106,8 @@ internal sealed class MulticastNode(IdServerNodeSettings settings, PersistedServ
         NextTickAt = now + IdServerNodeSettings.TickInterval;
         _pendingRequests.FailExpired(
             now,
-            "The multicast protocol needs all servers. Check that they are running.",
+            "The multicast protocol can issue IDs only while all servers are reachable. Check that they "
+                + "are all running.",
             effects
         );
         if (_multicast.HoldBackQueue.Count == 0)

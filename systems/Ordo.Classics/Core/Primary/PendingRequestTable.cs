@@ -53,7 +53,8 @@ internal sealed class PendingRequestTable(IdServerNodeSettings settings)
         foreach (var request in All.TakeWhile(request => request.ExpiresAt <= now).ToList())
         {
             var reason =
-                $"Server {settings.ServerNumber} got no ID within {_requestTimeout.TotalSeconds} seconds. {hint}";
+                $"Server {settings.ServerNumber} could not obtain an ID for this request within "
+                + $"{_requestTimeout.TotalSeconds} seconds. {hint}";
             RemoveAndRespond(request.Id, new UnavailableResponse(reason), effects);
         }
     }

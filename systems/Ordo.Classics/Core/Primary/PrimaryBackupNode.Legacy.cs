@@ -123,9 +123,10 @@ internal sealed partial class PrimaryBackupNode
             update.Id > _lastIssuedId
                 ? new IdIssuedResponse(update.Id)
                 : new UnavailableResponse(
-                    $"The primary issued ID {update.Id}, but server {OwnServerNumber} has already seen ID "
-                        + $"{_lastIssuedId}. "
-                        + "To accept repeated IDs, delete the data directory of this server."
+                    $"The primary issued ID {update.Id}, but server {OwnServerNumber} has already seen IDs "
+                        + $"up to {_lastIssuedId}, so it rejected the ID as a duplicate. The primary may have "
+                        + "restarted and lost its counter. If duplicate IDs are acceptable, stop the server that "
+                        + "rejected the ID, delete its data directory, and start it again."
                 );
         RaiseLastIssuedId(update.Id, effects);
         if (request is not null)

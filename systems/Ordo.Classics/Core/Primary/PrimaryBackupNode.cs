@@ -646,10 +646,10 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
         {
             _hasPrintedRecoveryWaitMessage = true;
             effects.Print(
-                $"Server {OwnServerNumber} has no data. "
-                    + "It waits until all other servers respond. Unless they are all new, it also waits "
-                    + $"until {IdServerNodeSettings.GetMinSizeToOverlapEveryQuorum(settings.ServerCount)} of them "
-                    + "have their data"
+                $"Server {OwnServerNumber} has no saved state, so it is waiting for all other servers to "
+                    + "respond. Unless the whole cluster is new, at least "
+                    + $"{IdServerNodeSettings.GetMinSizeToOverlapEveryQuorum(settings.ServerCount)} of them must "
+                    + "also still have their saved state before this server can continue"
             );
         }
     }

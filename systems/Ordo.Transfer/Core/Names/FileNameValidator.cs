@@ -40,7 +40,8 @@ internal static class FileNameValidator
                 "the name contains control characters",
             _ when Encoding.UTF8.GetByteCount(name) > MaxNameBytes => $"the name is longer than {MaxNameBytes} bytes",
             _ when name.EndsWith(PartialFileSuffix, StringComparison.OrdinalIgnoreCase) =>
-                $"the suffix {PartialFileSuffix} is reserved for partial files",
+                $"the name ends with the suffix {PartialFileSuffix}, which is reserved for files that are "
+                    + "still being received",
             _ when HasLoneSurrogate(name) => "the name is not valid Unicode",
             ['.', ..] when !allowHidden =>
                 "a file or directory name begins with a dot, which requires --allow-hidden on the receiver",

@@ -303,9 +303,10 @@ internal sealed class FastReceiver : IDisposable
         if (timedOut)
         {
             _reporter.Warn(
-                "Session timed out for "
-                    + $"{session.Parameters.SenderEndPoint.FormatAddress()}:{session.Parameters.SenderEndPoint.Port}. "
-                    + "Partial files are kept if their transfer can be resumed."
+                "The sender at "
+                    + $"{session.Parameters.SenderEndPoint.FormatAddress()}:{session.Parameters.SenderEndPoint.Port} "
+                    + "stopped responding, and its session timed out. Partly received files are kept if their "
+                    + "transfer can be resumed."
             );
         }
 

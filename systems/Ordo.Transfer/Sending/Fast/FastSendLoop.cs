@@ -189,8 +189,9 @@ internal sealed class FastSendLoop
         if (_sessionLossesWithoutProgress > MaxSessionLossesWithoutProgress && _isSessionLost)
         {
             throw new CommandException(
-                $"Lost {_sessionLossesWithoutProgress} consecutive sessions with {_options.ReceiverDisplayName}. "
-                    + "Check the network and the output of 'ordo transfer receive'."
+                $"The connection was lost in {_sessionLossesWithoutProgress} consecutive sessions with "
+                    + $"{_options.ReceiverDisplayName}, and none of them completed a file. Check the network and "
+                    + "the output of 'ordo transfer receive'."
             );
         }
 

@@ -179,15 +179,16 @@ internal sealed class HandshakeInitiator(UdpSocket port, PeerEndPoint receiver, 
     {
         if (reason == HandshakeRejectionReason.Busy)
         {
-            _timeoutReason = "the receiver has reached its session limit";
+            _timeoutReason = "the receiver is busy with too many other senders (see its --max-sessions option)";
             return;
         }
 
         _rejectionMessage = reason switch
         {
             HandshakeRejectionReason.VersionMismatch =>
-                $"The receiver at {options.ReceiverDisplayName} uses a different fast-mode version. "
-                    + "Use --classic, or run the same Ordo version on both sides.",
+                $"The receiver at {options.ReceiverDisplayName} uses a different version of the fast "
+                    + "transfer protocol. Run the same Ordo version on both sides, or add --classic to send with "
+                    + "the slower stop-and-wait protocol.",
             HandshakeRejectionReason.KeyRequired =>
                 $"The receiver at {options.ReceiverDisplayName} requires encryption. "
                     + "Pass the receiver's key with --key-file.",

@@ -119,7 +119,8 @@ internal sealed class OutgoingFileWorker(
         {
             results.MarkFileFailed(
                 fileIndex,
-                "SHA-256 verification failed twice. Check whether another program is modifying the file."
+                "The file was sent twice, and the received copy failed the SHA-256 check both times. Check "
+                    + "whether another program is modifying the file."
             );
         }
 
