@@ -13,7 +13,7 @@ public static class SystemCommand
     public static CliCommand Create() =>
         new(
             Name,
-            "Run services that test whether numbers are prime or that process text. They use TCP, ZeroMQ " + "or gRPC.",
+            "Run services that test whether numbers are prime or that process text. They use TCP, ZeroMQ or gRPC.",
             $"ordo {Name} tcp 7700"
         )
         {

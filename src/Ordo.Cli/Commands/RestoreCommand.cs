@@ -323,7 +323,7 @@ internal static class RestoreCommand
             if (!canRepeat)
             {
                 throw new CommandException(
-                    $"'{DataDirectory}' is in use: it already contains files. Pass an empty directory to " + "--data."
+                    $"'{DataDirectory}' is in use: it already contains files. Pass an empty directory to --data."
                 );
             }
         }

@@ -126,7 +126,7 @@ internal sealed record LeaderResponse(uint Leader);
 [Description("A membership change. Set exactly one of the fields add, promote, remove and replace.")]
 internal sealed record ChangeMembersBody(
     [property: Description(
-        "The address of the member to add, as HOST:PORT. Use the port on which it listens for other " + "members."
+        "The address of the member to add, as HOST:PORT. Use the port on which it listens for other members."
     )]
         string? Add = null,
     [property: Description("Whether the new member stays a learner instead of becoming a voter once it has caught up.")]

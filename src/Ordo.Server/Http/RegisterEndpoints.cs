@@ -222,7 +222,7 @@ internal sealed record VoidResponse(string Name, string Number, long Id);
 internal sealed record ClosePeriodBody(bool Closed);
 
 [Description(
-    "Selects the numbers to remove from the register. Send this only after you have archived them outside " + "Ordo."
+    "Selects the numbers to remove from the register. Send this only after you have archived them outside Ordo."
 )]
 internal sealed record ArchiveBody(
     [property:

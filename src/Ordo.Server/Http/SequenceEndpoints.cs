@@ -418,7 +418,7 @@ internal sealed record PeriodResponse(
     long Last,
     string? LastText,
     [property: Description(
-        "The first ID of this period that the register still keeps. Any earlier IDs were archived and " + "removed."
+        "The first ID of this period that the register still keeps. Any earlier IDs were archived and removed."
     )]
         long KeptFrom,
     long Voids,

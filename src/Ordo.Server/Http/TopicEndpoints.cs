@@ -46,7 +46,7 @@ internal static class TopicEndpoints
             .WithName("updateTopic")
             .WithSummary("Change the retention of a topic")
             .WithDescription(
-                "Omitted fields keep their values. Messages that exceed the new limits may be removed " + "immediately."
+                "Omitted fields keep their values. Messages that exceed the new limits may be removed immediately."
             );
         routes
             .MapPost("/v1/topics/{name}/trim", TrimAsync)
@@ -188,7 +188,7 @@ internal sealed record RetentionBody(
     [property: IntegerRange(0)] long? MaxBytes = null,
     [property: IntegerRange(0)] long? MaxAgeMs = null,
     [property: Description(
-        "If true, messages are removed only after a replica has applied them and saved a checkpoint of its " + "state."
+        "If true, messages are removed only after a replica has applied them and saved a checkpoint of its state."
     )]
         bool? OnlyCovered = null
 )
@@ -239,7 +239,7 @@ internal sealed record TopicResponse(
     string Name,
     [property: Description("The ID of the topic. It changes when the topic is recreated or restored.")] ulong Id,
     [property: Description(
-        "The offset of the oldest message that the topic still stores. If the topic is empty, it is `last` " + "+ 1."
+        "The offset of the oldest message that the topic still stores. If the topic is empty, it is `last` + 1."
     )]
         long First,
     long Last,

@@ -104,7 +104,7 @@ public sealed partial class WriteAheadLog : IDisposable
         if (FlushedRecordNumber != LastRecordNumber)
         {
             throw new InvalidOperationException(
-                $"Record {LastRecordNumber} is not flushed yet. Flush the log before you write another " + "record."
+                $"Record {LastRecordNumber} is not flushed yet. Flush the log before you write another record."
             );
         }
 

@@ -74,7 +74,7 @@ internal sealed class OlympicsCliOptions
     );
     private readonly Option<TimeSpan?> _maxClockSkewOption = CliOptions.SecondsOption(
         "--delta",
-        "How far the servers' clocks may drift apart before they are synchronized again. Default 10 " + "seconds.",
+        "How far the servers' clocks may drift apart before they are synchronized again. Default 10 seconds.",
         0.001,
         3600
     );

@@ -65,7 +65,7 @@ internal sealed class ScoreStoreSelectionGuard(ServerRegistry registry, string s
         {
             var steps = recorded is null
                 ? $"run it once with --store {current} --files DIR, stop all servers, and use the same --files DIR"
-                : $"stop all servers, and add --files {recorded} when you restart them with the new " + "--store value";
+                : $"stop all servers, and add --files {recorded} when you restart them with the new --store value";
             throw new CommandException(
                 $"{mismatch} Restart this server with --store {current}. If you want to switch the system "
                     + $"to the other store and keep its scores, {steps}."

@@ -331,7 +331,7 @@ public sealed class FileServerProcessTests : IAsyncDisposable
         Assert.Equal(0, await _serverProcesses[0]!.TerminateAndWaitAsync());
 
         File.AppendAllLines(_tempFolder["servers.config"], ["3 127.0.0.1 1 2 3"]);
-        Assert.Contains("belongs to files server 0 of the servers 0, 1, 2, but", await RunServerExpectingErrorAsync(0));
+        Assert.Contains("for 'files server 0 of the servers 0, 1, 2', but", await RunServerExpectingErrorAsync(0));
 
         Directory.CreateDirectory(_tempFolder["ordo-data/files/server-1"]);
         File.WriteAllText(_tempFolder["ordo-data/files/server-1/member"], "");
@@ -426,7 +426,7 @@ public sealed class FileServerProcessTests : IAsyncDisposable
     [InlineData("no configuration file missing.config. Correct the path, or create", "0", "missing.config")]
     [InlineData("no history file missing.history. Correct the path, or omit", "0", "servers.config", "missing.history")]
     [InlineData("line 1 is 'rubbish'; expected: <command> <epoch> <counter>", "0", "servers.config", "wrong.history")]
-    [InlineData("line 2: (1,0) follows (1,1)", "0", "servers.config", "unsorted.history")]
+    [InlineData("line 2: transaction (1,0) follows transaction (1,1)", "0", "servers.config", "unsorted.history")]
     [InlineData("line 1: (1800000000000,0) is too high", "0", "servers.config", "timestamp.history")]
     [InlineData("specify both its number and the configuration file", "0")]
     public async Task Invalid_arguments_are_reported_in_one_line(string expectedError, params string[] arguments)

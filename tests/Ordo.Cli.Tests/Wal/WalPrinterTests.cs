@@ -28,7 +28,7 @@ public sealed class WalPrinterTests
                 entry 2 term 3: next-ids name=invoices count=5 key=order-1 origin=2/1/1 time=2026-11-21T00:00:00.000Z session=9/2/1
                 entry 3 term 3: create-sequence name=tickets start=100 step=10 keyRetentionMs=5000 origin=2/1/2 time=2026-11-21T00:00:00.000Z
               record 3 at 224: tail marker after record 2
-              record 4 at 256: 3 bytes that this version cannot decode
+              record 4 at 256: 3 bytes that this version of Ordo cannot decode
             end in wal-0000000000000001.log at 296: record 5 comes next
             """,
             PrintAsText(CreateDiskWithSampleLog())

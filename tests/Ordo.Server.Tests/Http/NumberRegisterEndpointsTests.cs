@@ -203,7 +203,7 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
 
     [Theory]
     [InlineData("""{"format":"INV-{yyyy}"}""", "needs {id}")]
-    [InlineData("""{"format":"INV-{id}","period":"year"}""", "need {yyyy}")]
+    [InlineData("""{"format":"INV-{id}","period":"year"}""", "needs {yyyy}")]
     [InlineData("""{"format":"INV-{id}","period":"week"}""", "year, month or day")]
     [InlineData("""{"format":"{yyyy}-{id}","period":"year","yearBegins":"02-29"}""", "29th of February")]
     [InlineData("""{"format":"{yyyy}-{id}","period":"year","starts":{"2026-12":5}}""", "Invalid period '2026-12'")]
