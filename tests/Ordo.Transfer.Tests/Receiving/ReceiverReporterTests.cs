@@ -85,7 +85,7 @@ public sealed class ReceiverReporterTests
     public void Drop_notice_states_the_number_of_dropped_lines()
     {
         Assert.Equal("""{"event":"lines-dropped","lines":7}""", JsonReceiverReporter.FormatDroppedLinesNotice(7));
-        Assert.Contains("7 lines", TextReceiverReporter.FormatDroppedLinesNotice(7), StringComparison.Ordinal);
+        Assert.Contains("7 output lines", TextReceiverReporter.FormatDroppedLinesNotice(7), StringComparison.Ordinal);
     }
 
     private static string SenderIpAddress => SenderPeer.FormatAddress();
