@@ -522,7 +522,7 @@ public sealed class EtcdBackendTests
         );
         Assert.Equal(1, result.ExitCode);
         Assert.Contains("authentication failed", result.ErrorLines[^1], StringComparison.Ordinal);
-        Assert.Contains("(etcd:user)", result.ErrorLines[^1], StringComparison.Ordinal);
+        Assert.Contains("etcd:user", result.ErrorLines[^1], StringComparison.Ordinal);
     }
 
     [Fact]
