@@ -15,12 +15,20 @@ const createCell = text => {
 };
 
 const renderNumbers = numbers => {
-  byId('numbers').replaceChildren(...numbers.map(entry => {
-    const tr = document.createElement('tr');
-    tr.className = entry.reason === null ? '' : 'void';
-    tr.append(createCell(entry.number), createCell(entry.date ?? 'unknown'), createCell(entry.time && new Date(entry.time).toLocaleString()), createCell(entry.key), createCell(entry.reason));
-    return tr;
-  }));
+  byId('numbers').replaceChildren(
+    ...numbers.map(entry => {
+      const tr = document.createElement('tr');
+      tr.className = entry.reason === null ? '' : 'void';
+      tr.append(
+        createCell(entry.number),
+        createCell(entry.date ?? 'unknown'),
+        createCell(entry.time && new Date(entry.time).toLocaleString()),
+        createCell(entry.key),
+        createCell(entry.reason),
+      );
+      return tr;
+    }),
+  );
   byId('register').hidden = false;
 };
 
@@ -28,7 +36,8 @@ const renderPeriod = async period => {
   const last = Math.min(Number(query.get('to') ?? period.last), period.last);
   const from = Math.max(period.keptFrom, last - pageSize + 1);
   const { numbers } = await getJson(`${path}/register?period=${period.period}&from=${from}&to=${last}`);
-  byId('period-summary').textContent = `${period.period}: last ${period.lastText ?? 'none'}, ${period.voids} void${period.closed ? `, closed on ${period.closed.slice(0, 10)}` : ''}`;
+  byId('period-summary').textContent =
+    `${period.period}: last ${period.lastText ?? 'none'}, ${period.voids} void${period.closed ? `, closed on ${period.closed.slice(0, 10)}` : ''}`;
   renderNumbers(numbers.reverse());
   const earlierQuery = new URLSearchParams({ name, period: period.period, to: from - 1 });
   byId('earlier-link').hidden = from === period.keptFrom;
@@ -48,7 +57,13 @@ const renderPage = async () => {
     throw new Error(`'${name}' has no format, so it has no register.`);
   }
   const period = periods.find(candidate => candidate.period === query.get('period')) ?? periods.at(-1);
-  document.querySelector('[name=period]').replaceChildren(...periods.map(candidate => new Option(candidate.period, candidate.period, false, candidate === period)).reverse());
+  document
+    .querySelector('[name=period]')
+    .replaceChildren(
+      ...periods
+        .map(candidate => new Option(candidate.period, candidate.period, false, candidate === period))
+        .reverse(),
+    );
   if (number) {
     renderNumbers((await getJson(`${path}/register?number=${encodeURIComponent(number)}`)).numbers);
   } else if (period) {

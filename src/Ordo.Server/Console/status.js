@@ -33,7 +33,8 @@ const createMemberRow = (member, maxApplied) => {
     createCell(member.role, 'role', member.role),
     address,
     createCell(member.applied, 'number'),
-    createCell(isLagKnown ? maxApplied - member.applied : '–', 'number'));
+    createCell(isLagKnown ? maxApplied - member.applied : '–', 'number'),
+  );
 };
 
 const renderCluster = cluster => {
@@ -43,19 +44,28 @@ const renderCluster = cluster => {
   const state = byId('state');
   const { backend } = cluster;
   const isExternal = backend.endpoints.length > 0;
-  const summary = isExternal ? `The log is in ${backend.name}, which is ${backend.healthy ? 'healthy' : 'unhealthy'}`
-    : cluster.leader === null ? 'No leader'
-    : `Member ${cluster.leader} leads in term ${cluster.term}`;
+  const summary = isExternal
+    ? `The log is in ${backend.name}, which is ${backend.healthy ? 'healthy' : 'unhealthy'}`
+    : cluster.leader === null
+      ? 'No leader'
+      : `Member ${cluster.leader} leads in term ${cluster.term}`;
   state.textContent = `${summary} · ${reachable} of ${cluster.members.length} members reachable`;
   state.classList.toggle('error', !backend.healthy || reachable < cluster.members.length);
 };
 
 const renderSequences = ({ sequences }) => {
   const visibleSequences = sequences.slice(0, maxSequences);
-  byId('sequences').replaceChildren(...visibleSequences.map(sequence =>
-    createRow(createCell(sequence.name), createCell(sequence.last, 'number'), createCell(sequence.step, 'number'))));
-  byId('sequences-note').textContent = sequences.length > maxSequences ? `Showing the first ${maxSequences}. See /v1/sequences for all.`
-    : sequences.length === 0 ? 'None yet. Try: ordo next tickets' : '';
+  byId('sequences').replaceChildren(
+    ...visibleSequences.map(sequence =>
+      createRow(createCell(sequence.name), createCell(sequence.last, 'number'), createCell(sequence.step, 'number')),
+    ),
+  );
+  byId('sequences-note').textContent =
+    sequences.length > maxSequences
+      ? `Showing the first ${maxSequences}. See /v1/sequences for all.`
+      : sequences.length === 0
+        ? 'None yet. Try: ordo next tickets'
+        : '';
 };
 
 const refreshSequences = async () => {

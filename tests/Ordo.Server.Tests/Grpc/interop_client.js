@@ -6,9 +6,11 @@ const grpc = require('@grpc/grpc-js');
 const loader = require('@grpc/proto-loader');
 const descriptor = require('protobufjs/ext/descriptor');
 
-const files = process.argv.slice(2).map((file) => descriptor.FileDescriptorProto.decode(Buffer.from(file, 'base64')));
+const files = process.argv.slice(2).map(file => descriptor.FileDescriptorProto.decode(Buffer.from(file, 'base64')));
 const descriptorSet = descriptor.FileDescriptorSet.toObject(descriptor.FileDescriptorSet.create({ file: files }));
-const packages = grpc.loadPackageDefinition(loader.loadFileDescriptorSetFromObject(descriptorSet, { keepCase: true, longs: String }));
+const packages = grpc.loadPackageDefinition(
+  loader.loadFileDescriptorSetFromObject(descriptorSet, { keepCase: true, longs: String }),
+);
 const stubs = new Map();
 
 function getStub(address, service, compress) {
@@ -24,19 +26,21 @@ function call({ address, method, kind, messages, timeout, compress }) {
   const options = { deadline: Date.now() + timeout * 1000 };
   const metadata = new grpc.Metadata();
   const stub = getStub(address, service, compress);
-  return new Promise((resolve) => {
+  return new Promise(resolve => {
     const replies = [];
-    const rpc = kind === 'stream_stream'
-      ? stub[name](metadata, options)
-      : stub[name](messages[0], metadata, options, (error, reply) => error ?? replies.push(reply));
+    const rpc =
+      kind === 'stream_stream'
+        ? stub[name](metadata, options)
+        : stub[name](messages[0], metadata, options, (error, reply) => error ?? replies.push(reply));
     if (kind === 'stream_stream') {
-      rpc.on('data', (reply) => replies.push(reply));
-      messages.forEach((message) => rpc.write(message));
+      rpc.on('data', reply => replies.push(reply));
+      messages.forEach(message => rpc.write(message));
       rpc.end();
     }
     rpc.on('error', () => {}); // The status event also reports the error.
     rpc.on('status', ({ code, details, metadata: trailers }) =>
-      setImmediate(() => resolve({ code, detail: details, reason: trailers.get('ordo-reason')[0] ?? '', replies })));
+      setImmediate(() => resolve({ code, detail: details, reason: trailers.get('ordo-reason')[0] ?? '', replies })),
+    );
   });
 }
 

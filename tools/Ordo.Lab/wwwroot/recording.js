@@ -4,7 +4,11 @@ const firstAfter = (list, at, timeOf) => {
   let [low, high] = [0, list.length];
   while (low < high) {
     const middle = (low + high) >> 1;
-    if (timeOf(list[middle]) > at) { high = middle; } else { low = middle + 1; }
+    if (timeOf(list[middle]) > at) {
+      high = middle;
+    } else {
+      low = middle + 1;
+    }
   }
   return low;
 };
@@ -18,15 +22,21 @@ export class Recording {
   events = [];
   violation = null;
 
-  get end() { return this.frames.at(-1)?.at ?? 0; }
+  get end() {
+    return this.frames.at(-1)?.at ?? 0;
+  }
 
   add({ frames, messages, responses, violation }) {
     for (const frame of frames) {
       this.#recordStatusChanges(this.frames.at(-1), frame);
       this.frames.push(frame);
     }
-    for (const [from, to, kind, at, arrivesAt] of messages) { this.messages.push({ from, to, kind, at, arrivesAt }); }
-    for (const [at, member, text] of responses) { this.responses.push({ at, text: `${text} (member ${member})` }); }
+    for (const [from, to, kind, at, arrivesAt] of messages) {
+      this.messages.push({ from, to, kind, at, arrivesAt });
+    }
+    for (const [at, member, text] of responses) {
+      this.responses.push({ at, text: `${text} (member ${member})` });
+    }
     this.violation = violation ?? null;
   }
 
@@ -38,7 +48,9 @@ export class Recording {
     this.violation = null;
   }
 
-  frameAt(at) { return this.frames[Math.max(0, firstAfter(this.frames, at, frame => frame.at) - 1)]; }
+  frameAt(at) {
+    return this.frames[Math.max(0, firstAfter(this.frames, at, frame => frame.at) - 1)];
+  }
 
   inFlightAt(at) {
     const until = firstAfter(this.messages, at, message => message.at);
@@ -48,7 +60,11 @@ export class Recording {
 
   // Returns the messages that were in flight during a time range.
   messagesBetween(from, until) {
-    return this.messages.slice(firstAfter(this.messages, from - maxMessageDelay, message => message.at), firstAfter(this.messages, until, message => message.at))
+    return this.messages
+      .slice(
+        firstAfter(this.messages, from - maxMessageDelay, message => message.at),
+        firstAfter(this.messages, until, message => message.at),
+      )
       .filter(message => (message.arrivesAt || message.at) > from);
   }
 
@@ -56,11 +72,16 @@ export class Recording {
   statusSpans(member, from, until) {
     const spans = [];
     const first = Math.max(0, firstAfter(this.frames, from, frame => frame.at) - 1);
-    for (const frame of this.frames.slice(first, firstAfter(this.frames, until, entry => entry.at))) {
+    for (const frame of this.frames.slice(
+      first,
+      firstAfter(this.frames, until, entry => entry.at),
+    )) {
       const { status } = frame.members[member - 1];
       const at = Math.max(from, frame.at);
       if (spans.at(-1)?.status !== status) {
-        if (spans.length) { spans.at(-1).end = at; }
+        if (spans.length) {
+          spans.at(-1).end = at;
+        }
         spans.push({ status, start: spans.length ? at : from, end: until });
       }
     }
@@ -74,7 +95,9 @@ export class Recording {
 
   // Returns the next time at which a message is sent or received, or undefined if none has been recorded yet.
   nextEvent(at) {
-    const times = this.messages.slice(firstAfter(this.messages, at - maxMessageDelay, message => message.at)).flatMap(message => [message.at, message.arrivesAt]);
+    const times = this.messages
+      .slice(firstAfter(this.messages, at - maxMessageDelay, message => message.at))
+      .flatMap(message => [message.at, message.arrivesAt]);
     const next = Math.min(...times.filter(time => time > at + 500));
     return next <= this.end ? next : undefined;
   }
@@ -83,12 +106,24 @@ export class Recording {
     frame.members.forEach((member, index) => {
       const previous = previousFrame?.members[index];
       const number = index + 1;
-      if (previous && previous.status === member.status && previous.term === member.term) { return; }
-      const text = {
-        leader: `${number} leads in term ${member.term}`, candidate: `${number} asks for votes`, down: member.disk === 'lied' ? `${number} is down: its disk has lost what it had acknowledged` : `${number} is down`,
-        frozen: `${number} is frozen`, starting: `${number} starts`,
-      }[member.status] ?? (previous && previous.status !== 'follower' ? `${number} follows in term ${member.term}` : undefined);
-      if (text && !(previous && previous.status === member.status && member.status === 'candidate')) { this.events.push({ at: frame.at, text }); }
+      if (previous && previous.status === member.status && previous.term === member.term) {
+        return;
+      }
+      const text =
+        {
+          leader: `${number} leads in term ${member.term}`,
+          candidate: `${number} asks for votes`,
+          down:
+            member.disk === 'lied'
+              ? `${number} is down: its disk has lost what it had acknowledged`
+              : `${number} is down`,
+          frozen: `${number} is frozen`,
+          starting: `${number} starts`,
+        }[member.status] ??
+        (previous && previous.status !== 'follower' ? `${number} follows in term ${member.term}` : undefined);
+      if (text && !(previous && previous.status === member.status && member.status === 'candidate')) {
+        this.events.push({ at: frame.at, text });
+      }
     });
   }
 }

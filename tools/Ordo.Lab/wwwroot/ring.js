@@ -49,8 +49,15 @@ export class Ring {
         const group = createButton(links, ({ shiftKey }) => toggleLink(one, other, shiftKey));
         createSvgElement('line', endpoints, group);
         createSvgElement('line', { ...endpoints, class: 'hit-area' }, group);
-        const crosses = [[a, b], [b, a]].map(([from, to]) => {
-          const cross = createSvgElement('text', { x: to.x + (from.x - to.x) * crossPosition, y: to.y + (from.y - to.y) * crossPosition + 8 }, group);
+        const crosses = [
+          [a, b],
+          [b, a],
+        ].map(([from, to]) => {
+          const cross = createSvgElement(
+            'text',
+            { x: to.x + (from.x - to.x) * crossPosition, y: to.y + (from.y - to.y) * crossPosition + 8 },
+            group,
+          );
           cross.textContent = '✕';
           return cross;
         });
@@ -61,7 +68,13 @@ export class Ring {
       const group = createButton(members, event => selectMember(index + 1, event));
       group.setAttribute('transform', `translate(${position.x} ${position.y})`);
       createSvgElement('circle', { r: memberRadius }, group);
-      const labels = [['name', -16], ['role', 2], ['term', 18], ['log', 34], ['fault', 70]].map(([name, y]) => createSvgElement('text', { class: name, y }, group));
+      const labels = [
+        ['name', -16],
+        ['role', 2],
+        ['term', 18],
+        ['log', 34],
+        ['fault', 70],
+      ].map(([name, y]) => createSvgElement('text', { class: name, y }, group));
       labels[0].textContent = index + 1;
       return { group, labels };
     });
@@ -71,32 +84,51 @@ export class Ring {
   // Lets the user drag from one member to another to cut that direction.
   #enableDragToCut(cutOneWay) {
     const svg = this.#layer.ownerSVGElement;
-    const toSvgPoint = event => new DOMPoint(event.clientX, event.clientY).matrixTransform(svg.getScreenCTM().inverse());
+    const toSvgPoint = event =>
+      new DOMPoint(event.clientX, event.clientY).matrixTransform(svg.getScreenCTM().inverse());
     this.#members.forEach(({ group }, index) => {
       // Prevent the page from scrolling during the drag.
       group.addEventListener('touchmove', event => event.preventDefault(), { passive: false });
       group.onpointerdown = down => {
-        if (!down.isPrimary || down.button) { return; }
+        if (!down.isPrimary || down.button) {
+          return;
+        }
         const { x, y } = this.#positions[index];
-        const line = createSvgElement('line', { x1: x, y1: y, x2: x, y2: y, class: 'drag-line' }, this.#layer.parentNode);
+        const line = createSvgElement(
+          'line',
+          { x1: x, y1: y, x2: x, y2: y, class: 'drag-line' },
+          this.#layer.parentNode,
+        );
         const dragController = new AbortController();
         const endDrag = () => {
           dragController.abort();
           line.remove();
         };
         const { signal } = dragController;
-        addEventListener('pointermove', event => {
-          const { x: x2, y: y2 } = toSvgPoint(event);
-          line.setAttribute('x2', x2);
-          line.setAttribute('y2', y2);
-        }, { signal });
+        addEventListener(
+          'pointermove',
+          event => {
+            const { x: x2, y: y2 } = toSvgPoint(event);
+            line.setAttribute('x2', x2);
+            line.setAttribute('y2', y2);
+          },
+          { signal },
+        );
         addEventListener('pointercancel', endDrag, { signal });
-        addEventListener('pointerup', event => {
-          endDrag();
-          const point = toSvgPoint(event);
-          const to = this.#positions.findIndex(other => Math.hypot(other.x - point.x, other.y - point.y) < memberRadius);
-          if (to >= 0 && to !== index) { cutOneWay(index + 1, to + 1); }
-        }, { signal });
+        addEventListener(
+          'pointerup',
+          event => {
+            endDrag();
+            const point = toSvgPoint(event);
+            const to = this.#positions.findIndex(
+              other => Math.hypot(other.x - point.x, other.y - point.y) < memberRadius,
+            );
+            if (to >= 0 && to !== index) {
+              cutOneWay(index + 1, to + 1);
+            }
+          },
+          { signal },
+        );
       };
     });
   }
@@ -107,10 +139,16 @@ export class Ring {
       group.setAttribute('class', `${member.status}${index + 1 === selectedMember ? ' selected' : ''}`);
       labels[1].textContent = member.status;
       labels[2].textContent = member.term ? `term ${member.term}` : '';
-      labels[3].textContent = member.term ? `log ${member.applied}${member.last > member.applied ? `+${member.last - member.applied}` : ''}` : '';
-      labels[4].textContent = [member.disk && `disk ${member.disk}`, member.clock ? '' : 'clock wrong'].filter(Boolean).join(', ');
+      labels[3].textContent = member.term
+        ? `log ${member.applied}${member.last > member.applied ? `+${member.last - member.applied}` : ''}`
+        : '';
+      labels[4].textContent = [member.disk && `disk ${member.disk}`, member.clock ? '' : 'clock wrong']
+        .filter(Boolean)
+        .join(', ');
       const label = `Member ${index + 1}, ${member.status}${member.term ? ` in term ${member.term}` : ''}`;
-      if (group.getAttribute('aria-label') !== label) { group.setAttribute('aria-label', label); }
+      if (group.getAttribute('aria-label') !== label) {
+        group.setAttribute('aria-label', label);
+      }
     });
   }
 
@@ -122,16 +160,21 @@ export class Ring {
       const lost = [cuts.has(name), cuts.has(`${other}-${one}`)];
       const status = lost[0] && lost[1] ? 'cut' : lost[0] || lost[1] ? 'one-way' : '';
       group.setAttribute('class', status);
-      crosses.forEach((cross, direction) => cross.setAttribute('visibility', status === 'one-way' && lost[direction] ? 'visible' : 'hidden'));
+      crosses.forEach((cross, direction) =>
+        cross.setAttribute('visibility', status === 'one-way' && lost[direction] ? 'visible' : 'hidden'),
+      );
       group.setAttribute('tabindex', [one, other].includes(String(selectedMember)) ? 0 : -1);
       const [from, to] = lost[0] ? [one, other] : [other, one];
-      const label = { cut: 'cut; reconnect it', 'one-way': `nothing from ${from} reaches ${to}; reconnect it` }[status] ?? 'cut it';
+      const label =
+        { cut: 'cut; reconnect it', 'one-way': `nothing from ${from} reaches ${to}; reconnect it` }[status] ?? 'cut it';
       group.setAttribute('aria-label', `Line between ${one} and ${other}: ${label}`);
     });
   }
 
   drawMessages(inFlight, at) {
-    while (this.#dots.length < inFlight.length) { this.#dots.push(createSvgElement('circle', {}, this.#layer)); }
+    while (this.#dots.length < inFlight.length) {
+      this.#dots.push(createSvgElement('circle', {}, this.#layer));
+    }
     this.#dots.forEach((dot, index) => {
       const message = inFlight[index];
       if (!message) {
@@ -139,7 +182,9 @@ export class Ring {
         return;
       }
       const [from, to] = [this.#positions[message.from - 1], this.#positions[message.to - 1]];
-      const progress = message.arrivesAt ? (at - message.at) / (message.arrivesAt - message.at) : ((at - message.at) / 8000) * 0.5;
+      const progress = message.arrivesAt
+        ? (at - message.at) / (message.arrivesAt - message.at)
+        : ((at - message.at) / 8000) * 0.5;
       const length = Math.hypot(to.x - from.x, to.y - from.y);
       const sideOffset = 5 / length; // Keeps messages in opposite directions from overlapping.
       dot.setAttribute('visibility', 'visible');

@@ -11,7 +11,9 @@ let loadedBug;
 
 // Loads the normal build, or one with an injected bug.
 function ensureWorker(bug) {
-  if (loadedBug === bug) { return; }
+  if (loadedBug === bug) {
+    return;
+  }
   worker?.terminate();
   loadedBug = bug;
   worker = new Worker('./worker.js', { type: 'module', name: bug });
@@ -21,16 +23,23 @@ function ensureWorker(bug) {
     error === undefined ? resolve(value) : reject(new Error(error));
   };
   worker.onerror = () => {
-    pendingRequests.forEach(({ reject }) => reject(new Error('Could not load the simulator. Check that the lab folder is complete and that your browser is up to date.')));
+    pendingRequests.forEach(({ reject }) =>
+      reject(
+        new Error(
+          'Could not load the simulator. Check that the lab folder is complete and that your browser is up to date.',
+        ),
+      ),
+    );
     pendingRequests.clear();
   };
 }
 
 // Calls a method of the worker. Responses arrive in request order.
-const callWorker = (method, ...args) => new Promise((resolve, reject) => {
-  pendingRequests.set(++lastRequestId, { resolve, reject });
-  worker.postMessage([lastRequestId, method, ...args]);
-});
+const callWorker = (method, ...args) =>
+  new Promise((resolve, reject) => {
+    pendingRequests.set(++lastRequestId, { resolve, reject });
+    worker.postMessage([lastRequestId, method, ...args]);
+  });
 
 const formatFaults = faults => faults.map(({ at, spec }) => `${at} ${spec}`).join(',');
 
@@ -49,9 +58,13 @@ export class Run {
     }
   }
 
-  get isOver() { return Boolean(this.recording.violation) || this.recording.end >= maxDuration; }
+  get isOver() {
+    return Boolean(this.recording.violation) || this.recording.end >= maxDuration;
+  }
 
-  async runUntil(at) { this.recording.add(JSON.parse(await callWorker('Run', Math.min(at, maxDuration)))); }
+  async runUntil(at) {
+    this.recording.add(JSON.parse(await callWorker('Run', Math.min(at, maxDuration))));
+  }
 
   // Injects a fault at a recorded time. This starts a new timeline and discards all later faults.
   async inject(spec, at) {
@@ -70,18 +83,26 @@ export class Run {
     const cuts = new Set();
     for (const { spec } of this.faults.filter(fault => fault.at < at)) {
       const [kind, one, other] = spec.split('-');
-      if (kind === 'cut' || kind === 'mute') { cuts.add(`${one}-${other}`); }
-      if (kind === 'cut') { cuts.add(`${other}-${one}`); }
+      if (kind === 'cut' || kind === 'mute') {
+        cuts.add(`${one}-${other}`);
+      }
+      if (kind === 'cut') {
+        cuts.add(`${other}-${one}`);
+      }
       if (kind === 'silence') {
         for (let peer = 1; peer <= this.members; peer++) {
-          if (peer !== Number(one)) { cuts.add(`${one}-${peer}`); }
+          if (peer !== Number(one)) {
+            cuts.add(`${one}-${peer}`);
+          }
         }
       }
       if (kind === 'join') {
         cuts.delete(`${one}-${other}`);
         cuts.delete(`${other}-${one}`);
       }
-      if (kind === 'heal') { cuts.clear(); }
+      if (kind === 'heal') {
+        cuts.clear();
+      }
     }
     return cuts;
   }

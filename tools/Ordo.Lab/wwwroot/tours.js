@@ -21,7 +21,9 @@ export async function initialize(startRun, playTo) {
   const bugGroup = Object.assign(document.createElement('optgroup'), { label: 'Broken on purpose' });
   tours.forEach((tour, index) => (tour.bug ? bugGroup : select).append(new Option(tour.name, index)));
   select.append(bugGroup);
-  $('injected-bug').onchange = () => { $('hint').textContent = tours.find(tour => tour.bug === $('injected-bug').value)?.hint ?? ''; };
+  $('injected-bug').onchange = () => {
+    $('hint').textContent = tours.find(tour => tour.bug === $('injected-bug').value)?.hint ?? '';
+  };
   $('injected-bug').append(...tours.filter(tour => tour.bug).map(tour => new Option(tour.name, tour.bug)));
   select.onchange = () => start(tours[select.value]);
 
@@ -46,9 +48,21 @@ export async function initialize(startRun, playTo) {
     }
     const [first] = tour.steps;
     show(createParagraph('…'));
-    const hasStarted = await startRun({ seed: tour.seed, members: tour.members, faults: parseFaults(tour.do), bug: tour.bug ?? '', at: Math.round(Math.max(0.3, first.at - 0.3) * 1e3) * 1e3 });
-    if (tourId !== latestTourId) { return; }
-    if (hasStarted) { await playStep(tour, 0); } else { leave(); }
+    const hasStarted = await startRun({
+      seed: tour.seed,
+      members: tour.members,
+      faults: parseFaults(tour.do),
+      bug: tour.bug ?? '',
+      at: Math.round(Math.max(0.3, first.at - 0.3) * 1e3) * 1e3,
+    });
+    if (tourId !== latestTourId) {
+      return;
+    }
+    if (hasStarted) {
+      await playStep(tour, 0);
+    } else {
+      leave();
+    }
   }
 
   async function playStep(tour, index, guess) {
@@ -57,12 +71,37 @@ export async function initialize(startRun, playTo) {
     show(createParagraph('Watch …'));
     $('ring').scrollIntoView({ block: 'nearest' });
     await playTo(Math.round(step.at * 1e3) * 1e3);
-    if (tourId !== latestTourId) { return; }
-    const verdict = guess === undefined ? [] : [Object.assign(createParagraph(guess === step.correctIndex ? 'You were right.' : `Not quite. The answer was: “${step.answers[step.correctIndex]}”.`), { className: 'verdict' })];
+    if (tourId !== latestTourId) {
+      return;
+    }
+    const verdict =
+      guess === undefined
+        ? []
+        : [
+            Object.assign(
+              createParagraph(
+                guess === step.correctIndex
+                  ? 'You were right.'
+                  : `Not quite. The answer was: “${step.answers[step.correctIndex]}”.`,
+              ),
+              { className: 'verdict' },
+            ),
+          ];
     const next = tour.steps[index + 1];
-    show(...verdict, createParagraph(step.text), ...(!next ? [createButton('Restart the tour', () => start(tour))]
-      : next.question ? [createParagraph(next.question), ...next.answers.map((answer, answerIndex) => createButton(answer, () => playStep(tour, index + 1, answerIndex)))]
-      : [createButton('Continue', () => playStep(tour, index + 1))]));
+    show(
+      ...verdict,
+      createParagraph(step.text),
+      ...(!next
+        ? [createButton('Restart the tour', () => start(tour))]
+        : next.question
+          ? [
+              createParagraph(next.question),
+              ...next.answers.map((answer, answerIndex) =>
+                createButton(answer, () => playStep(tour, index + 1, answerIndex)),
+              ),
+            ]
+          : [createButton('Continue', () => playStep(tour, index + 1))]),
+    );
   }
 
   return leave;

@@ -4,16 +4,22 @@
 const formatSeconds = at => String(at / 1e6);
 const parseSeconds = text => Math.max(0, Math.round(Number(text) * 1e3) * 1e3) || 0;
 
-export const parseFaults = text => text.split(',').filter(Boolean).map(fault => {
-  const [spec, at] = fault.split('@');
-  return { at: parseSeconds(at), spec };
-}).sort((a, b) => a.at - b.at);
+export const parseFaults = text =>
+  text
+    .split(',')
+    .filter(Boolean)
+    .map(fault => {
+      const [spec, at] = fault.split('@');
+      return { at: parseSeconds(at), spec };
+    })
+    .sort((a, b) => a.at - b.at);
 
 export function parse(hash) {
   const values = new URLSearchParams(hash.slice(1));
   const faults = parseFaults(values.get('do') ?? '');
   return {
-    seed: Math.min(Number.MAX_SAFE_INTEGER, Math.abs(Math.trunc(Number(values.get('seed') ?? Math.random() * 1e6)))) || 0,
+    seed:
+      Math.min(Number.MAX_SAFE_INTEGER, Math.abs(Math.trunc(Number(values.get('seed') ?? Math.random() * 1e6)))) || 0,
     members: Math.trunc(Number(values.get('members') ?? 5)) || 0,
     faults,
     at: parseSeconds(values.get('at') ?? 0) || (faults.length && faults.at(-1).at + 1000),

@@ -3,19 +3,27 @@
 import { MemorySnapshots } from './memory-snapshots.js';
 
 // JIT compilation gains nothing here, and its output would live outside the memory that snapshots copy.
-const interpreterOnlyOptions = ['traces', 'interp-entry', 'jit-call'].map(feature => `--no-jiterpreter-${feature}-enabled`);
+const interpreterOnlyOptions = ['traces', 'interp-entry', 'jit-call'].map(
+  feature => `--no-jiterpreter-${feature}-enabled`,
+);
 
 const loadRuntime = async () => {
   try {
     return (await import(`./_framework/dotnet${name && '.'}${name}.js`)).dotnet;
   } catch {
-    throw new Error(name ? `The build with the injected bug "${name}" was not found.` : 'Could not load the simulator. Check that the lab folder is complete.');
+    throw new Error(
+      name
+        ? `The build with the injected bug "${name}" was not found.`
+        : 'Could not load the simulator. Check that the lab folder is complete.',
+    );
   }
 };
 
 const lab = (async () => {
   const dotnet = await loadRuntime();
-  const { getAssemblyExports, getConfig, localHeapViewU8 } = await dotnet.withRuntimeOptions(interpreterOnlyOptions).create();
+  const { getAssemblyExports, getConfig, localHeapViewU8 } = await dotnet
+    .withRuntimeOptions(interpreterOnlyOptions)
+    .create();
   const { Program } = (await getAssemblyExports(getConfig().mainAssemblyName)).Ordo.Lab;
   let snapshots;
   const captureSnapshot = async at => {
@@ -32,7 +40,9 @@ const lab = (async () => {
     },
     async Run(until) {
       const recordedJson = Program.Run(until);
-      if (snapshots.isDue(until)) { await captureSnapshot(until); }
+      if (snapshots.isDue(until)) {
+        await captureSnapshot(until);
+      }
       return recordedJson;
     },
     ReplayTo(at, faults) {

@@ -5,10 +5,16 @@ const { setTimeout: pause } = require('node:timers/promises');
 
 // IDs use BigInt because they can exceed the exact range of Number. The loader returns 64-bit fields as strings.
 const { ordo } = grpc.loadPackageDefinition(
-  loadSync('ordo/v1/sequences.proto', { includeDirs: [process.env.ORDO_PROTO ?? 'proto'], keepCase: true, longs: String, defaults: true }));
+  loadSync('ordo/v1/sequences.proto', {
+    includeDirs: [process.env.ORDO_PROTO ?? 'proto'],
+    keepCase: true,
+    longs: String,
+    defaults: true,
+  }),
+);
 
 const members = (process.env.ORDO_SERVER ?? '127.0.0.1:7410,127.0.0.1:7420,127.0.0.1:7430').split(',');
-const stubs = members.map((member) => new ordo.v1.Sequences(member, grpc.credentials.createInsecure()));
+const stubs = members.map(member => new ordo.v1.Sequences(member, grpc.credentials.createInsecure()));
 const LIMIT_MS = 10_000; // The time limit for retries.
 const CALL_MS = 8000; // The timeout of one attempt. A member responds within 5 s.
 const WINDOW = 1000; // The limit for pending requests. A session allows 1,024.
@@ -17,17 +23,21 @@ class Rejected extends Error {} // The request had no effect, and a retry would 
 class Unavailable extends Error {} // The request had no effect, so it is safe to retry.
 class OutcomeUnknown extends Error {} // The request may have taken effect. Retry with the same key.
 
-const nameOf = (code) => Object.keys(grpc.status).find((name) => grpc.status[name] === code);
+const nameOf = code => Object.keys(grpc.status).find(name => grpc.status[name] === code);
 
 /** Tries the members in turn. After an unknown outcome, retries only a repeatable request. */
 async function call(method, request, repeatable) {
   const until = Date.now() + LIMIT_MS;
-  let failure, inDoubt = false;
+  let failure,
+    inDoubt = false;
   for (let attempt = 0; Date.now() < until; attempt++) {
     try {
       const deadline = Date.now() + CALL_MS;
       return await new Promise((done, fail) =>
-        stubs[attempt % stubs.length][method](request, { deadline }, (error, reply) => (error ? fail(error) : done(reply))));
+        stubs[attempt % stubs.length][method](request, { deadline }, (error, reply) =>
+          error ? fail(error) : done(reply),
+        ),
+      );
     } catch (error) {
       failure = error;
     }
@@ -52,15 +62,17 @@ async function next(name, count = 1, key = '') {
 /** Requests IDs over a stream. Requests are numbered in a session, so a retry on any member is safe. */
 async function nextMany(name, total) {
   const { session_id } = await call('OpenSession', {}, true);
-  const ids = [], pending = new Set(); // A Set keeps insertion order, so its first number is the lowest.
+  const ids = [],
+    pending = new Set(); // A Set keeps insertion order, so its first number is the lowest.
   let lastNumber = 0;
   for (let attempt = 0; ids.length < total; attempt++) {
     let retries = [...pending]; // Resend the pending requests of the previous stream.
     const stream = stubs[attempt % stubs.length].NextStream({ deadline: Date.now() + 30_000 });
     const send = () => {
       const lowest = pending.values().next().value ?? lastNumber + 1;
-      const items = retries.map((number) => ({ number, name }));
-      for (; lastNumber < total && lastNumber + 1 < lowest + WINDOW; items.push({ number: lastNumber, name })) pending.add(++lastNumber);
+      const items = retries.map(number => ({ number, name }));
+      for (; lastNumber < total && lastNumber + 1 < lowest + WINDOW; items.push({ number: lastNumber, name }))
+        pending.add(++lastNumber);
       if (items.length > 0) stream.write({ session_id, lowest_pending: lowest, items });
     };
     try {
@@ -96,18 +108,20 @@ async function main() {
   console.log(`one: ${(await next('orders')).first}`);
   const { first, last } = await next('orders', 10);
   console.log(`ten: ${first} to ${last}`);
-  console.log(`by key: ${(await next('orders', 1, 'order-4711')).first} and again ${(await next('orders', 1, 'order-4711')).first}`);
+  console.log(
+    `by key: ${(await next('orders', 1, 'order-4711')).first} and again ${(await next('orders', 1, 'order-4711')).first}`,
+  );
   const ids = (await nextMany('orders', Number(process.argv[2] ?? 1000))).sort((a, b) => (a < b ? -1 : 1));
   console.log(`over a stream: ${new Set(ids).size} ids, ${ids[0]} to ${ids.at(-1)}`);
-  await next('orders', 2, 'order-4711').catch((error) => {
+  await next('orders', 2, 'order-4711').catch(error => {
     if (!(error instanceof Rejected)) throw error;
     console.log(`rejected: ${error.message}`);
   });
 }
 
 main()
-  .catch((failure) => {
+  .catch(failure => {
     console.error(`${failure.constructor.name}: ${failure.message}`);
     process.exitCode = 1;
   })
-  .finally(() => stubs.forEach((stub) => stub.close()));
+  .finally(() => stubs.forEach(stub => stub.close()));

@@ -16,7 +16,8 @@ const fill = (element, attributes, children) => {
 
 export const html = (tag, attributes = {}, ...children) => fill(document.createElement(tag), attributes, children);
 
-export const svg = (tag, attributes = {}, ...children) => fill(document.createElementNS(svgNamespace, tag), attributes, children);
+export const svg = (tag, attributes = {}, ...children) =>
+  fill(document.createElementNS(svgNamespace, tag), attributes, children);
 
 // Sets the text only if it has changed, so that screen readers do not announce it again.
 export const setText = (element, text) => {
@@ -30,6 +31,9 @@ export const formatCount = (number, one, many = `${one}s`) => `${formatNumber(nu
 
 export const formatNumber = number => String(number).replace(/\B(?=(\d{3})+$)/g, '\u202f');
 
-export const truncate = (text, length) => [...text.slice(0, 2 * length)].length > length ? `${[...text.slice(0, 2 * length)].slice(0, length).join('')}…` : text;
+export const truncate = (text, length) =>
+  [...text.slice(0, 2 * length)].length > length
+    ? `${[...text.slice(0, 2 * length)].slice(0, length).join('')}…`
+    : text;
 
 export const prefersReducedMotion = () => matchMedia('(prefers-reduced-motion: reduce)').matches;

@@ -26,7 +26,9 @@ export class Drawing {
     this.#figure.append(...Object.values(this.#layers));
     this.#figure.addEventListener('click', event => this.#withNodeAtPointer(event, node => this.#onSelect(node.id)));
     this.#figure.addEventListener('pointermove', event => this.#showTip(event));
-    this.#figure.addEventListener('pointerleave', () => { this.#tip.hidden = true; });
+    this.#figure.addEventListener('pointerleave', () => {
+      this.#tip.hidden = true;
+    });
     new ResizeObserver(() => this.#state && this.draw(this.#state)).observe(this.#figure);
   }
 
@@ -36,8 +38,14 @@ export class Drawing {
     const layout = measure(this.#figure, ring);
     this.#state = state;
     this.#layout = layout;
-    this.#figure.setAttribute('viewBox', `${-layout.half.x} ${-layout.half.y} ${2 * layout.half.x} ${2 * layout.half.y}`);
-    this.#figure.setAttribute('aria-label', `A ring of ${formatCount(ring.nodes.length, 'node')}. The node list provides the same information as text.`);
+    this.#figure.setAttribute(
+      'viewBox',
+      `${-layout.half.x} ${-layout.half.y} ${2 * layout.half.x} ${2 * layout.half.y}`,
+    );
+    this.#figure.setAttribute(
+      'aria-label',
+      `A ring of ${formatCount(ring.nodes.length, 'node')}. The node list provides the same information as text.`,
+    );
 
     const nodes = new Map(ring.nodes.map(each => [each.id, each]));
     const selectedSummary = node && nodes.get(node.id);
@@ -47,11 +55,13 @@ export class Drawing {
     this.#drawnLookup = lookup;
     this.#layer('circle', [layout], () => shapes.circle(layout));
     this.#layer('bars', [layout, ring.nodes], () => shapes.bars(ring, layout));
-    this.#layer('owned', [positions, node], () => selectedSummary ? shapes.owned(node, selectedSummary, layout) : []);
-    this.#layer('fingers', [positions, node], () => selectedSummary ? shapes.fingers(node, selectedSummary, nodes, layout) : []);
-    this.#layer('path', [positions, lookup], () => lookup ? shapes.lookupPath(lookup, nodes, layout, isNew) : []);
+    this.#layer('owned', [positions, node], () => (selectedSummary ? shapes.owned(node, selectedSummary, layout) : []));
+    this.#layer('fingers', [positions, node], () =>
+      selectedSummary ? shapes.fingers(node, selectedSummary, nodes, layout) : [],
+    );
+    this.#layer('path', [positions, lookup], () => (lookup ? shapes.lookupPath(lookup, nodes, layout, isNew) : []));
     this.#placeNodes(ring, this.#rolesOf(state));
-    this.#layer('marks', [layout, self], () => self ? shapes.self(self, layout) : []);
+    this.#layer('marks', [layout, self], () => (self ? shapes.self(self, layout) : []));
     this.#layer('labels', [layout, ring.nodes, selected, node, lookup], () => shapes.labels(state, nodes, layout));
   }
 
@@ -83,8 +93,20 @@ export class Drawing {
     const { radius, size } = this.#layout;
     const isLargeRing = ring.nodes.length > maxIndividualNodes;
     const individualNodes = isLargeRing ? ring.nodes.filter(each => roles.has(each.id)) : ring.nodes;
-    this.#layer('dots', [this.#layout, isLargeRing && ring.nodes.map(each => [each.ringFraction, each.state])], () => !isLargeRing ? [] : ['live', 'unresponsive'].map(state =>
-      svg('path', { class: state, 'stroke-width': 2 * size, d: ring.nodes.filter(each => each.state === state).map(each => dot(each.ringFraction, radius)).join('') })));
+    this.#layer('dots', [this.#layout, isLargeRing && ring.nodes.map(each => [each.ringFraction, each.state])], () =>
+      !isLargeRing
+        ? []
+        : ['live', 'unresponsive'].map(state =>
+            svg('path', {
+              class: state,
+              'stroke-width': 2 * size,
+              d: ring.nodes
+                .filter(each => each.state === state)
+                .map(each => dot(each.ringFraction, radius))
+                .join(''),
+            }),
+          ),
+    );
     const shown = new Set(individualNodes.map(each => each.id));
     for (const [id, element] of this.#nodes) {
       if (!shown.has(id)) {
@@ -147,7 +169,9 @@ export class Drawing {
       const position = point(node.ringFraction, radius);
       const lines = [`Node ${node.label}`, node.address];
       if (node.keyCount !== null) {
-        lines.push(`${formatCount(node.keyCount, 'key')}${node.replicaCount ? `, ${formatCount(node.replicaCount, 'copy', 'copies')}` : ''}`);
+        lines.push(
+          `${formatCount(node.keyCount, 'key')}${node.replicaCount ? `, ${formatCount(node.replicaCount, 'copy', 'copies')}` : ''}`,
+        );
       }
       this.#tip.replaceChildren(...lines.map(line => html('span', {}, line)));
       this.#tip.style.left = `${position.x + half.x}px`;

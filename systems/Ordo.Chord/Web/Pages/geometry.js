@@ -4,10 +4,13 @@ const fullCircle = 2 * Math.PI;
 const round = number => Math.round(number * 10) / 10;
 const formatPoint = ({ x, y }) => `${round(x)} ${round(y)}`;
 
-export const point = (fraction, radius) => ({ x: radius * Math.sin(fraction * fullCircle), y: -radius * Math.cos(fraction * fullCircle) });
+export const point = (fraction, radius) => ({
+  x: radius * Math.sin(fraction * fullCircle),
+  y: -radius * Math.cos(fraction * fullCircle),
+});
 
 // Returns the clockwise distance between two fractions, from 0 to 1.
-export const clockwiseDistance = (from, to) => ((to - from) % 1 + 1) % 1;
+export const clockwiseDistance = (from, to) => (((to - from) % 1) + 1) % 1;
 
 // Returns a clockwise arc. Equal fractions give a full circle, because a single node owns the whole ring.
 export const arc = (from, to, radius) => {
@@ -53,9 +56,12 @@ export const ray = (fraction, from, to) => `M${formatPoint(point(fraction, from)
 export const dot = (fraction, radius) => `M${formatPoint(point(fraction, radius))}h0`;
 
 // Formats the ID at a ring fraction in decimal, or as eight hexadecimal digits if IDs are long.
-export const formatIdAt = (fraction, bits) => bits <= 32
-  ? String(Math.round(fraction * 2 ** bits) % 2 ** bits)
-  : Math.floor(fraction * 2 ** 32).toString(16).padStart(8, '0');
+export const formatIdAt = (fraction, bits) =>
+  bits <= 32
+    ? String(Math.round(fraction * 2 ** bits) % 2 ** bits)
+    : Math.floor(fraction * 2 ** 32)
+        .toString(16)
+        .padStart(8, '0');
 
 // Returns the node nearest to a fraction. The nodes must be sorted clockwise.
 export const nearest = (nodes, fraction) => {
@@ -71,6 +77,7 @@ export const nearest = (nodes, fraction) => {
   }
   const after = nodes[low % nodes.length];
   const before = nodes[(low + nodes.length - 1) % nodes.length];
-  const distance = node => Math.min(clockwiseDistance(node.ringFraction, fraction), clockwiseDistance(fraction, node.ringFraction));
+  const distance = node =>
+    Math.min(clockwiseDistance(node.ringFraction, fraction), clockwiseDistance(fraction, node.ringFraction));
   return distance(after) < distance(before) ? after : before;
 };

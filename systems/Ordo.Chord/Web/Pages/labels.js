@@ -6,14 +6,15 @@ const letterWidth = 0.6;
 export const lineHeight = 1.2;
 
 const overlaps = (one, other, margin) =>
-  Math.abs(one.x - other.x) * 2 < one.width + other.width + 2 * margin && Math.abs(one.y - other.y) * 2 < one.height + other.height + 2 * margin;
+  Math.abs(one.x - other.x) * 2 < one.width + other.width + 2 * margin &&
+  Math.abs(one.y - other.y) * 2 < one.height + other.height + 2 * margin;
 
 export const widthOf = (text, font) => text.length * letterWidth * font;
 
 // Returns the bounding box of a label just outside the circle of the given radius.
 const boxAt = (ringFraction, radius, width, height) => {
   const direction = point(ringFraction, 1);
-  const offset = Math.abs(direction.x) * width / 2 + Math.abs(direction.y) * height / 2;
+  const offset = (Math.abs(direction.x) * width) / 2 + (Math.abs(direction.y) * height) / 2;
   return { x: direction.x * (radius + offset), y: direction.y * (radius + offset), width, height };
 };
 

@@ -23,10 +23,22 @@ export class NodeList {
     this.#state = state;
     const { ring, selected } = state;
     const query = this.#filter.value.trim().toLowerCase();
-    const matches = ring.nodes.filter(each => each.label.toLowerCase().startsWith(query) || each.id.startsWith(query) || each.address.toLowerCase().includes(query));
+    const matches = ring.nodes.filter(
+      each =>
+        each.label.toLowerCase().startsWith(query) ||
+        each.id.startsWith(query) ||
+        each.address.toLowerCase().includes(query),
+    );
     const shown = matches.slice(0, maxRows);
     this.#filter.hidden = ring.nodes.length < minNodesForFilter && query === '';
-    setText(this.#more, shown.length < matches.length ? `Showing the first ${shown.length} of ${matches.length} nodes. Use the filter to find others.` : matches.length ? '' : 'No nodes match the filter.');
+    setText(
+      this.#more,
+      shown.length < matches.length
+        ? `Showing the first ${shown.length} of ${matches.length} nodes. Use the filter to find others.`
+        : matches.length
+          ? ''
+          : 'No nodes match the filter.',
+    );
     // The whole list has a single tab stop.
     const tabStop = shown.some(each => each.id === selected) ? selected : shown[0]?.id;
     this.#updateRows(shown, ring, selected, tabStop);
@@ -45,8 +57,13 @@ export class NodeList {
       const row = this.#rows.get(each.id) ?? this.#newRow(each.id);
       const button = row.firstChild;
       const keyCountText = each.keyCount === null ? '' : formatCount(each.keyCount, 'key');
-      [each.label, each.address, each.state === 'unresponsive' ? 'unresponsive' : keyCountText].forEach((text, cell) => setText(button.children[cell], text));
-      button.setAttribute('aria-label', `Node ${each.label}, ${each.address}${keyCountText && `, ${keyCountText}`}, ${each.state}${each.id === ring.self ? ', this page’s node' : ''}`);
+      [each.label, each.address, each.state === 'unresponsive' ? 'unresponsive' : keyCountText].forEach((text, cell) =>
+        setText(button.children[cell], text),
+      );
+      button.setAttribute(
+        'aria-label',
+        `Node ${each.label}, ${each.address}${keyCountText && `, ${keyCountText}`}, ${each.state}${each.id === ring.self ? ', this page’s node' : ''}`,
+      );
       button.setAttribute('aria-pressed', String(each.id === selected));
       button.tabIndex = each.id === tabStop ? 0 : -1;
       button.className = `${each.state}${each.id === ring.self ? ' self' : ''}`;
@@ -57,7 +74,13 @@ export class NodeList {
   }
 
   #newRow(id) {
-    const button = html('button', { type: 'button', 'data-node': id }, html('b'), html('span'), html('span', { class: 'key-count' }));
+    const button = html(
+      'button',
+      { type: 'button', 'data-node': id },
+      html('b'),
+      html('span'),
+      html('span', { class: 'key-count' }),
+    );
     button.addEventListener('click', () => this.#onSelect(id));
     const row = html('li', {}, button);
     this.#rows.set(id, row);
@@ -67,7 +90,9 @@ export class NodeList {
   #move(event) {
     const buttons = [...this.#list.querySelectorAll('button')];
     const currentIndex = buttons.indexOf(document.activeElement);
-    const targetIndex = { ArrowDown: currentIndex + 1, ArrowUp: currentIndex - 1, Home: 0, End: buttons.length - 1 }[event.key];
+    const targetIndex = { ArrowDown: currentIndex + 1, ArrowUp: currentIndex - 1, Home: 0, End: buttons.length - 1 }[
+      event.key
+    ];
     if (currentIndex < 0 || targetIndex === undefined) {
       return;
     }

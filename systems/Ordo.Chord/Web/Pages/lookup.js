@@ -34,7 +34,8 @@ export class Lookup {
   async #search(key) {
     const requestId = ++this.#requestId;
     const result = await fetchLookup(key);
-    if (requestId === this.#requestId) { // Ignore the response to a superseded request.
+    if (requestId === this.#requestId) {
+      // Ignore the response to a superseded request.
       this.#show(result);
     }
   }
@@ -42,7 +43,7 @@ export class Lookup {
   #show(result) {
     this.#requestId++;
     this.#clear.hidden = result === null;
-    this.#result.replaceChildren(...result === null ? this.#hint : this.#render(result));
+    this.#result.replaceChildren(...(result === null ? this.#hint : this.#render(result)));
     this.#onResult(result?.lookup ?? null);
   }
 
@@ -52,11 +53,19 @@ export class Lookup {
     }
     const { key, keyId, path, owner, found, text } = lookup;
     const labelOf = id => this.#labelOf(id);
-    const summary = html('p', { class: 'summary' }, html('bdi', {}, key === '' ? '(the empty key)' : truncate(key, maxKeyLength)),
-      ` → ID ${keyId} → node ${labelOf(owner)}, ${formatCount(path.length - 1, 'hop')}`);
-    const steps = path.flatMap((id, index) => index ? [' → ', this.#step(id, labelOf(id))] : [this.#step(id, labelOf(id))]);
-    const value = !found ? [html('span', { class: 'note' }, 'The key does not exist.')]
-      : text === null ? [html('span', { class: 'note' }, 'The key exists, but its value could not be read.')]
+    const summary = html(
+      'p',
+      { class: 'summary' },
+      html('bdi', {}, key === '' ? '(the empty key)' : truncate(key, maxKeyLength)),
+      ` → ID ${keyId} → node ${labelOf(owner)}, ${formatCount(path.length - 1, 'hop')}`,
+    );
+    const steps = path.flatMap((id, index) =>
+      index ? [' → ', this.#step(id, labelOf(id))] : [this.#step(id, labelOf(id))],
+    );
+    const value = !found
+      ? [html('span', { class: 'note' }, 'The key does not exist.')]
+      : text === null
+        ? [html('span', { class: 'note' }, 'The key exists, but its value could not be read.')]
         : [html('span', { class: 'note' }, 'Value: '), html('bdi', { class: 'value' }, truncate(text, maxTextLength))];
     return [summary, html('p', { class: 'steps' }, ...steps), html('p', { class: 'found' }, ...value)];
   }
@@ -70,7 +79,9 @@ export class Lookup {
 
 const fetchLookup = async key => {
   try {
-    const response = await fetch(`api/lookup?key=${encodeURIComponent(key)}`, { signal: AbortSignal.timeout(timeoutMs) });
+    const response = await fetch(`api/lookup?key=${encodeURIComponent(key)}`, {
+      signal: AbortSignal.timeout(timeoutMs),
+    });
     const body = await response.json();
     return response.ok ? { lookup: body } : { error: body.detail };
   } catch {

@@ -54,16 +54,33 @@ const labelOf = id => state.ring?.nodes.find(each => each.id === id)?.label ?? i
 const drawing = new Drawing(select);
 const panel = new Panel(select);
 const list = new NodeList(select);
-new Lookup(lookup => {
-  state.lookup = lookup;
-  show();
-}, select, labelOf);
+new Lookup(
+  lookup => {
+    state.lookup = lookup;
+    show();
+  },
+  select,
+  labelOf,
+);
 
 const formatSummary = ({ nodes, bits, mode, replicas }) => {
   const idSpace = bits <= 20 ? [`${formatNumber(2 ** bits)} IDs`] : ['2', html('sup', {}, String(bits)), ' IDs'];
-  const keys = nodes.some(each => each.keyCount !== null) ? [` · ${formatCount(nodes.reduce((sum, each) => sum + (each.keyCount ?? 0), 0), 'key')}`] : [];
+  const keys = nodes.some(each => each.keyCount !== null)
+    ? [
+        ` · ${formatCount(
+          nodes.reduce((sum, each) => sum + (each.keyCount ?? 0), 0),
+          'key',
+        )}`,
+      ]
+    : [];
   const copies = replicas > 1 ? [`, each on ${replicas} nodes`] : [];
-  return [`${formatCount(nodes.length, 'node')} · `, ...idSpace, ...keys, ...copies, mode === 'registry' ? ' · with a registry' : ''];
+  return [
+    `${formatCount(nodes.length, 'node')} · `,
+    ...idSpace,
+    ...keys,
+    ...copies,
+    mode === 'registry' ? ' · with a registry' : '',
+  ];
 };
 
 const onRing = ring => {

@@ -35,7 +35,13 @@ export class Panel {
       return [html('p', { class: 'note' }, 'This node has left the ring. Select another in the diagram or list.')];
     }
     if (!node || node.kind === null) {
-      return [html('p', { class: 'note' }, node || listed.state === 'unresponsive' ? 'The node is not responding.' : 'Loading …')];
+      return [
+        html(
+          'p',
+          { class: 'note' },
+          node || listed.state === 'unresponsive' ? 'The node is not responding.' : 'Loading …',
+        ),
+      ];
     }
     return [this.#properties(ring, listed, node, labels), this.#fingers(ring, node, labels)];
   }
@@ -47,23 +53,64 @@ export class Panel {
       ['Address', [node.address]],
       ['State', [`${listed.state}${node.kind === 'classic' ? ' · classic protocol only' : ''}${selfSuffix}`]],
       ['ID', [html('code', {}, node.id)]],
-      ['Owns', [ownedFraction === 1 ? 'the whole ring' : `${Number((ownedFraction * 100).toPrecision(3))} % of the ring, after ${formatIdAt(node.rangeStartFraction, ring.bits)} up to ${node.label}`]],
-      ['Holds', [node.keyCount === null ? 'not reported' : `${formatCount(node.keyCount, 'key')}${node.replicaCount === null ? '' : ` and ${formatCount(node.replicaCount, 'copy', 'copies')}`}`]],
+      [
+        'Owns',
+        [
+          ownedFraction === 1
+            ? 'the whole ring'
+            : `${Number((ownedFraction * 100).toPrecision(3))} % of the ring, after ${formatIdAt(node.rangeStartFraction, ring.bits)} up to ${node.label}`,
+        ],
+      ],
+      [
+        'Holds',
+        [
+          node.keyCount === null
+            ? 'not reported'
+            : `${formatCount(node.keyCount, 'key')}${node.replicaCount === null ? '' : ` and ${formatCount(node.replicaCount, 'copy', 'copies')}`}`,
+        ],
+      ],
       ['Predecessor', [node.predecessor ? this.#link(node.predecessor, labels, 'predecessor') : 'none known']],
-      [node.successors.length === 1 ? 'Successor' : 'Successors',
-        node.successors.length ? node.successors.map((id, index) => this.#link(id, labels, `successor-${index}`)) : ['none known']],
+      [
+        node.successors.length === 1 ? 'Successor' : 'Successors',
+        node.successors.length
+          ? node.successors.map((id, index) => this.#link(id, labels, `successor-${index}`))
+          : ['none known'],
+      ],
     ];
     return html('dl', {}, ...properties.flatMap(([name, values]) => [html('dt', {}, name), html('dd', {}, ...values)]));
   }
 
   #fingers(ring, node, labels) {
-    const rows = node.fingers.map((finger, index) => html('tr', {},
-      html('td', { class: 'number' }, finger.firstIndex === finger.lastIndex ? String(finger.firstIndex) : `${finger.firstIndex}–${finger.lastIndex}`),
-      html('td', { class: 'number' }, formatIdAt(finger.startFraction, ring.bits)),
-      html('td', {}, this.#link(finger.node, labels, `finger-${index}`))));
-    const head = html('tr', {}, html('th', { scope: 'col', class: 'number' }, 'Finger'), html('th', { scope: 'col', class: 'number' }, 'From ID'), html('th', { scope: 'col' }, 'Node'));
+    const rows = node.fingers.map((finger, index) =>
+      html(
+        'tr',
+        {},
+        html(
+          'td',
+          { class: 'number' },
+          finger.firstIndex === finger.lastIndex
+            ? String(finger.firstIndex)
+            : `${finger.firstIndex}–${finger.lastIndex}`,
+        ),
+        html('td', { class: 'number' }, formatIdAt(finger.startFraction, ring.bits)),
+        html('td', {}, this.#link(finger.node, labels, `finger-${index}`)),
+      ),
+    );
+    const head = html(
+      'tr',
+      {},
+      html('th', { scope: 'col', class: 'number' }, 'Finger'),
+      html('th', { scope: 'col', class: 'number' }, 'From ID'),
+      html('th', { scope: 'col' }, 'Node'),
+    );
     return rows.length
-      ? html('table', { id: 'fingers' }, html('caption', {}, 'Finger table'), html('thead', {}, head), html('tbody', {}, ...rows))
+      ? html(
+          'table',
+          { id: 'fingers' },
+          html('caption', {}, 'Finger table'),
+          html('thead', {}, head),
+          html('tbody', {}, ...rows),
+        )
       : html('p', { class: 'note' }, 'The node reported no fingers.');
   }
 
@@ -72,7 +119,11 @@ export class Panel {
     if (!labels.has(id)) {
       return html('span', { class: 'departed' }, `${id.slice(0, 8)} (gone)`);
     }
-    const button = html('button', { type: 'button', class: 'node', 'data-focus': focus, 'aria-label': `Select node ${labels.get(id)}` }, labels.get(id));
+    const button = html(
+      'button',
+      { type: 'button', class: 'node', 'data-focus': focus, 'aria-label': `Select node ${labels.get(id)}` },
+      labels.get(id),
+    );
     button.addEventListener('click', () => this.#onSelect(id));
     return button;
   }

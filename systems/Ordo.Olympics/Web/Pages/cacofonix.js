@@ -7,7 +7,9 @@ const maxAttempts = 20;
 let secret = null;
 let status = null;
 let onFirstUpdate;
-const firstUpdate = new Promise(resolve => { onFirstUpdate = resolve; });
+const firstUpdate = new Promise(resolve => {
+  onFirstUpdate = resolve;
+});
 
 const showResult = (text, isError = false) => {
   byId('result').className = isError ? 'wide error' : 'wide ok';
@@ -21,7 +23,10 @@ const longTimeout = () => ({ signal: AbortSignal.timeout(10000) });
 const sendUpdate = async (pathSegments, successMessage, isIdempotent) => {
   showResult('…');
   for (let attempt = 0; attempt < maxAttempts; attempt++) {
-    const reply = await request([...pathSegments, secret].map(encodeURIComponent).join('/'), isIdempotent ? {} : longTimeout());
+    const reply = await request(
+      [...pathSegments, secret].map(encodeURIComponent).join('/'),
+      isIdempotent ? {} : longTimeout(),
+    );
     if (reply !== null) {
       showResult(reply.response === 'success' ? successMessage : reply.message, reply.response !== 'success');
       return;
@@ -34,16 +39,51 @@ const sendUpdate = async (pathSegments, successMessage, isIdempotent) => {
   showResult('No front end responded, so the outcome is unknown. Try again.', true);
 };
 
-const medalButtons = team => element('p', { class: 'row' }, element('b', {}, team), ...['Gold', 'Silver', 'Bronze'].map(medal => {
-  const button = element('button', { type: 'button', 'aria-label': `${medal} for ${team}` }, `${medal} `, element('output', { 'data-cell': `${team}/${medal}` }), ' +1');
-  button.addEventListener('click', () => sendUpdate(['incrementMedalTally', team, medal], `${medal} for ${team}.`, false));
-  return button;
-}));
+const medalButtons = team =>
+  element(
+    'p',
+    { class: 'row' },
+    element('b', {}, team),
+    ...['Gold', 'Silver', 'Bronze'].map(medal => {
+      const button = element(
+        'button',
+        { type: 'button', 'aria-label': `${medal} for ${team}` },
+        `${medal} `,
+        element('output', { 'data-cell': `${team}/${medal}` }),
+        ' +1',
+      );
+      button.addEventListener('click', () =>
+        sendUpdate(['incrementMedalTally', team, medal], `${medal} for ${team}.`, false),
+      );
+      return button;
+    }),
+  );
 
-const scoreInput = (event, team) => element('label', {}, team, element('input', { name: team, type: 'number', min: '0', max: '999999999999', step: '1', required: '', 'data-cell': `${event}/${team}` }));
+const scoreInput = (event, team) =>
+  element(
+    'label',
+    {},
+    team,
+    element('input', {
+      name: team,
+      type: 'number',
+      min: '0',
+      max: '999999999999',
+      step: '1',
+      required: '',
+      'data-cell': `${event}/${team}`,
+    }),
+  );
 
 const scoreForm = event => {
-  const form = element('form', { class: 'row' }, element('b', {}, event), scoreInput(event, 'Gaul'), scoreInput(event, 'Rome'), element('button', { type: 'submit' }, 'Set'));
+  const form = element(
+    'form',
+    { class: 'row' },
+    element('b', {}, event),
+    scoreInput(event, 'Gaul'),
+    scoreInput(event, 'Rome'),
+    element('button', { type: 'submit' }, 'Set'),
+  );
   form.addEventListener('submit', submitEvent => {
     submitEvent.preventDefault();
     const { Rome: rome, Gaul: gaul } = form.elements;
@@ -53,21 +93,24 @@ const scoreForm = event => {
 };
 
 // Shows the current values, except in fields that the user has edited.
-const refresh = () => document.querySelectorAll('[data-cell]').forEach(control => {
-  const [row, column] = control.dataset.cell.split('/');
-  const current = `${(status.medals[row] ?? status.scores[row])[column]}`;
-  if (control.value === (control.dataset.lastRendered ?? '') || control.value === current) {
-    control.value = current;
-    control.dataset.lastRendered = current;
-  }
-});
+const refresh = () =>
+  document.querySelectorAll('[data-cell]').forEach(control => {
+    const [row, column] = control.dataset.cell.split('/');
+    const current = `${(status.medals[row] ?? status.scores[row])[column]}`;
+    if (control.value === (control.dataset.lastRendered ?? '') || control.value === current) {
+      control.value = current;
+      control.dataset.lastRendered = current;
+    }
+  });
 
 const showEditor = () => {
   byId('sign-in-panel').hidden = true;
   byId('medals').replaceChildren(...Object.keys(status.medals).map(medalButtons));
   byId('scores').replaceChildren(...Object.keys(status.scores).map(scoreForm));
   refresh();
-  document.querySelectorAll('.editor').forEach(section => { section.hidden = false; });
+  document.querySelectorAll('.editor').forEach(section => {
+    section.hidden = false;
+  });
   byId('medals').querySelector('button').focus();
 };
 

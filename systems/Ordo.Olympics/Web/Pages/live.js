@@ -25,13 +25,19 @@ export const setText = (target, text) => {
 
 const waitBeforeRetry = () => new Promise(resolve => setTimeout(resolve, retryDelayMs));
 
-const waitUntilVisible = () => new Promise(resolve => document.hidden ? document.addEventListener('visibilitychange', resolve, { once: true }) : resolve());
+const waitUntilVisible = () =>
+  new Promise(resolve =>
+    document.hidden ? document.addEventListener('visibilitychange', resolve, { once: true }) : resolve(),
+  );
 
 // Calls the current front end. On failure, returns null and switches to the next front end.
 export const request = async (path, options = {}) => {
   const [server, ...others] = servers;
   try {
-    const response = await fetch(`http://${server}/${path}`, { signal: AbortSignal.timeout(requestTimeoutMs), ...options });
+    const response = await fetch(`http://${server}/${path}`, {
+      signal: AbortSignal.timeout(requestTimeoutMs),
+      ...options,
+    });
     if (response.status >= 500) {
       throw new Error(response.statusText); // Treat a server error like an unreachable server.
     }
@@ -51,7 +57,12 @@ export const watch = async onUpdate => {
     const response = await request(`watch/${version}`);
     if (response === null) {
       failureCount++;
-      setText(byId('state'), failureCount >= servers.length ? 'No front end is reachable. Trying again …' : 'Switching to another front end …');
+      setText(
+        byId('state'),
+        failureCount >= servers.length
+          ? 'No front end is reachable. Trying again …'
+          : 'Switching to another front end …',
+      );
       byId('state').className = 'error';
       await waitBeforeRetry();
       continue;
@@ -61,7 +72,9 @@ export const watch = async onUpdate => {
     setText(byId('state'), `live from ${servers[0]}`);
     if (response.version !== version) {
       version = response.version;
-      const liveFrontEnds = response.status.servers.filter(server => server.tier === 'FrontEnd' && !server.isUnresponsive).map(server => server.address);
+      const liveFrontEnds = response.status.servers
+        .filter(server => server.tier === 'FrontEnd' && !server.isUnresponsive)
+        .map(server => server.address);
       servers = [servers[0], ...liveFrontEnds.filter(server => server !== servers[0])];
       onUpdate(response.status);
     }

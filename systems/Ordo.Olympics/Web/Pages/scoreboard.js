@@ -31,7 +31,12 @@ const getOrAddRow = (table, key, cells) => {
   const body = byId(table).tBodies[0];
   let row = [...body.rows].find(other => other.dataset.key === key);
   if (!row) {
-    row = element('tr', { 'data-key': key }, element('th', { scope: 'row' }, key), ...Array.from({ length: cells }, () => element('td')));
+    row = element(
+      'tr',
+      { 'data-key': key },
+      element('th', { scope: 'row' }, key),
+      ...Array.from({ length: cells }, () => element('td')),
+    );
     body.append(row);
   }
   return row;
@@ -39,23 +44,34 @@ const getOrAddRow = (table, key, cells) => {
 
 const showBoard = ({ medals: tallies, scores, lastChange }) => {
   for (const team of teams) {
-    medals.forEach((medal, position) => updateCell(getOrAddRow('medals', team, 3).cells[position + 1], tallies[team][medal]));
+    medals.forEach((medal, position) =>
+      updateCell(getOrAddRow('medals', team, 3).cells[position + 1], tallies[team][medal]),
+    );
   }
   for (const [event, score] of Object.entries(scores)) {
     teams.forEach((team, position) => updateCell(getOrAddRow('scores', event, 2).cells[position + 1], score[team]));
   }
   if (lastChange) {
     const cells = Object.entries(lastChange.cells);
-    setText(byId('last-change'), tallies[lastChange.row] ? `${lastChange.row} wins ${cells[0][0]}.` : `${lastChange.row}: ${cells.map(([team, cell]) => `${team} ${cell.value}`).join(', ')}.`);
+    setText(
+      byId('last-change'),
+      tallies[lastChange.row]
+        ? `${lastChange.row} wins ${cells[0][0]}.`
+        : `${lastChange.row}: ${cells.map(([team, cell]) => `${team} ${cell.value}`).join(', ')}.`,
+    );
   }
 };
 
-const displayName = server => server.tier === 'FrontEnd' ? `Front end ${server.number}` : tierNames[server.tier];
+const displayName = server => (server.tier === 'FrontEnd' ? `Front end ${server.number}` : tierNames[server.tier]);
 
 const toggleServer = async (server, button) => {
   button.disabled = true;
-  await request(`server/${server.isUnresponsive || !status.isCurrent ? 'start' : 'kill'}/${server.address}`, { method: 'POST' });
-  setTimeout(() => { button.disabled = false; }, 3000);
+  await request(`server/${server.isUnresponsive || !status.isCurrent ? 'start' : 'kill'}/${server.address}`, {
+    method: 'POST',
+  });
+  setTimeout(() => {
+    button.disabled = false;
+  }, 3000);
 };
 
 const showServers = () => {
@@ -63,17 +79,34 @@ const showServers = () => {
     const row = getOrAddRow('servers', server.address, 4);
     const [name, state, clients, clock, buttons] = row.cells;
     if (name.childElementCount === 0) {
-      name.replaceChildren(element('i', { class: `dot color-${server.tier === 'FrontEnd' ? server.number % 8 : server.tier}` }), displayName(server), element('small', {}, server.address));
+      name.replaceChildren(
+        element('i', { class: `dot color-${server.tier === 'FrontEnd' ? server.number % 8 : server.tier}` }),
+        displayName(server),
+        element('small', {}, server.address),
+      );
     }
     const mayBeDown = server.isUnresponsive || !status.isCurrent; // Without a quorum, the state is unknown.
     row.classList.toggle('unresponsive', mayBeDown);
-    setText(state, server.isUnresponsive ? 'unresponsive' : mayBeDown ? 'unknown' : server.isLeader ? 'leader' : 'running');
+    setText(
+      state,
+      server.isUnresponsive ? 'unresponsive' : mayBeDown ? 'unknown' : server.isLeader ? 'leader' : 'running',
+    );
     setText(clients, server.tier === 'FrontEnd' && !server.isUnresponsive ? `${server.clients}` : '');
-    setText(clock, server.tier === 'Dispatcher' || server.isUnresponsive ? '' : `${server.offset < 0 ? '−' : '+'}${Math.abs(server.offset).toFixed(2)} s`);
+    setText(
+      clock,
+      server.tier === 'Dispatcher' || server.isUnresponsive
+        ? ''
+        : `${server.offset < 0 ? '−' : '+'}${Math.abs(server.offset).toFixed(2)} s`,
+    );
     if (status.canControlServers) {
       if (buttons.childElementCount === 0) {
         buttons.append(element('button', { type: 'button' }));
-        buttons.firstChild.addEventListener('click', () => toggleServer(status.servers.find(other => other.address === server.address), buttons.firstChild));
+        buttons.firstChild.addEventListener('click', () =>
+          toggleServer(
+            status.servers.find(other => other.address === server.address),
+            buttons.firstChild,
+          ),
+        );
       }
       setText(buttons.firstChild, mayBeDown ? 'Start' : 'Kill');
       buttons.firstChild.setAttribute('aria-label', `${mayBeDown ? 'Start' : 'Kill'} ${displayName(server)}`);
@@ -99,16 +132,32 @@ const showClocks = () => {
     }
   }
   const maxOffset = Math.max(1, ...[...clockHistory.values()].flat().map(([, offset]) => offset ?? 0));
-  byId('clocks').replaceChildren(...status.servers.filter(server => clockHistory.has(server.address)).map(server => polyline(
-    `color-${server.tier === 'FrontEnd' ? server.number % 8 : server.tier}`,
-    clockHistory.get(server.address).filter(([, offset]) => offset !== null).map(([at, offset]) => [600 * (1 - (now - at) / clockHistorySeconds), 67 - 64 * offset / maxOffset]))));
+  byId('clocks').replaceChildren(
+    ...status.servers
+      .filter(server => clockHistory.has(server.address))
+      .map(server =>
+        polyline(
+          `color-${server.tier === 'FrontEnd' ? server.number % 8 : server.tier}`,
+          clockHistory
+            .get(server.address)
+            .filter(([, offset]) => offset !== null)
+            .map(([at, offset]) => [600 * (1 - (now - at) / clockHistorySeconds), 67 - (64 * offset) / maxOffset]),
+        ),
+      ),
+  );
 };
 
-const showOrders = () => status.orders.forEach((order, position) => {
-  const box = byId(`order-${position}`);
-  setText(box.querySelector('.count'), `${(order.count ?? 0).toLocaleString('en')} requests${position === status.raffleOrderIndex ? ', used for the raffle' : ''}`);
-  box.querySelector('.tiles').replaceChildren(...order.recentSenders.map(pid => element('li', { class: `color-${pid % 8}` }, `${pid}`)));
-});
+const showOrders = () =>
+  status.orders.forEach((order, position) => {
+    const box = byId(`order-${position}`);
+    setText(
+      box.querySelector('.count'),
+      `${(order.count ?? 0).toLocaleString('en')} requests${position === status.raffleOrderIndex ? ', used for the raffle' : ''}`,
+    );
+    box
+      .querySelector('.tiles')
+      .replaceChildren(...order.recentSenders.map(pid => element('li', { class: `color-${pid % 8}` }, `${pid}`)));
+  });
 
 // Plots the number of requests ordered per sample. A server failure appears as a dip.
 const showRequestRate = () => {
@@ -121,7 +170,16 @@ const showRequestRate = () => {
   });
   const rates = requestCountHistory.map(samples => samples.slice(1).map((count, index) => count - samples[index]));
   const maxRate = Math.max(1, ...rates.flat());
-  rates.forEach((bars, position) => byId(`order-${position}`).querySelector('.rate-chart').replaceChildren(polyline('', bars.map((rate, index) => [600 - 10 * (bars.length - 1 - index), 34 - 32 * rate / maxRate]))));
+  rates.forEach((bars, position) =>
+    byId(`order-${position}`)
+      .querySelector('.rate-chart')
+      .replaceChildren(
+        polyline(
+          '',
+          bars.map((rate, index) => [600 - 10 * (bars.length - 1 - index), 34 - (32 * rate) / maxRate]),
+        ),
+      ),
+  );
   showClocks();
 };
 
@@ -133,7 +191,12 @@ const show = next => {
   byId('stale').hidden = status.isCurrent;
   byId('store-error').hidden = !status.storeError;
   setText(byId('store-error'), status.storeError ?? '');
-  setText(byId('winners'), status.winners.length > 0 ? `Every 100th request enters the raffle. The last winners: ${status.winners.join(' ')}` : 'Every 100th request enters the raffle. No winner yet.');
+  setText(
+    byId('winners'),
+    status.winners.length > 0
+      ? `Every 100th request enters the raffle. The last winners: ${status.winners.join(' ')}`
+      : 'Every 100th request enters the raffle. No winner yet.',
+  );
 };
 
 let requestTimer = 0;
@@ -141,13 +204,17 @@ byId('send-requests').addEventListener('click', () => {
   const isSending = requestTimer !== 0;
   clearInterval(requestTimer);
   let next = 0;
-  requestTimer = isSending ? 0 : setInterval(() => {
-    const servers = status?.servers ?? []; // The button can be pressed before the first update has arrived.
-    const liveFrontEnds = servers.filter(server => server.tier === 'FrontEnd' && !server.isUnresponsive);
-    if (liveFrontEnds.length > 0) {
-      fetch(`http://${liveFrontEnds[next++ % liveFrontEnds.length].address}/getScore/Luge`, { signal: AbortSignal.timeout(1000) }).catch(() => {});
-    }
-  }, requestIntervalMs);
+  requestTimer = isSending
+    ? 0
+    : setInterval(() => {
+        const servers = status?.servers ?? []; // The button can be pressed before the first update has arrived.
+        const liveFrontEnds = servers.filter(server => server.tier === 'FrontEnd' && !server.isUnresponsive);
+        if (liveFrontEnds.length > 0) {
+          fetch(`http://${liveFrontEnds[next++ % liveFrontEnds.length].address}/getScore/Luge`, {
+            signal: AbortSignal.timeout(1000),
+          }).catch(() => {});
+        }
+      }, requestIntervalMs);
   byId('send-requests').setAttribute('aria-pressed', `${!isSending}`);
 });
 
