@@ -124,7 +124,7 @@ public sealed class RaftLog
         }
 
         var term = TermAt(index)
-            ?? throw new RaftInvariantException($"Cannot compact to index {index}. The log ends at {LastIndex}.");
+            ?? throw new RaftInvariantException($"Cannot compact to index {index}. The log ends at index {LastIndex}.");
         _entries.RemoveRange(0, checked((int)(index - LastCompactedIndex)));
         _cachedSlice = [];
         LastCompactedIndex = index;

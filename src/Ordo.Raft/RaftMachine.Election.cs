@@ -54,7 +54,8 @@ public sealed partial class RaftMachine
     {
         if (IsDiskStalled)
         {
-            // This member cannot flush its own vote, so its campaign would only disrupt healthy members.
+            // The disk is stalled, so this member cannot flush its own vote. Starting an election would only disrupt
+            // healthy members.
             ResetElectionTimer();
             return;
         }

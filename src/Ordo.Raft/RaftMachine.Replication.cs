@@ -217,9 +217,10 @@ public sealed partial class RaftMachine
         if (_log.TermAt(index) is { } localTerm && localTerm != term)
         {
             throw new RaftInvariantException(
-                $"The log of leader {leader} conflicts with committed entry {index}. Data directories were rolled "
-                    + "back to older copies, and IDs may have been issued twice. "
-                    + "See docs/guides/troubleshooting.md, \"Never restore a directory\"."
+                $"The log of leader {leader} conflicts with committed entry {index}. The leader was elected by "
+                    + "members that had lost that entry, because their data directories were rolled back to older "
+                    + "copies. IDs may have been issued twice. See docs/guides/troubleshooting.md, \"Never restore "
+                    + "a directory\"."
             );
         }
     }

@@ -217,8 +217,9 @@ public sealed partial class RaftMachine
             return;
         }
 
-        // The voters campaign one after another, because a split vote would cost a full election timeout. Even the
-        // first one waits briefly, because the others reject pre-votes until they notice the disconnect too.
+        // The connection to the leader is lost, so start an election early. Each voter uses a different delay, because
+        // a split vote would cost a full election timeout. Even the first voter waits briefly, because the others
+        // reject pre-votes until they also notice the lost connection.
         ForgetLeaderAndFailForwardedReads();
         (_disconnectedLeaderId, _staggeredElectionPeriodEnd) = (peer, now + _options.ElectionTimeoutMin);
         _electionDeadline = Instant.Min(
@@ -238,8 +239,8 @@ public sealed partial class RaftMachine
         if (!_isPersistInFlight || persistId != _lastPersistId)
         {
             throw new RaftInvariantException(
-                $"Log batch {persistId} was reported as flushed to disk, but a write of that batch is not "
-                    + $"in progress. The most recently started batch is {_lastPersistId}."
+                $"Log batch {persistId} was reported as flushed to disk, but that batch is not being written. The "
+                    + $"most recently started batch is {_lastPersistId}."
             );
         }
 

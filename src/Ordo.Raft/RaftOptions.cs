@@ -61,9 +61,9 @@ public sealed record RaftOptions
     /// Whether a new leader skips the no-op entry if it knows that its whole log is committed. The default is false.
     /// </summary>
     /// <remarks>
-    /// The no-op commits the entries of earlier terms (paper §5.4.2 and §8), and such a leader has none to commit. Use
-    /// this only with a fixed set of voters: a configuration change is safe only after the leader has committed an
-    /// entry of its own term.
+    /// The no-op commits the entries of earlier terms (paper §5.4.2 and §8), which is unnecessary if they are already
+    /// committed. Use this option only if the voters never change, because a configuration change is safe only after
+    /// the leader has committed an entry of its own term.
     /// </remarks>
     public bool SkipNoOpWhenLogIsFullyCommitted { get; init; }
 

@@ -81,10 +81,16 @@ public sealed record Handshake(
     /// <summary>Whether the sender has no cluster and is allowed to bootstrap one.</summary>
     public bool MayBootstrap { get; init; }
 
-    /// <summary>Whether the receiver dialed the sender. The receiver sets this; it is never sent.</summary>
+    /// <summary>
+    /// Whether the receiver of this handshake opened the connection. The receiver sets this property locally, and it is
+    /// not transmitted.
+    /// </summary>
     public bool IsReplyToOutboundDial { get; init; }
 
-    /// <summary>Whether the handshake arrived over mutual TLS. The receiver sets this; it is never sent.</summary>
+    /// <summary>
+    /// Whether the handshake arrived over mutual TLS. The receiver sets this property locally, and it is not
+    /// transmitted.
+    /// </summary>
     public bool ArrivedOverMutualTls { get; init; }
 }
 
@@ -338,8 +344,8 @@ public sealed class BootstrapMachine
     }
 
     /// <summary>
-    /// Derives a directory identity from the cluster name and the member list, so that a quorum can bootstrap without
-    /// contacting the remaining members.
+    /// Derives the cluster ID and the data directory IDs from the cluster name and the member list, so that a quorum
+    /// can bootstrap without contacting the remaining members.
     /// </summary>
     /// <remarks>
     /// A member whose directory was emptied derives the same directory ID again. Peers still detect the data loss,
@@ -379,8 +385,8 @@ public sealed class BootstrapMachine
         if (State == BootstrapState.DuplicateCluster)
         {
             return new HandshakeRejection(
-                $"Member {Identity.Member} has stopped, because its cluster was bootstrapped while an older "
-                    + "cluster already existed and could issue duplicate numbers.",
+                $"Member {Identity.Member} has stopped, because its cluster was bootstrapped while an older cluster "
+                    + "already existed. The two clusters could otherwise issue duplicate numbers.",
                 IsTransient: true
             );
         }
@@ -405,7 +411,7 @@ public sealed class BootstrapMachine
         )
         {
             return new HandshakeRejection(
-                $"Member {handshake.From} expected member {handshake.To} at this address, and reached member "
+                $"Member {handshake.From} expected member {handshake.To} at this address, but reached member "
                     + $"{Identity.Member}. Compare the member lists in the settings of both members."
             );
         }
@@ -528,9 +534,9 @@ public sealed class BootstrapMachine
 
     private static HandshakeRejection CreateCorruptRejection(MemberId member) =>
         new(
-            $"The directory that holds the data of member {member} is corrupt. The member is waiting for "
-                + "the leader to replace its entry in the cluster configuration. It will then copy the data from "
-                + "the leader.",
+            $"The directory that holds the data of member {member} is corrupt. The member is waiting for the leader "
+                + "to let it rejoin with an empty directory. The member will then copy the data from the leader "
+                + "automatically.",
             IsTransient: true,
             ShouldNotifyLeader: true
         );
@@ -605,8 +611,9 @@ public sealed class BootstrapMachine
             && localConfiguration.FindByDirectoryId(handshake.DirectoryId) is not null
         )
         {
-            // The peer has found that this cluster duplicates an older cluster, so this member stops too. The older
-            // cluster may not know every member's address, which is why the members notify each other.
+            // The peer has found that this cluster was bootstrapped by mistake while an older cluster still existed.
+            // Both could issue the same numbers, so this member stops too. The older cluster may not know every
+            // member's address, which is why the members notify each other.
             OnOtherClusterDiscovered(handshake.DiscoveredClusterId, BootstrapState.DuplicateCluster);
         }
     }
@@ -665,8 +672,8 @@ public sealed class BootstrapMachine
 
         if (configuration[handshake.From.Value] is not { } entry)
         {
-            // The rejection of a removed peer is transient, because it needs no report here. The peer learns of its
-            // removal from this member's handshake, and logs the removal itself.
+            // If the peer was removed, mark the rejection as transient so that this member does not report it as a
+            // problem. The peer learns of its removal from this member's handshake, and logs the removal itself.
             return handshake.SenderConfiguration is null
                 ? new HandshakeRejection(
                     $"Member {handshake.From} does not belong to cluster {configuration.ClusterId}. "
@@ -693,17 +700,17 @@ public sealed class BootstrapMachine
             && handshake.DiscoveredClusterId == Guid.Empty
         )
         {
-            // Do not compare directory IDs yet. When the peer joins a named cluster, it takes over the directory ID
-            // that the configuration lists for it.
+            // Do not compare directory IDs yet. A cluster with a configured name assigns them in advance, and this new
+            // peer adopts its assigned ID only when it joins.
             return CreateNotBootstrappedRejection(handshake.From);
         }
 
         if (entry.DirectoryId != handshake.DirectoryId)
         {
             return new HandshakeRejection(
-                $"The directory of member {handshake.From} is not the one that cluster {configuration.ClusterId} "
-                    + $"knows, so the member does not vote. Put its original directory back. If that directory "
-                    + $"is lost, run 'ordo cluster replace {handshake.From}'."
+                $"The directory of member {handshake.From} is not the one that cluster {configuration.ClusterId} has "
+                    + "recorded for that member, so the member does not vote. Put its original directory back. If "
+                    + $"that directory is lost, run 'ordo cluster replace {handshake.From}'."
             );
         }
 

@@ -5,16 +5,16 @@ namespace Ordo.Replication;
 /// <summary>Decides when a member with an empty data directory may participate in a bootstrap.</summary>
 /// <remarks>
 /// <para>
-/// A member is ready once its discovery period has ended without contact from an existing cluster. Members report their
-/// readiness in handshakes. An existing cluster dials every address that it lists. If it reaches one of the new
-/// members, that member never becomes ready, which prevents the bootstrap.
+/// A new member first waits for an existing cluster to contact it. If none does in time, the member is ready to
+/// bootstrap. Members report their readiness in handshakes. An existing cluster dials every address that it lists. If
+/// it reaches one of the new members, that member never becomes ready, which prevents the bootstrap.
 /// </para>
 /// <para>
-/// A cluster without a name needs all configured members to be ready, and the member with the lowest number creates it.
-/// A named cluster needs a quorum to be ready and all other members to be unreachable. Among the ready members that may
-/// bootstrap, the member with the lowest number creates the named cluster. The first half of that cluster's ID is
-/// derived from the name and the member numbers, so that a member with an empty directory recognizes the cluster. The
-/// second half is random, so that two bootstraps never share an ID.
+/// A cluster without a name (the <c>cluster:name</c> setting) needs all configured members to be ready, and the member
+/// with the lowest number creates it. A named cluster needs a quorum to be ready and all other members to be
+/// unreachable. Among the ready members that may bootstrap, the member with the lowest number creates the named
+/// cluster. The first half of that cluster's ID is derived from the name and the member numbers, so that a member with
+/// an empty directory recognizes the cluster. The second half is random, so that two bootstraps never share an ID.
 /// </para>
 /// </remarks>
 internal sealed class BootstrapPolicy
@@ -53,8 +53,9 @@ internal sealed class BootstrapPolicy
             isSecure
         );
 
-        // A cluster of one member has no peers to wait for, so it needs no ID derived from the name. It gets a fully
-        // random ID, which distinguishes it from every earlier cluster.
+        // Deriving the cluster ID from the cluster name lets a quorum bootstrap without the remaining members. A
+        // single-member cluster does not need that. It gets a fully random ID, which distinguishes it from every
+        // earlier cluster.
         if (name.Length > 0 && members.Count > 1)
         {
             var namedIdentity = BootstrapMachine.CreateNamedClusterDirectoryIdentity(
@@ -82,7 +83,8 @@ internal sealed class BootstrapPolicy
         );
 
     /// <summary>
-    /// Whether a peer in this member's named cluster already has log entries, but no peer knows a leader.
+    /// Whether a peer already has log entries, but no peer knows a leader. This check applies only to a cluster with a
+    /// configured name, which members may join after the bootstrap.
     /// </summary>
     /// <remarks>
     /// A member with an empty directory must not join in this state. The member may have acknowledged commands and then
@@ -96,9 +98,9 @@ internal sealed class BootstrapPolicy
 
     /// <summary>Whether the sender of a handshake belongs to an existing cluster that rules out a bootstrap.</summary>
     /// <remarks>
-    /// A member with an empty directory may join its named cluster late, but only if the member has never run in that
-    /// cluster. If the cluster remembers or has replaced the member, the empty directory means that the member has lost
-    /// its data.
+    /// If a cluster has a configured name, a member with an empty directory may join after the bootstrap, but only if
+    /// the member has never run in that cluster. If the cluster remembers or has replaced the member, the empty
+    /// directory means that the member has lost its data.
     /// </remarks>
     public bool IsFromExistingCluster(Handshake handshake)
     {
@@ -147,7 +149,8 @@ internal sealed class BootstrapPolicy
         _unreachablePeers.Remove(peer);
         _readyPeerHandshakes.Remove(peer);
 
-        // A peer that has not read its log yet cannot say whether it remembers this member.
+        // A peer is not ready while it is still looking for an existing cluster or reading its log. Until it has read
+        // its log, it cannot tell whether this member has run before.
         var isUndecided = handshake.SenderConfiguration is null
             ? handshake.IsDiscoveringCluster
             : handshake.LastSeenReceiverIncarnation is null;

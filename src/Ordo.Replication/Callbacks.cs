@@ -2,7 +2,9 @@ using Ordo.StateMachine;
 
 namespace Ordo.Replication;
 
-/// <summary>Whether a request that failed may still take effect (docs/reference/guarantees.md, "Kinds of failure").</summary>
+/// <summary>
+/// Whether a request that failed may still take effect (docs/reference/guarantees.md, "Kinds of failure").
+/// </summary>
 public enum FailureKind
 {
     /// <summary>The request was never proposed. It had no effect, and a retry may succeed.</summary>

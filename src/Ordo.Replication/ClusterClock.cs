@@ -10,9 +10,9 @@ namespace Ordo.Replication;
 /// stamps commands with the time that a quorum has reached, so a single wrong clock has no effect.
 /// </para>
 /// <para>
-/// After a restart, the estimate is the last checkpoint plus the wall-clock time since then. Each new leader determines
-/// the time from a quorum and reports it as confirmed. The other members replace their estimates with that time, so
-/// starting with a wrong wall clock has no lasting effect.
+/// After a restart, the estimate is the last saved cluster time plus the wall-clock time that has passed since it was
+/// saved. Each new leader determines the time from a quorum and reports it as confirmed. The other members replace
+/// their estimates with that time, so starting with a wrong wall clock has no lasting effect.
 /// </para>
 /// <para>
 /// A new cluster starts at the current Unix time. This is only a convenience that makes expiry times look like real
@@ -42,7 +42,8 @@ internal sealed class ClusterClock
     private bool _hasNewTimeReport;
 
     /// <summary>
-    /// Initializes the clock from the stored checkpoint. A new member has none, and passes <c>default</c>.
+    /// Initializes the clock from the cluster time that the member last saved. A new member has saved no time, and
+    /// passes <c>default</c>.
     /// </summary>
     public ClusterClock(MemberId self, ClusterTimeCheckpoint checkpoint, StepTime start, bool isNamedCluster = false)
     {
@@ -112,9 +113,9 @@ internal sealed class ClusterClock
         var isWaiting = time.Now - _leaderSince < TimeReportTimeout;
         if (_isNamedCluster && !_isSyncedWithCurrentLeader && quorumTimeMs == 0 && (appliedTimeMs == 0 || !isWaiting))
         {
-            // No quorum has reported a time, because new members report none. If the state has no time either, nothing
-            // can expire, so the local clock is safe to use. If the state has a time, continue from it. At worst, keys
-            // and sessions then expire late.
+            // No quorum has reported a time, because new members report none. If the replicated state contains no
+            // cluster time yet, nothing can expire, so the local clock is safe to use. Otherwise, continue from the
+            // time in the state. At worst, keys and sessions then expire late.
             (quorumTimeMs, isWaiting) = (appliedTimeMs == 0 ? EstimateClusterTimeMs(time) : appliedTimeMs, false);
         }
 

@@ -54,7 +54,9 @@ public sealed record ClusterConfiguration(
     /// <summary>The <see cref="ILogBackendFactory.Name"/> of the backend that the cluster was created with.</summary>
     public string LogBackendName { get; init; } = DefaultLogBackendName;
 
-    /// <summary>The members that vote. There are none if the members do not replicate the log themselves.</summary>
+    /// <summary>
+    /// The members that vote. The list is empty if an external backend, such as etcd, stores the log.
+    /// </summary>
     public IReadOnlyList<MemberId> Voters => [.. Members.Where(entry => entry.IsVoter).Select(entry => entry.Id)];
 
     /// <summary>The members to which a member connects. Learners do not connect to each other.</summary>

@@ -87,9 +87,9 @@ public static class ClusterRestore
             {
                 CommandStatus.Ok => null,
                 CommandStatus.UserNotFound => $"The backup has no user '{change.UserName}'. Check the name.",
-                CommandStatus.NoAdminRemaining => $"No admin would be left after dropping the user "
-                    + $"'{change.UserName}'. "
-                    + "Use --drop-all-users, which creates a new admin.",
+                CommandStatus.NoAdminRemaining => "No admin would be left after dropping the user "
+                    + $"'{change.UserName}'. Keep that user, or use --drop-all-users, which removes every user and "
+                    + "creates a new admin.",
                 var status => $"The user '{change.UserName}' cannot be changed ({status}).",
             };
             if (error is not null)

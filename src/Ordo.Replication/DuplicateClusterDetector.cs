@@ -62,8 +62,9 @@ internal sealed class DuplicateClusterDetector(Guid nameHash)
     /// <param name="handshake">A handshake from a member of another cluster.</param>
     public bool IsOwnClusterDuplicate(DirectoryIdentity identity, LocalHandshakeContext status, Handshake handshake)
     {
-        // A member dials only the addresses that its cluster lists, but it responds to anyone. A response may thus come
-        // from an unrelated cluster behind a reused IP address or a mistyped port.
+        // If the other cluster opened the connection, it lists this member's address, so the clusters are related. If
+        // this member opened it, a reused IP address or a mistyped port may have led to an unrelated cluster. In that
+        // case, ignore the handshake unless the cluster names match.
         var hasSameName = nameHash != Guid.Empty && handshake.ClusterNameHash == nameHash;
         if (handshake.IsReplyToOutboundDial && !hasSameName)
         {
@@ -85,9 +86,9 @@ internal sealed class DuplicateClusterDetector(Guid nameHash)
             handshake.ClusterOrigin.CreatedAtUnixMs > 0
             && handshake.ClusterOrigin.CreatedAtUnixMs < identity.ClusterOrigin.CreatedAtUnixMs;
 
-        // A member without a leader issues no numbers, so it does not need to stop. Its data directory may also have
-        // been mounted on the wrong machine. Marking that directory as a duplicate would stop its healthy cluster once
-        // the directory is moved back.
+        // A member without a leader issues no numbers, so it does not need to stop. Stopping could even do harm,
+        // because the member's data directory may belong to a healthy cluster and be mounted on the wrong machine. If
+        // the directory were marked as a duplicate and then moved back, the mark would stop the healthy cluster.
         if (!isRecent || !isPeerOlder || !status.HasLeader)
         {
             return false;

@@ -121,7 +121,10 @@ internal sealed class GroupCommitPolicy
         }
     }
 
-    /// <summary>Records when the last batch was committed, and its latency if no other batch overlapped it.</summary>
+    /// <summary>
+    /// Records when the last batch was committed. Also records how long the commit took, unless another batch was in
+    /// flight at the same time.
+    /// </summary>
     private void TrackCommitLatency(Instant now, long inFlight)
     {
         if (_isBatchInFlight && inFlight == 0)

@@ -15,7 +15,8 @@ namespace Ordo.Replication;
 public sealed record LogRecord(PersistBatch PersistBatch, ulong Incarnation, MemberMetadata Metadata)
 {
     /// <summary>
-    /// Returns a record that can follow this one at the start of a new segment. The returned record has no entries.
+    /// Returns a copy of this record without its entries, positioned after its last entry. The copy can start a new log
+    /// segment.
     /// </summary>
     public LogRecord WithoutEntries() =>
         PersistBatch.Entries.IsEmpty

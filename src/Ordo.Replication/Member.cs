@@ -22,7 +22,7 @@ public sealed class Member
     private static readonly TimeSpan ScrubInterval = TimeSpan.FromSeconds(2);
 
     internal const string DiskFullMessage =
-        "The disk of this member is full. Free space, or send the request to another member.";
+        "The disk of this member is full. Free some disk space, or send the request to another member.";
 
     private const string AdminPermissionLostMessage =
         "The user who sent the request no longer has the admin permission. Nothing was changed.";
@@ -373,9 +373,9 @@ public sealed class Member
             _effects.CommandFailures.Add((submit.Callback, new Failure(FailureKind.Unavailable, reason)));
         }
         else if (
-            // If a session request is certain to fail, reject it here so that it does not enter the log. Requests of
-            // authenticated users skip this check, because the result could reveal the progress of another user's
-            // session.
+            // Reject a request here if its client session is certain to reject it, so that it does not enter the log.
+            // Requests of authenticated users skip this check, because the result could reveal the progress of another
+            // user's session.
             submit is { SessionRequestId: { } session, Principal.IsUser: false }
             && State.Sessions.PrecheckRequest(session) is not CommandStatus.None and var status
         )
@@ -655,7 +655,10 @@ public sealed class Member
         LogBackend.PublishStatus(status, _effects);
     }
 
-    /// <summary>Proposes to raise the feature level, if a command needs it and all members support the level.</summary>
+    /// <summary>
+    /// Proposes to raise the feature level (the version of the command set), if a command needs it and all members
+    /// support the level.
+    /// </summary>
     /// <returns>Why the command cannot be proposed yet, or null if it can.</returns>
     private Failure? ProposeFeatureLevelIfNeeded(int level)
     {
@@ -669,8 +672,13 @@ public sealed class Member
         {
             var cause = isSeen
                 ? $"member {outdated} does not support that level. Upgrade member {outdated}."
-                : $"member {outdated} has not connected since this member started. Start member {outdated}.";
-            return new Failure(FailureKind.Unavailable, $"This request requires feature level {level}, but {cause}");
+                : $"member {outdated} has not connected since this member started, so its level is unknown. Start "
+                    + $"member {outdated}.";
+            return new Failure(
+                FailureKind.Unavailable,
+                $"This request requires feature level {level} (a version of "
+                    + $"Ordo's command set) on every member, but {cause}"
+            );
         }
 
         var failure = _proposals.EnqueueOrReject(

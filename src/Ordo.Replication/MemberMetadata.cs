@@ -4,8 +4,9 @@ using Ordo.Primitives;
 namespace Ordo.Replication;
 
 /// <summary>
-/// An incarnation (one start of a member) and a log record number. In a directory's identity, the number is the first
-/// record of that start. In a status or handshake, it is the last flushed record.
+/// Pairs an incarnation (one process start of a member) with a log record number. In the data directory's identity
+/// file, the number refers to the first record of that process. In a status message or handshake, it refers to the last
+/// flushed record.
 /// </summary>
 /// <remarks>
 /// An incarnation is a 64-bit ID. Its highest 20 bits are the member's generation, which increases when the data

@@ -27,7 +27,8 @@ public sealed record MemberOptions
     public int MaxPendingReads { get; init; } = 16_384;
 
     /// <summary>
-    /// The configuration to use while the state contains none. Missing addresses are filled in from the settings.
+    /// The cluster configuration to use until the replicated state contains one. Missing addresses are filled in from
+    /// the settings.
     /// </summary>
     public required ClusterConfiguration InitialConfiguration { get; init; }
 

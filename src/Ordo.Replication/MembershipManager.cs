@@ -116,7 +116,10 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
             effects.CommandFailures.Add(
                 (
                     request.Callback,
-                    new Failure(FailureKind.Unavailable, "The leader cannot accept a membership change now. Retry.")
+                    new Failure(
+                        FailureKind.Unavailable,
+                        "The leader cannot accept a membership change now. Retry " + "after a moment."
+                    )
                 )
             );
         }
@@ -354,9 +357,9 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
             return (
                 null,
                 existing.IsWaitingToJoin
-                    ? $"Member {number} is already in the cluster configuration and is expected to join, "
-                        + "so you do not need to add it. It joins automatically once it reaches the other "
-                        + "members. List their addresses in that member's settings."
+                    ? $"Member {number} is already in the cluster configuration and is expected to join, so you do "
+                        + "not need to add it. It joins automatically once it reaches the other members. Make sure "
+                        + $"that the settings of member {number} list the addresses of the other members."
                     : $"Member {number} already exists. Start the new member with an unused member ID. "
                         + $"If member {number} has lost its data directory, run 'ordo cluster replace {number}'."
             );
@@ -385,7 +388,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
         if (next.Version > IncarnationRecord.MaxGeneration)
         {
             return $"The cluster has reached the limit of {IncarnationRecord.MaxGeneration} configuration changes. "
-                + "Restore a backup into a new cluster.";
+                + "To change the members again, take a backup and restore it into a new cluster.";
         }
 
         return ValidateQuorumIsReachable(next, now);

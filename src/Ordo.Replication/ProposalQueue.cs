@@ -5,9 +5,10 @@ namespace Ordo.Replication;
 
 /// <summary>Holds the commands that were submitted to this member until it has applied them.</summary>
 /// <remarks>
-/// A command gets its number when it is first sent to the log. A command without a number can fail as unavailable. A
-/// numbered command can fail only with an unknown outcome. Even after such a failure, the command is resent until it is
-/// applied, because the state machine accepts no gaps in a member's command numbers.
+/// A command gets its number when it is first sent to the log. If the command fails before that, it had no effect, and
+/// the caller gets "unavailable". If it fails later, it may still be committed, so the caller gets "outcome unknown".
+/// Even after such a failure, the command is resent until it is applied, because the state machine accepts no gaps in a
+/// member's command numbers.
 /// </remarks>
 public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOptions options)
 {
@@ -256,8 +257,8 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
                         covered.Input.Callback,
                         new Failure(
                             FailureKind.OutcomeUnknown,
-                            "This member caught up from a snapshot that does not contain the command's result. "
-                                + "Retry with the same key."
+                            "This member caught up from a snapshot that does not contain the command's result, so "
+                                + "the outcome is unknown. Retry with the same idempotency key."
                         )
                     )
                 );
@@ -303,7 +304,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
                     proposal.Input.Callback,
                     new Failure(
                         FailureKind.OutcomeUnknown,
-                        $"{reason} The command may still take effect. Retry with the same key."
+                        $"{reason} The command may still take effect. Retry with the same idempotency key."
                     )
                 )
             );
@@ -341,8 +342,8 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
                     proposal.Input.Callback,
                     new Failure(
                         FailureKind.OutcomeUnknown,
-                        "No result arrived before the deadline. The command may still take effect. "
-                            + "Retry with the same key."
+                        "No result arrived before the deadline. The command may still take effect. Retry with the "
+                            + "same idempotency key."
                     )
                 )
             );

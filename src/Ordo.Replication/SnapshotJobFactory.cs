@@ -67,8 +67,8 @@ public sealed class SnapshotJobFactory(
     }
 
     /// <summary>
-    /// Runs a read and reports any corruption. The member then saves a new snapshot from memory, and a waiting follower
-    /// receives that one.
+    /// Reads from a snapshot file, and notifies the member if the file is corrupt. The member then saves a new snapshot
+    /// from memory, and sends it to any follower that was waiting for the corrupt one.
     /// </summary>
     private void ReadOrReportCorruption(Action read)
     {

@@ -86,11 +86,10 @@ internal sealed class StateHashChecker
         {
             var peers = string.Join(" and ", _mismatchingPeers.Select(member => member.Value).Order());
             throw new StateCorruptException(
-                $"After entry {localIndex}, the state of this member differs from that of member {peers}, "
-                    + "and no quorum is known to agree with it. "
-                    + "Restart this member to recover from its snapshot and log. "
-                    + "If the error recurs, the members' logs have diverged. "
-                    + "See \"Never restore a directory\" in docs/guides/troubleshooting.md."
+                $"After entry {localIndex}, the state of this member differs from that of member {peers}. This "
+                    + "member's state may be corrupt, because no quorum is known to have the same state. Restart "
+                    + "this member to recover from its snapshot and log. If the error recurs, the members' logs "
+                    + "have diverged. See \"Never restore a directory\" in docs/guides/troubleshooting.md."
             );
         }
     }

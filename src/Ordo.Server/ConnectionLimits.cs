@@ -28,8 +28,8 @@ internal sealed partial class ConnectionLimits : IDisposable
     private const int MaxPeerConnections = 1024;
 
     /// <summary>
-    /// The lowest limit on connections that have sent no data yet. It lets a port accept a burst of new connections
-    /// even if its overall limit is low.
+    /// Each port allows at least this many connections that have sent no data yet. A port can therefore accept a burst
+    /// of new connections even if its overall connection limit is low.
     /// </summary>
     private const int MinPendingConnectionLimit = 64;
 

@@ -12,7 +12,10 @@ namespace Ordo.Server;
 /// </remarks>
 internal sealed class RequestMemoryLimiter(long maxBytes)
 {
-    /// <summary>A body up to this size uses less memory than its connection, so it needs no reservation.</summary>
+    /// <summary>
+    /// A request body up to this size does not count against the memory limit, because it uses less memory than the
+    /// connection itself.
+    /// </summary>
     public const int MaxBytesWithoutReservation = 16 * 1024;
 
     public static readonly OperationError LimitReachedError = OperationError.Unavailable(

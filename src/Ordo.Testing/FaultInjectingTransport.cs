@@ -15,10 +15,10 @@ internal sealed class FaultInjectingTransport(IClientTransport inner, OrdoFaults
 
     public string? ShutdownReason => inner.ShutdownReason;
 
-    /// <summary>Creates the production client on a transport with faults.</summary>
+    /// <summary>Creates the production client on a transport that injects faults.</summary>
     /// <remarks>
-    /// The client retries an error only once, so a call with a fault does not wait for its timeout. Its replicas
-    /// checkpoint early, and stop if their state cannot be saved.
+    /// The client retries an error only once, so a call with a fault does not wait for its timeout. The client's
+    /// replicas start saving checkpoints at the first command, and stop if their state cannot be saved.
     /// </remarks>
     public static OrdoClient CreateClient(InProcessTransport transport, OrdoFaults faults, TimeSpan timeout)
     {

@@ -135,7 +135,7 @@ internal sealed class FaultInterceptor(FaultAssignments faults) : Interceptor
 
     private sealed class NoLeaderStream<T> : IAsyncStreamReader<T>
     {
-        public T Current => throw new InvalidOperationException("The stream has no replies.");
+        public T Current => throw new InvalidOperationException("The stream is empty because of an injected fault.");
 
         public Task<bool> MoveNext(CancellationToken cancellationToken) =>
             Task.FromException<bool>(FaultAssignments.NoLeader.ToRpcException());

@@ -64,8 +64,9 @@ internal sealed class BrowserPolicy
     }
 
     /// <summary>
-    /// Returns whether an entry is <c>*</c> or an origin as a browser writes it, without a path or a default port.
-    /// Every site can give its requests the origin <c>null</c>, so that is not a valid entry.
+    /// Returns whether an entry in the list of allowed origins is valid. It must be <c>*</c> or an origin such as
+    /// <c>https://example.com</c>, without a path or a default port. The origin <c>null</c> is invalid, because any
+    /// site can make a browser send it.
     /// </summary>
     public static bool IsValidOriginEntry(string entry) =>
         entry == Wildcard

@@ -3,7 +3,9 @@ using System.Globalization;
 namespace Ordo.Shared;
 
 /// <summary>The number of files and sockets that this process may have open (<c>ulimit -n</c>).</summary>
-/// <remarks>A server must stay below it, because the runtime aborts a process when it cannot open a file.</remarks>
+/// <remarks>
+/// A server must stay below this limit, because the runtime aborts a process when it cannot open a file.
+/// </remarks>
 internal static class FileDescriptorLimit
 {
     /// <summary>

@@ -7,7 +7,8 @@ namespace Ordo.Shared;
 /// <remarks>
 /// A key that is loaded from PEM exists only in the memory of this process. Windows performs TLS handshakes in another
 /// process, which cannot use such a key. Importing the certificate again from PKCS#12 stores the key where Windows
-/// finds it, until the certificate is disposed. The round trip runs on every platform, so that all tests cover it.
+/// finds it, until the certificate is disposed. The import runs on every platform, so that tests on Linux cover this
+/// code too.
 /// </remarks>
 internal static class PemCertificate
 {

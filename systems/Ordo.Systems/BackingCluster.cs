@@ -51,7 +51,7 @@ public sealed class BackingCluster : IAsyncDisposable
         new(new OrdoClient(new OrdoClientOptions { Endpoints = endpoints, Timeout = timeout }), member: null);
 
     /// <summary>
-    /// Starts a member in this process, and creates its data directory if necessary. By default, it forms a
+    /// Starts a member in this process, and creates its data directory if necessary. By default, the member forms a
     /// single-member cluster.
     /// </summary>
     /// <exception cref="CommandException">The directory is in use or cannot be used, or a port is taken.</exception>

@@ -42,7 +42,9 @@ public sealed class ServerProcessGroup : IAsyncDisposable
         {
             Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(configPath))!);
             await File.WriteAllTextAsync(configPath, defaultConfig, stop);
-            StandardError.WriteLine($"Created {configPath} with three servers on this machine.");
+            StandardError.WriteLine(
+                $"Created {configPath}, a configuration file that lists three servers on this machine."
+            );
         }
 
         var servers = readServers(configPath).ToList();
@@ -54,7 +56,8 @@ public sealed class ServerProcessGroup : IAsyncDisposable
 
     /// <summary>Waits until every server has printed its first line.</summary>
     /// <exception cref="ChildStartupFailedException">
-    /// A server exited first. This is reported immediately, because the other servers may be waiting for it.
+    /// A server exited before printing a line. The failure is reported immediately, because the other servers may be
+    /// waiting for that server.
     /// </exception>
     public async Task WaitUntilStartedAsync(CancellationToken stop)
     {

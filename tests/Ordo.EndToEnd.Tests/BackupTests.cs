@@ -38,7 +38,7 @@ public sealed class BackupTests
         (await RunOnRestoredAsync("next", "invoices")).AssertFailedWithOneErrorLine(
             1,
             "restored from a backup",
-            "which keys were used",
+            "which idempotency keys were used",
             "ordo seq release --above invoices=ID"
         );
         (await RunOnRestoredAsync("next", "new")).AssertFailedWithOneErrorLine(1, "restored from a backup");
@@ -327,7 +327,7 @@ public sealed class BackupTests
         await cluster.RunOrdoAndGetOutputAsync("next", "invoices");
         await cluster.RunOrdoAndGetOutputAsync("backup", "ordo.backup");
 
-        // This is what a restore leaves behind when it is killed while it reads the backup.
+        // Create the unfinished data directory that remains if a restore is killed while reading the backup.
         var firstMemberDirectory = Path.Combine(cluster.WorkingDirectory, "restored", "member-1");
         DataDirectories.BeginRestore(PosixDisk.CreateDirectory(firstMemberDirectory), firstMemberDirectory).Dispose();
         string[] upArguments = ["up", "--data", "restored", "--base-port", $"{MemberPorts.AllocateBasePort(3)}"];

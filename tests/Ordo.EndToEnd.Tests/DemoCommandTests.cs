@@ -14,7 +14,7 @@ public sealed class DemoCommandTests
         Assert.Equal(5, lines.Count);
         Assert.EndsWith("3 members are running, and 12 callers request IDs", lines[0], StringComparison.Ordinal);
         Assert.Matches(@"s  member \d, the leader, was killed \(SIGKILL\)$", lines[1]);
-        Assert.Matches(@"s  next ID after \d+ ms; max latency \d+ ms; member \d is the leader$", lines[2]);
+        Assert.Matches(@"s  failover took \d+ ms; max latency \d+ ms; member \d is the leader$", lines[2]);
         Assert.Matches(@"s  member \d was started again and is ready after \d+ ms$", lines[3]);
         Assert.Matches(@"^\d+ IDs issued, none lost, none duplicated; downtime \d+ ms, max latency \d+ ms$", lines[4]);
     }

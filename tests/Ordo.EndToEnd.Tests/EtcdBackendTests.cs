@@ -317,7 +317,7 @@ public sealed class EtcdBackendTests
         await etcd.RestartFromSnapshotAsync("old");
         Assert.Equal(1, await cluster.GetMemberProcess(1).WaitForExitAsync());
         Assert.Contains(
-            "it was restored from an older snapshot",
+            "etcd was restored from an older snapshot",
             cluster.GetMemberStderrLines(1)[^1],
             StringComparison.Ordinal
         );
@@ -325,7 +325,7 @@ public sealed class EtcdBackendTests
         {
             Assert.Equal(1, await cluster.StartMember(member).WaitForExitAsync());
             Assert.Contains(
-                "it was restored from an older snapshot",
+                "etcd was restored from an older snapshot",
                 cluster.GetMemberStderrLines(member)[^1],
                 StringComparison.Ordinal
             );

@@ -22,7 +22,7 @@ public sealed class FullDiskTests
 
         var rejected = await cluster.GetMemberClient(1).NextIdsAsync(SequenceName);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, rejected.StatusCode);
-        Assert.Contains("disk of this member is full. Free space", rejected.Body, StringComparison.Ordinal);
+        Assert.Contains("disk of this member is full. Free some disk space", rejected.Body, StringComparison.Ordinal);
         await Eventually.TrueAsync("another member leads", async () => await cluster.WaitForLeaderIdAsync() != 1);
         foreach (var key in unresolvedKeys)
         {

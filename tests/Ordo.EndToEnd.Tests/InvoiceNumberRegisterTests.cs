@@ -298,7 +298,10 @@ public sealed class InvoiceNumberRegisterTests
         Assert.Empty((await cluster.RunOrdoAsync("next", "letters", "--date", "2026-12-31")).ErrorLines);
         var earlier = await cluster.RunOrdoAsync("next", "letters", "--date", "2026-12-30");
         Assert.Equal(["L-2026-2"], earlier.AssertSuccess());
-        Assert.Equal("ordo: the document must be dated 2026-12-31", Assert.Single(earlier.ErrorLines));
+        Assert.Equal(
+            "ordo: the document must be dated 2026-12-31, because its number was recorded with that date",
+            Assert.Single(earlier.ErrorLines)
+        );
     }
 
     /// <summary>Asserts that the register contains exactly the issued invoices.</summary>

@@ -44,7 +44,7 @@ public sealed class MemberFailureTests
 
         var process = cluster.StartMember(3);
         Assert.Equal(1, await process.WaitForExitAsync());
-        Assert.Contains("its log is missing. Put the files back", process.ErrorLines[^1], StringComparison.Ordinal);
+        Assert.Contains("its log is missing. Put the log files", process.ErrorLines[^1], StringComparison.Ordinal);
         Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
     }
 

@@ -15,7 +15,7 @@ public sealed class MixedVersionsTests
     private const int IdCountBetweenUpgrades = 1000;
 
     /// <summary>
-    /// Upgrades members 1 and 2, and then downgrades member 3. The calls use no idempotency keys, and none may fail.
+    /// Upgrades members 1 and 2, and then downgrades member 3. The calls use no idempotency keys, and no call may fail.
     /// </summary>
     [Fact]
     public async Task Rolling_upgrade_and_downgrade_of_one_member_fail_no_call()

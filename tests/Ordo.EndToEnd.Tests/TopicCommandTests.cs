@@ -104,7 +104,7 @@ public sealed class TopicCommandTests
         );
         (await cluster.RunOrdoAsync("topic", "read", "news", "--from", "1")).AssertFailedWithOneErrorLine(
             1,
-            "no longer has these messages",
+            "no longer has the messages at the requested offset",
             "from offset 3"
         );
         Assert.Equal(

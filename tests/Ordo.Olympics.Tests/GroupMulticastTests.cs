@@ -17,7 +17,8 @@ public sealed class GroupMulticastTests
     }
 
     /// <summary>
-    /// One front end process, from its start until it crashes, with its own copy of the group's membership.
+    /// Simulates one front end process from its start until it crashes. Each process has its own copy of the group's
+    /// membership.
     /// </summary>
     private sealed class SimulatedFrontEnd(int pid, long incarnation)
     {

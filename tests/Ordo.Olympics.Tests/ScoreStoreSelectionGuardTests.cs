@@ -41,7 +41,7 @@ public sealed class ScoreStoreSelectionGuardTests : IAsyncLifetime
     [Theory]
     [InlineData("files", "/a", "replicated", null, "add --files /a")]
     [InlineData("files", "/a", "replicated", "/b", "add --files /a")]
-    [InlineData("replicated", null, "files", "/a", "run it once with --store replicated --files DIR")]
+    [InlineData("replicated", null, "files", "/a", "first run all servers with --store replicated --files DIR")]
     public async Task Store_switch_that_would_lose_the_scores_is_rejected(
         string oldStore,
         string? oldDirectory,

@@ -117,9 +117,9 @@ peer = Peer()
 
 def calls_from_outside_the_group_are_rejected():
     wait_until(lambda: all_delivered(0))
-    fails("not a foreign member", first, "multicastMsg", 5, PID, 5)
-    fails("not a foreign member", first, "multicastMsg", 5, 1, 5)
-    fails("not a foreign member", first, "multicastAck", 2**63 - 1, 0, 2**63 - 1, second)
+    fails("has not joined", first, "multicastMsg", 5, PID, 5)
+    fails("has not joined", first, "multicastMsg", 5, 1, 5)
+    fails("has not joined", first, "multicastAck", 2**63 - 1, 0, 2**63 - 1, second)
     fails("Invalid Request", first, "multicastMsg", 5, -1, 2**70)
     fails("Authentication Failed", first, "joinMulticast", PID, peer.address, "guess")
     fails("already running", first, "joinMulticast", 1, peer.address, secret)
@@ -159,7 +159,7 @@ def a_message_to_only_one_front_end_is_relayed_and_its_sender_removed():
     timestamp = peer.clock + 1
     succeeds(first, "multicastMsg", timestamp, PID, timestamp)
     wait_until(lambda: all_delivered(33))
-    fails("not a foreign member", first, "multicastMsg", timestamp + 1, PID, timestamp + 1)
+    fails("has not joined", first, "multicastMsg", timestamp + 1, PID, timestamp + 1)
     succeeds(second, "getScore", "Luge")
     wait_until(lambda: all_delivered(34))
 

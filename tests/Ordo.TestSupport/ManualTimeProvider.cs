@@ -13,7 +13,8 @@ public sealed class ManualTimeProvider : FakeTimeProvider
         _createdTimers.Reader.ReadAsync(TestContext.Current.CancellationToken);
 
     /// <summary>
-    /// Waits for the next timer, advances the clock by its due time, fires it, and returns that time.
+    /// Waits until the next timer is created, advances the clock by the timer's delay, and fires the timer. Returns the
+    /// delay.
     /// </summary>
     public async Task<TimeSpan> AdvanceToAndFireNextTimerAsync()
     {

@@ -106,8 +106,8 @@ public sealed class TestChildProcess : IAsyncDisposable
     }
 
     /// <summary>
-    /// Starts a program in a new process group, so that <see cref="InterruptGroupAndWaitAsync"/> signals it and its
-    /// descendants, but not the test process.
+    /// Starts a program in a new process group, so that <see cref="InterruptGroupAndWaitAsync"/> signals the program
+    /// and its descendants, but not the test process.
     /// </summary>
     public static TestChildProcess StartInNewProcessGroup(
         string workingDirectory,

@@ -6,7 +6,7 @@ namespace Ordo.TestSupport;
 
 /// <summary>
 /// Extends xUnit's test discovery in two ways. It leaves out the tests above <see cref="TestRun.Tier"/>, and it gives
-/// every test a timeout, so that a test that hangs fails under its own name.
+/// every test a timeout, so that the test report names any test that hangs.
 /// </summary>
 public sealed class TieredTestFramework : XunitTestFramework
 {

@@ -85,8 +85,8 @@ internal sealed class PrimaryBackupInvariantChecker(OrderingProtocol protocol, i
         }
 
         // A primary sends no commit message for the requests of its own clients, so its response to a client counts as
-        // the commit. Backups respond to clients too, so check only the server that is the primary of its stored view
-        // (the equivalent of a Raft term).
+        // the commit. Backups respond to clients too, but their responses are not commits. Check a server only if it is
+        // the primary in the view (like a Raft term) that it has stored.
         var respondsToClient = effects.OutgoingMessages.Any(sent => sent.Message is IdIssuedResponse);
         if (protocol == OrderingProtocol.Primary && respondsToClient && _storedStates.TryGetValue(server, out var disk))
         {

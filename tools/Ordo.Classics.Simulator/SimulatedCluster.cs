@@ -12,8 +12,8 @@ internal enum NetworkChannelKind
     Unordered,
 
     /// <summary>
-    /// A pair of nodes shares one TCP connection. Messages arrive in order, and a loss breaks the connection. Both nodes
-    /// learn of the break before they receive anything on the next connection.
+    /// A pair of nodes shares one TCP connection. Messages arrive in order, and a loss breaks the connection. Both
+    /// nodes learn of the break before they receive anything on the next connection.
     /// </summary>
     Fifo,
 }
@@ -60,7 +60,9 @@ internal sealed class SimulatedCluster<TMessage>(
     /// </summary>
     public Action<int, Effects<TMessage>>? OnStep { get; set; }
 
-    /// <summary>Decides whether a node that is about to restart may lose its disk. By default none does.</summary>
+    /// <summary>
+    /// Decides whether a node that is about to restart may lose its disk. By default, no node loses its disk.
+    /// </summary>
     public Func<int, bool> CanLoseDisk { get; set; } = _ => false;
 
     /// <summary>Returns a running node, or null if it is down.</summary>
@@ -79,7 +81,9 @@ internal sealed class SimulatedCluster<TMessage>(
         RunFor(duration);
     }
 
-    /// <summary>Ends all partitions, starts all nodes and runs without new faults. Progress can be checked afterward.</summary>
+    /// <summary>
+    /// Ends all partitions, starts all nodes and runs without new faults. Progress can be checked afterward.
+    /// </summary>
     public void HealAndRunWithoutFaults(TimeSpan duration)
     {
         trace?.WriteLine($"{Now} all faults end");
@@ -257,7 +261,10 @@ internal sealed class SimulatedCluster<TMessage>(
         }
     }
 
-    /// <summary>Gives a node one input and carries out its effects. It may crash before or after the flush.</summary>
+    /// <summary>
+    /// Gives a node one input and carries out the resulting effects. The node may crash before or after its records are
+    /// flushed.
+    /// </summary>
     private void StepNode(int number, Action<Effects<TMessage>> input)
     {
         var host = _hosts[number];

@@ -107,7 +107,7 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
         );
         WriteTableRow("---:", "---:", "---:", "---", "---:", "---", "---:", "---", "---:");
 
-        // Warm-up: the first 50 MB transfers of a process take twice as long, until their code is fully compiled.
+        // Warm up first. Until the JIT compiler has optimized the code, a 50 MB transfer takes twice as long.
         _ = MeasureBestFastModeTransfer(file, CreateRelayOptionsFactory(loss: 0, roundTripMs: 0));
         foreach (var loss in LossRates)
         {

@@ -94,7 +94,8 @@ internal sealed class LoadRun(IBenchmarkWorkload load, IdAndLatencyRecorder reco
         if (recorder.IsFull)
         {
             throw new CommandException(
-                $"The warm-up reached the limit of {recorder.Capacity} recorded requests. Use a shorter --warm-up."
+                $"The warm-up reached the limit of {recorder.Capacity} requests that the benchmark can record in one "
+                    + "run. Use a shorter --warm-up."
             );
         }
 
@@ -119,7 +120,10 @@ internal sealed class LoadRun(IBenchmarkWorkload load, IdAndLatencyRecorder reco
         await callersTask;
         if (endCount == startCount)
         {
-            throw new CommandException($"No request was answered within {plan.MeasuredDuration.TotalSeconds:0.###} s.");
+            throw new CommandException(
+                $"No request was answered within {plan.MeasuredDuration.TotalSeconds:0.###} "
+                    + "s. Check that a quorum of members is running."
+            );
         }
 
         var (p50, p99) = recorder.ComputeLatencyPercentiles(startCount, endCount);
@@ -142,8 +146,8 @@ internal sealed class LoadRun(IBenchmarkWorkload load, IdAndLatencyRecorder reco
         recorder.IsFull
             ?
             [
-                $"the run ended after {seconds:F1} of {plan.MeasuredDuration.TotalSeconds:0.###} s at the "
-                    + $"limit of {recorder.Capacity} recorded requests",
+                $"the run ended after {seconds:F1} of {plan.MeasuredDuration.TotalSeconds:0.###} s at the limit of "
+                    + $"{recorder.Capacity} recorded requests, which is the most that one run can measure",
             ]
             : [];
 

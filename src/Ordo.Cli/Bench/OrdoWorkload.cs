@@ -87,7 +87,10 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            throw new CommandException($"The cluster has no leader after {LeaderWaitTimeout.TotalSeconds:0} s.");
+            throw new CommandException(
+                $"The cluster has no leader after {LeaderWaitTimeout.TotalSeconds:0} s. Check "
+                    + "that a quorum of members is running."
+            );
         }
     }
 
@@ -168,7 +171,13 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
             catch (Exception failure) when (failure is OrdoException or OperationCanceledException)
             {
                 StandardError.WriteLine(
-                    $"{(run < _runCount ? $"The sequences {name} to {_sequenceNamePrefix}-{_runCount}" : $"The sequence {name}")} may be left in the cluster ('ordo seq rm' removes them): {failure.Message}"
+                    "The benchmark could not remove its temporary "
+                        + (
+                            run < _runCount
+                                ? $"sequences {name} to {_sequenceNamePrefix}-{_runCount}"
+                                : $"sequence {name}"
+                        )
+                        + $". Clean up with 'ordo seq rm'. Cause: {failure.Message}"
                 );
                 return;
             }

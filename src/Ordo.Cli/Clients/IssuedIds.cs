@@ -11,7 +11,9 @@ internal sealed record IssuedIds(string SequenceName, IdRange Ids, string? Idemp
     public string ToText() =>
         Ids.FormattedNumbers is { Count: > 0 } texts ? string.Join('\n', texts) : string.Join('\n', Ids);
 
-    /// <summary>Returns one line of JSON: the response of the REST API, the key, and any extra fields.</summary>
+    /// <summary>
+    /// Returns one line of JSON with the fields of the REST response, the idempotency key, and any extra fields.
+    /// </summary>
     public string ToJson(Action<Utf8JsonWriter>? writeExtraFields = null)
     {
         using var text = new MemoryStream();

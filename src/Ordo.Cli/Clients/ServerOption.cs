@@ -14,8 +14,9 @@ internal sealed class ServerOption : Option<IReadOnlyList<ApiServerAddress>?>
         : base("--server")
     {
         Description =
-            "The API addresses of one or more members, as host:port separated by commas. A port alone uses "
-            + $"the previous host. [environment variable: {EnvironmentVariable}, default: {DefaultServers}]";
+            "The API addresses of one or more members, as host:port separated by commas. You can omit a repeated "
+            + $"host, as in localhost:7410,7420. [environment variable: {EnvironmentVariable}, default: "
+            + $"{DefaultServers}]";
         HelpName = "host:port,…";
         CustomParser = result =>
         {

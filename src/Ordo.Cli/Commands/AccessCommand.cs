@@ -13,7 +13,7 @@ internal static partial class AccessCommand
     public static CliCommand Create() =>
         new(
             "access",
-            "Manages users and permissions. While there are no users, every client may do everything.",
+            "Manages users and permissions. If the cluster has no users, every client has full access.",
             "ordo access ls"
         )
         {
@@ -68,16 +68,18 @@ internal static partial class AccessCommand
         );
         var read = CreatePrefixOption(
             "--read",
-            "Allow reading the sequences and topics with this prefix. Use '' for all."
+            "Let the user read the sequences and topics whose names start with this prefix. The empty prefix '' "
+                + "matches all names."
         );
         var write = CreatePrefixOption(
             "--write",
-            "Allow reading, requesting IDs and publishing for the sequences and topics with this prefix."
+            "Let the user read, request IDs and publish messages. The permission applies to the sequences and "
+                + "topics whose names start with this prefix."
         );
         var admin = CreatePrefixOption(
             "--admin",
-            "Allow reading, writing, changing and removing the sequences and topics with this prefix. "
-                + "The empty prefix '' also allows managing members and users."
+            "Let the user read, write, change and remove the sequences and topics whose names start with this "
+                + "prefix. The empty prefix '' also allows managing members and users."
         );
         var keepToken = new Option<bool>("--keep-token")
         {

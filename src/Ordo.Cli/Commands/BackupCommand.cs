@@ -67,7 +67,8 @@ internal static class BackupCommand
                 if (!isDirectory && (interval ?? keepCount) is not null)
                 {
                     throw new CommandException(
-                        $"--every and --keep require a directory, such as '{(destination == StandardOutputArgument ? "backups" : destination)}/'.",
+                        "--every and --keep require a directory, such as "
+                            + $"'{(destination == StandardOutputArgument ? "backups" : destination)}/'.",
                         CommandException.UsageExitCode
                     );
                 }
@@ -124,7 +125,9 @@ internal static class BackupCommand
         var file = job.IsDestinationDirectory
             ? Path.Combine(
                 job.DestinationPath,
-                $"{FileNamePrefix}{DateTime.UtcNow.ToString(FileNameTimeFormat, CultureInfo.InvariantCulture)}{FileNameSuffix}"
+                FileNamePrefix
+                    + DateTime.UtcNow.ToString(FileNameTimeFormat, CultureInfo.InvariantCulture)
+                    + FileNameSuffix
             )
             : job.DestinationPath;
         try
@@ -155,7 +158,10 @@ internal static class BackupCommand
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            throw new CommandException($"The backup '{file}' was written, but a later step failed: {failure.Message}");
+            throw new CommandException(
+                $"The backup '{file}' was written, but flushing its directory or removing "
+                    + $"older backups failed: {failure.Message}"
+            );
         }
     }
 

@@ -29,8 +29,8 @@ internal static class BenchCommand
         var callers = new Option<IReadOnlyList<int>?>("--callers")
         {
             Description =
-                "The number of concurrent callers. Each value is a separate run. Default: 1,64,256. "
-                + $"[1 to {MaxCallers}]",
+                "The number of concurrent callers. Pass a comma-separated list to run the benchmark once for each "
+                + $"number. Default: 1,64,256. [1 to {MaxCallers}]",
             HelpName = "N,…",
             CustomParser = ParseCallerCounts,
         };
@@ -107,8 +107,8 @@ internal static class BenchCommand
         );
         var servers = new ServerOption();
         servers.Description =
-            "Measure an existing cluster at these API addresses. Write them as host:port, separated by "
-            + "commas. A port alone uses the previous host.";
+            "Measure an existing cluster at these API addresses. Write them as host:port, separated by commas. You "
+            + "can omit a repeated host, as in localhost:7410,7420.";
         var command = new CliCommand(
             "next",
             "Measures the throughput and latency of ID requests, and checks that no ID is lost or duplicated. "

@@ -32,8 +32,8 @@ internal static class BrowserLabCommand
         {
             Arity = ArgumentArity.ZeroOrOne,
             Description =
-                "The folder with the unpacked lab.zip of a release. In a source checkout, omit the folder to build "
-                + "the page from source.",
+                "The folder that contains the simulator's web page. To get the page, unpack lab.zip from an Ordo "
+                + "release. In a source checkout, omit this argument to build the page.",
             HelpName = "FOLDER",
         };
         var port = CliOptions.IntegerOption(

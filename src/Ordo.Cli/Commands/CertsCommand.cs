@@ -113,14 +113,16 @@ internal static class CertsCommand
             if (parsed.GetValue(user) is not null)
             {
                 Console.Out.WriteLine(
-                    $"for the CLI: export ORDO_CERTIFICATE={certificate}.pem ORDO_CERTIFICATE_KEY={certificate}.key SSL_CERT_FILE={Path.Combine(outputDirectory, "ca.pem")}"
+                    $"for the CLI: export ORDO_CERTIFICATE={certificate}.pem ORDO_CERTIFICATE_KEY={certificate}.key "
+                        + $"SSL_CERT_FILE={Path.Combine(outputDirectory, "ca.pem")}"
                 );
                 return;
             }
 
             Console.Out.WriteLine("to use the certificate for a member, add this to its ordo.json:");
             Console.Out.WriteLine(
-                $$"""  "tls": { "certificate": "{{certificate}}.pem", "key": "{{certificate}}.key", "ca": "{{Path.Combine(outputDirectory, "ca.pem")}}" }"""
+                $$"""  "tls": { "certificate": "{{certificate}}.pem", "key": "{{certificate}}.key","""
+                    + $$""" "ca": "{{Path.Combine(outputDirectory, "ca.pem")}}" }"""
             );
             Console.Out.WriteLine($"for the CLI: export SSL_CERT_FILE={Path.Combine(outputDirectory, "ca.pem")}");
         });

@@ -202,8 +202,8 @@ internal static partial class ClusterCommand
         cluster.LeaderId is not null || cluster.Backend is { IsHealthy: true };
 
     /// <summary>
-    /// Rates how incomplete a status is, by counting its unreachable and joining members. A status without a quorum
-    /// gets a penalty that makes it rank below every status with a quorum.
+    /// Scores how incomplete a cluster status is. Lower is better. Each unreachable or joining member adds 1. A status
+    /// without a quorum gets a penalty, so it always scores worse than a status with a quorum.
     /// </summary>
     private static int CountUnknowns(ClusterInfo cluster) =>
         cluster.Members.Count(member => member.Role is "unreachable" or "joining")

@@ -13,8 +13,7 @@ internal static class DemoCommand
         var kills = CliOptions.IntegerOption("--kills", "How many times the leader is killed. Default: 3.", 0, 1000);
         var seconds = CliOptions.SecondsOption(
             "--seconds",
-            "How long the demo requests IDs before each time it kills the leader. It also runs this long "
-                + "after the last kill. Default: 3.",
+            "How many seconds the demo requests IDs before each leader kill, and after the last kill. Default: 3.",
             0.1,
             600
         );
@@ -69,10 +68,12 @@ internal static class DemoCommand
 
     private static string FormatText(DemoResult result)
     {
+        var downtimes = result.Failovers.Select(kill => $"{kill.LongestGapBetweenIds.TotalMilliseconds:F0}");
         var failoverSummary =
             result.Failovers.Count == 0
                 ? "no member was killed"
-                : $"downtime {string.Join(", ", result.Failovers.Select(kill => $"{kill.LongestGapBetweenIds.TotalMilliseconds:F0}"))} ms, max latency {result.Failovers.Max(kill => kill.LongestCallerWait).TotalMilliseconds:F0} ms";
+                : $"downtime {string.Join(", ", downtimes)} ms, max latency "
+                    + $"{result.Failovers.Max(kill => kill.LongestCallerWait).TotalMilliseconds:F0} ms";
         return result.IdViolation is null
             ? $"{result.IdCount} IDs issued, none lost, none duplicated; {failoverSummary}"
             : $"{result.IdCount} IDs issued; {failoverSummary}";

@@ -119,8 +119,8 @@ internal static class MembershipCommands
             var cluster = await client.DescribeClusterAsync();
             var member = cluster.Members.FirstOrDefault(member => member.Id == id)
                 ?? throw new CommandException(
-                    $"Member {id} was removed while this command was waiting for it to take its role in the "
-                        + "cluster."
+                    $"Member {id} was removed while this command was waiting for it to become a voter or learner. "
+                        + "Run 'ordo cluster status' to see the current members."
                 );
             switch (member.Role)
             {

@@ -17,7 +17,8 @@ internal static class NextIdsCliCommand
         var name = NameArgument.ForSequence("The sequence. It is created if it does not exist.");
         var count = CliOptions.IntegerOption(
             "--count",
-            "The number of IDs, at most 1000 for a sequence with a format. Default: 1.",
+            "The number of IDs to request. A sequence that was created with --format allows at most 1000. Default: "
+                + "1.",
             1,
             SequenceRules.MaxIdsPerCommand
         );
@@ -32,8 +33,9 @@ internal static class NextIdsCliCommand
         var date = new Option<string>("--date")
         {
             Description =
-                "For a sequence with a format: the date of the document, such as 2026-12-31. "
-                + "In a terminal, the default is today. Scripts must specify it.",
+                "The date of the document that you are numbering, such as 2026-12-31. It applies only to sequences "
+                + "that were created with --format. In a terminal, the default is today. Scripts must specify "
+                + "the date.",
             HelpName = "DATE",
             CustomParser = CliOptions.CreateValidatingParser(static text =>
                 PeriodRule.TryParseDate(text, out var day)
@@ -158,7 +160,10 @@ internal static class NextIdsCliCommand
         Console.Out.WriteLine(json ? issued.ToJson() : issued.ToText());
         if (!json && issued.Ids.DocumentDate is { } documentDate && documentDate != date)
         {
-            StandardError.WriteLine($"the document must be dated {JsonOutput.FormatDate(documentDate)}");
+            StandardError.WriteLine(
+                $"the document must be dated {JsonOutput.FormatDate(documentDate)}, because its "
+                    + "number was recorded with that date"
+            );
         }
     }
 

@@ -19,8 +19,8 @@ internal static partial class NumberRegisterCommands
     {
         var name = CreateNameArgument();
         var period = CreatePeriodOption("Show only one period, such as 2026.");
-        var from = CreateBoundOption("--from", "Start at this ID or date.");
-        var to = CreateBoundOption("--to", "End at this ID or date.");
+        var from = CreateBoundOption("--from", "The first ID or document date to show.");
+        var to = CreateBoundOption("--to", "The last ID or document date to show.");
         var number = new Option<string>("--number")
         {
             Description =
@@ -169,7 +169,7 @@ internal static partial class NumberRegisterCommands
         var name = CreateNameArgument();
         var period = new Argument<string>("period")
         {
-            Description = "The period, such as 2025, 2025-12 or 2025-12-31.",
+            Description = "The period (a year, month or day), such as 2025, 2025-12 or 2025-12-31.",
             HelpName = "PERIOD",
         };
         var reopen = new Option<bool>("--reopen") { Description = "Reopen the period instead." };
@@ -177,7 +177,7 @@ internal static partial class NumberRegisterCommands
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "close",
-            "Closes a period, so that the sequence issues no more numbers for that period.",
+            "Closes a period (a year, month or day), so that the sequence issues no more numbers for that period.",
             "ordo seq close invoices 2025",
             "ordo seq close invoices 2025 --reopen"
         )
@@ -222,12 +222,15 @@ internal static partial class NumberRegisterCommands
             HelpName = "FILE",
             AllowMultipleArgumentsPerToken = false,
         };
-        var period = CreatePeriodOption("Compare only one period, such as 2026.");
+        var period = CreatePeriodOption(
+            "Compare only the numbers of one period (a year, month or day), such as " + "2026."
+        );
         var servers = new ServerOption();
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "check",
-            "Compares the register with your documents and lists the differences. The exit code is 1 if there are any.",
+            "Compares the numbers that a sequence issued with the numbers on your documents. Lists the differences, "
+                + "and exits with code 1 if there are any.",
             "ordo seq check invoices --issued issued.csv",
             "ordo seq check invoices --issued issued.csv --archive invoices-2025.csv",
             "psql -Atc 'select number from invoices' | ordo seq check invoices --issued -"
@@ -346,7 +349,10 @@ internal static partial class NumberRegisterCommands
 
         var archived =
             result.Archived > 0 ? $"; {result.Archived} issued numbers are archived and were not compared" : "";
-        var older = result.OlderThanRegister > 0 ? $"; {result.OlderThanRegister} are older than the register" : "";
+        var older =
+            result.OlderThanRegister > 0
+                ? $"; {result.OlderThanRegister} of your documents predate the register and were not compared"
+                : "";
         var summary = result.Differences.Count switch
         {
             0 => result.Numbers == 0 ? "nothing was compared" : "all accounted for",

@@ -68,9 +68,8 @@ internal static class RestoreCommand
         var data = new Option<string>("--data")
         {
             Description =
-                "An empty directory for the new cluster. After the restore, start the cluster with 'ordo "
-                + "up'. With --config, this is instead the data directory of the member that --member "
-                + "selects.",
+                "An empty directory for the restored data. By default, it holds all members, which you then start "
+                + "with 'ordo up'. With --config, it holds only the member that --member selects.",
             HelpName = "DIR",
             Required = true,
         };
@@ -96,8 +95,8 @@ internal static class RestoreCommand
         };
         var member = CliOptions.IntegerOption(
             "--member",
-            "With --config: the member that gets the data. The others start with empty directories. "
-                + "Default: the first member.",
+            "The member that receives the restored data when you use --config. The other members start with empty "
+                + "directories. Default: the first member.",
             1,
             ClusterFile.MaxMembers
         );
@@ -216,9 +215,9 @@ internal static class RestoreCommand
             foreach (var name in unknownUsers)
             {
                 Console.Out.WriteLine(
-                    $"The backup has no user '{name}', so check the spelling in --drop-user. If you create "
-                        + "a user with that name later, the user cannot authenticate with certificates that were "
-                        + "issued before this restore."
+                    $"The backup has no user '{name}'. Check the spelling in --drop-user. Existing client "
+                        + $"certificates for '{name}' are revoked anyway, and stay invalid if you create that user "
+                        + "later."
                 );
             }
 

@@ -120,8 +120,8 @@ internal sealed class RestoreDropUserOptions
                 .ToList();
             if (lastAdmin == NewAdminName)
             {
-                // An earlier restore already created a user with this name. Remove that user and create it again,
-                // because only replacing its token would leave its client certificates valid.
+                // An earlier restore already created a user with the new admin's name. Remove that user and create it
+                // again, because only replacing its token would leave its client certificates valid.
                 commands.Add(CreateAddAdminCommand(InterimAdminName, digest: default));
                 commands.Add(CreateDropUserCommand(NewAdminName));
                 lastAdmin = InterimAdminName;

@@ -16,31 +16,31 @@ internal static class RestoreFenceReleaseError
                     + "options that name this sequence. Then create the sequence with its previous settings, "
                     + "and specify its last number with 'ordo seq release'.",
             { Status: CommandStatus.LastNumberRequired } =>
-                $"When the backup was taken, '{release.SequenceName}' was still blocked after an earlier "
-                    + "restore, so the backup may not contain its latest numbers. Specify its last number with "
-                    + $"--above {release.SequenceName}=NUMBER, or use --never-used {release.SequenceName} if it "
-                    + "never issued a number.",
+                $"The last number of '{release.SequenceName}' is unknown. The backup comes from a cluster that had "
+                    + "itself been restored, and nobody had yet confirmed where this sequence continues. Specify "
+                    + $"its last number with --above {release.SequenceName}=NUMBER, or use --never-used "
+                    + $"{release.SequenceName} if it never issued a number.",
             { Status: CommandStatus.SequenceAlreadyUsed } =>
-                $"The backup shows that '{release.SequenceName}' has issued numbers. State the last one with "
-                    + $"--above {release.SequenceName}=NUMBER.",
+                $"The backup shows that '{release.SequenceName}' has issued numbers, so it cannot be treated as "
+                    + $"never used. Specify its last number with --above {release.SequenceName}=NUMBER.",
             { Status: CommandStatus.RegisterNotFound } => $"'{release.SequenceName}' has no format in the backup. "
                 + "Specify its last ID as a plain integer, such as 17.",
             { Status: CommandStatus.FormattedNumberRequired } =>
-                $"A number does not match the format that '{release.SequenceName}' has in the backup. "
-                    + "Specify the last number in its full format, such as INV-2026-00017. "
-                    + "If the format changed after the backup, restore without this number, set the format again, "
-                    + "and then run 'ordo seq release'.",
+                $"A number in --above does not match the format that '{release.SequenceName}' has in the backup. "
+                    + "Specify the last number in its full format, such as INV-2026-00017. If the format changed "
+                    + "after the backup, restore without this number, set the format again, and then run 'ordo seq "
+                    + "release'.",
             { Payload: ExceededQuota { Resource: QuotaResource.Registers } } =>
                 $"Recording the numbers that '{release.SequenceName}' issued after the backup would exceed "
                     + "the register quota. Check the number that you passed to --above. If it is correct, run "
                     + "the restore again without that option, free space with 'ordo seq register --archive', "
                     + "and then pass the number to 'ordo seq release'.",
             { Status: CommandStatus.QuotaExceeded } =>
-                $"Adding the sequence '{release.SequenceName}' would exceed the cluster's quota. Run the "
-                    + "restore again without the options that name this sequence. Then start the cluster, "
-                    + "remove an unused sequence with 'ordo seq rm', and pass those options to 'ordo seq "
-                    + "release'.",
-            _ =>
-                $"{(release.SequenceName.Length == 0 ? "A sequence" : $"'{release.SequenceName}'")} would exceed {long.MaxValue}. Use a smaller number.",
+                $"Adding the sequence '{release.SequenceName}' would exceed the cluster's quota. Run the restore "
+                    + "again without the options that name this sequence. Then start the cluster, remove an unused "
+                    + "sequence with 'ordo seq rm', and pass the omitted options to 'ordo seq release'.",
+            _ => (release.SequenceName.Length == 0 ? "A sequence" : $"'{release.SequenceName}'")
+                + $" would exceed {long.MaxValue}, the largest possible ID. "
+                + "Pass a smaller number to --above or --advance.",
         };
 }

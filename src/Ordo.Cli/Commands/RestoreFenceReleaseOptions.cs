@@ -17,17 +17,19 @@ internal sealed class RestoreFenceReleaseOptions
     private readonly Option<string[]> _lastUsedNumbersOption = new("--above")
     {
         Description =
-            "A sequence and the last ID that it issued, such as tickets=1236. The sequence continues after "
-            + "that ID. For a sequence with a format, repeat the option with the last formatted number of "
-            + "each period. You can also pass a file with one NAME=ID per line. Can be repeated.",
+            "A sequence and the last ID that it issued, such as tickets=1236. The sequence continues after that ID. "
+            + "If the sequence has a format, give the formatted number. If its numbering restarts every year, "
+            + "month or day, give the last number of each year, month or day. You can also pass a file with "
+            + "one NAME=ID per line. Can be repeated.",
         HelpName = "NAME=ID|FILE",
         AllowMultipleArgumentsPerToken = false,
     };
 
     private readonly Option<long?> _skipIdCountOption = CliOptions.IntegerOption(
         "--advance",
-        "Let the sequences in the backup continue after skipping this many IDs. This does not "
-            + "apply to sequences with a format, or to those named in --above.",
+        "Make each restored sequence skip this many IDs and then continue. To avoid duplicates, skip at least as "
+            + "many IDs as any sequence issued after the backup. This option does not apply to sequences with a "
+            + "format, or to those named in --above.",
         1,
         long.MaxValue
     );
@@ -41,16 +43,17 @@ internal sealed class RestoreFenceReleaseOptions
     private readonly Option<bool> _allowNewNamesOption = new("--allow-new-names")
     {
         Description =
-            "Let sequences that are not in the backup issue IDs. First use --above for every sequence "
-            + "that was created after the backup. This does not unblock the sequences in the backup.",
+            "Let sequences that are not in the backup issue IDs. A restore blocks them, because a sequence that was "
+            + "created after the backup would start over and repeat its IDs. First pass the last ID of each "
+            + "such sequence to --above.",
     };
 
     private readonly Option<string[]> _allowNewPeriodsOption = new("--allow-new-periods")
     {
         Description =
-            "Let this sequence issue numbers in periods (years, months or days) that are not in the "
-            + "backup. If it already issued numbers in such periods, first pass the last number of each to "
-            + "--above, or they will be issued again. Can be repeated.",
+            "Let this sequence issue numbers for periods (years, months or days) that are not in the backup. "
+            + "Numbering restarts in each period. To avoid duplicates, first use --above to give the last "
+            + "number of every period that was first used after the backup. Can be repeated.",
         HelpName = "NAME",
         AllowMultipleArgumentsPerToken = false,
     };
@@ -58,8 +61,8 @@ internal sealed class RestoreFenceReleaseOptions
     private readonly Option<string[]> _neverUsedSequencesOption = new("--never-used")
     {
         Description =
-            "Confirm that this sequence has never issued a number, so that it may start issuing them. "
-            + "Can be repeated.",
+            "Confirm that this sequence has never issued a number. A restore blocks sequences to prevent "
+            + "duplicates, and this confirmation unblocks the sequence. Can be repeated.",
         HelpName = "NAME",
         AllowMultipleArgumentsPerToken = false,
     };
@@ -104,8 +107,8 @@ internal sealed class RestoreFenceReleaseOptions
             releases.Add(new ReleaseFenceCommand(EnsureValidName(name)) { IsSequenceNeverUsed = true });
         }
 
-        // Add these commands after those for --above. Otherwise, a period that began after the backup could start again
-        // at its first number before the cluster learns which numbers it has already used.
+        // Allow new numbering periods (such as a new year) only after the commands for --above have set the last used
+        // numbers. Otherwise, a period that began after the backup could issue its first numbers a second time.
         foreach (var name in parsed.GetValue(_allowNewPeriodsOption) ?? [])
         {
             releases.Add(new ReleaseFenceCommand(EnsureValidName(name)) { AllowNewNamesOrPeriods = true });
@@ -136,26 +139,29 @@ internal sealed class RestoreFenceReleaseOptions
         release switch
         {
             { LastUsedId: > 0 } when !exists =>
-                $"{release.SequenceName} stays removed; to use it again, create it and then "
-                    + "pass its last ID to 'ordo seq release --above'",
+                $"{release.SequenceName} stays removed, because it was deleted before the backup was taken. To "
+                    + "use it again, run 'ordo seq create' and then pass its last ID to 'ordo seq release --above'",
             { LastUsedId: > 0 } when !existed =>
-                $"{release.SequenceName} did not exist and was created with start 1, step 1 and no format; "
-                    + "its next ID is "
-                    + $"{release.LastUsedId + 1}. "
-                    + $"For other settings, run 'ordo seq rm {release.SequenceName}', create it with "
-                    + "'ordo seq create', and then release it again.",
-            { AllowNewNamesOrPeriods: true, SequenceName: "" } => "new sequence names are allowed",
-            { AllowNewNamesOrPeriods: true } => $"new periods of {release.SequenceName} are allowed",
+                $"{release.SequenceName} did not exist and was created with start 1, step 1 and no format; its next "
+                    + $"ID is {release.LastUsedId + 1}. For other settings, run 'ordo seq rm "
+                    + $"{release.SequenceName}', create it with 'ordo seq create', and then pass its last ID to "
+                    + "'ordo seq release --above'.",
+            { AllowNewNamesOrPeriods: true, SequenceName: "" } => "sequences that are not in the backup can now be "
+                + "created and issue IDs",
+            { AllowNewNamesOrPeriods: true } => $"{release.SequenceName} can now issue numbers for periods (years, "
+                + "months or days) that are not in the backup",
             { LastUsedNumbers.Count: > 0 } =>
                 $"{release.SequenceName} continues above {string.Join(" and ", release.LastUsedNumbers)}; "
-                    + "only the periods of the listed numbers are unblocked (for future periods, see --allow-new-periods)",
+                    + "this unblocks only the period (year, month or day) that each listed number belongs to. "
+                    + "To unblock future periods, use --allow-new-periods.",
             { SequenceName.Length: > 0 } => $"{release.SequenceName} is released",
             { SkipIdCount: > 0 } =>
-                "the sequences in the backup can issue IDs again. Sequences that have a format or were "
-                    + "still blocked by an earlier restore need --above. Names that are not in the backup need "
+                "the sequences in the backup can issue IDs again, with two exceptions: sequences with a format, and "
+                    + "sequences whose last ID was never confirmed after an earlier restore. For both kinds, pass "
+                    + "the last number to --above. To use sequences that are not in the backup, pass "
                     + "--allow-new-names.",
-            _ => "all sequences can issue IDs again, except those that an earlier restore was still "
-                + "blocking when the backup was taken. Use --above for those sequences.",
+            _ => "all sequences can issue IDs again, except any whose last ID was never confirmed after an earlier "
+                + "restore. To unblock such a sequence, pass its last ID to --above.",
         };
 
     private static string EnsureValidName(string name) =>
@@ -224,7 +230,8 @@ internal sealed class RestoreFenceReleaseOptions
             && new ReleaseFenceCommand(parts[0]) { LastUsedNumbers = [parts[1]] }.Validate() is null
             ? (parts[0], parts[1])
             : throw new CommandException(
-                $"{source} must be NAME=ID, the name of a sequence and its last ID or number in use, not '{line}'.",
+                $"{source} must be NAME=ID, not '{line}'. NAME is a sequence, and ID is the last ID or formatted "
+                    + "number that it issued.",
                 CommandException.UsageExitCode
             );
     }

@@ -39,9 +39,10 @@ internal static partial class RestoreFenceReleaseWarning
         foreach (var number in tooLow)
         {
             StandardError.WriteLine(
-                $"Warning: '{release.SequenceName}' is already past {number}, which you gave as its last "
-                    + "number, so your records may be outdated. Check them before you request another number. If "
-                    + "a higher number is in use, pass it to 'ordo seq release --above'."
+                $"Warning: '{release.SequenceName}' is already past {number}, the number that you passed to --above. "
+                    + "The value may be outdated or mistyped. Before you request another number, look up the "
+                    + $"highest number that your application has used. If it is above {number}, pass it to 'ordo seq "
+                    + "release --above'."
             );
         }
     }

@@ -84,8 +84,8 @@ internal static class RestoreReport
 
         output.WriteLine();
         output.WriteLine(
-            "To avoid duplicates, the following sequences and periods issue no numbers until you specify "
-                + "the last number that each one used:"
+            "To avoid duplicates, the following sequences and periods (years, months or days) issue no numbers "
+                + "until you specify the last number that each one used:"
         );
         foreach (var fence in fences.Take(MaxRestoreFencesListed))
         {
@@ -99,8 +99,8 @@ internal static class RestoreReport
         }
 
         output.WriteLine(
-            "State the last number in use with 'ordo seq release --above NAME=NUMBER'. See 'ordo seq release "
-                + "--help' for the other options."
+            "To unblock a sequence, specify the last number that it issued with 'ordo seq release --above "
+                + "NAME=NUMBER'. See 'ordo seq release --help' for the other options."
         );
     }
 

@@ -67,8 +67,9 @@ internal static partial class SeqCommand
         var start = new Option<string[]>("--start")
         {
             Description =
-                "The first ID. Default: 1. With --period, it is the first ID of each period. To set the first ID of "
-                + "a single period, use PERIOD=ID, such as 2026=1236. Can be repeated.",
+                "The first ID. Default: 1. With --period, numbering restarts at this ID every year, month or day. "
+                + "To set the first ID of one particular year, month or day, use PERIOD=ID, such as 2026=1236. "
+                + "Can be repeated.",
             HelpName = "N|PERIOD=N",
             AllowMultipleArgumentsPerToken = false,
         };
@@ -82,8 +83,9 @@ internal static partial class SeqCommand
             "How long idempotency keys are kept. Default: 7 days."
         );
         var format = CreateFormatOption(
-            "How numbers are formatted. Each number is then recorded in a register. "
-                + "Placeholders: {id} or {id:00000}, {yyyy}, {yy}, {MM}, {dd}, {end:yyyy}, {end:yy}."
+            "The template for the numbers, such as INV-{yyyy}-{id:00000}. A sequence with a format records every "
+                + "number in its register for audits. Placeholders: {id} or {id:00000}, {yyyy}, {yy}, {MM}, {dd}, "
+                + "{end:yyyy}, {end:yy}."
         );
         var period = new Option<string>("--period")
         {
@@ -211,10 +213,13 @@ internal static partial class SeqCommand
     {
         var name = CreateNameArgument();
         var retention = DurationOption.ForIdempotencyKeyRetention(
-            "How long new idempotency keys are kept. Keys expire in the order in which they were first "
-                + "used, so a shorter time takes full effect only after the existing keys have expired."
+            "How long new idempotency keys are kept. A key never expires before an older key. If you shorten the "
+                + "time, new keys are therefore kept at least until the existing keys expire."
         );
-        var format = CreateFormatOption("How numbers are formatted, starting with the next period.");
+        var format = CreateFormatOption(
+            "The new number format. It takes effect when numbering restarts in the next "
+                + "period (year, month or day)."
+        );
         var servers = new ServerOption();
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
@@ -265,7 +270,8 @@ internal static partial class SeqCommand
         var servers = new ServerOption();
         var command = new CliCommand(
             "release",
-            "Lets sequences issue IDs again after a restore.",
+            "Lets sequences issue IDs again after a restore. To prevent duplicates, a restore blocks each sequence "
+                + "until you specify where it continues.",
             "ordo seq release --above tickets=1236",
             "ordo seq release --above invoices=INV-2026-01236",
             "ordo seq release --above last-ids.txt",
@@ -282,9 +288,9 @@ internal static partial class SeqCommand
             if (releases.Count == 0)
             {
                 throw new CommandException(
-                    "Specify how sequences continue: --above NAME=ID, --advance N or --assume-complete. "
-                        + "For sequences or periods that are not in the backup, use --allow-new-names or "
-                        + "--allow-new-periods NAME.",
+                    "Specify how sequences continue: --above NAME=ID, --advance N or --assume-complete. To unblock "
+                        + "sequences that are not in the backup, use --allow-new-names. To unblock years, months "
+                        + "or days that are not in the backup, use --allow-new-periods NAME.",
                     CommandException.UsageExitCode
                 );
             }
@@ -353,10 +359,10 @@ internal static partial class SeqCommand
         {
             { AlreadyExisted: true } => $"exists {sequence.Name}",
             { RemovedSequenceNextId: null } => $"created {sequence.Name}",
-            { Register: null } => $"created {sequence.Name}; the removed sequence would have continued at "
-                + $"{sequence.RemovedSequenceNextId}",
-            _ => $"created {sequence.Name}; an earlier sequence with this name was removed. Its numbers will "
-                + "be issued again unless you set --start above them when you created this one.",
+            { Register: null } => $"created {sequence.Name}; an earlier sequence with this name was removed, and its "
+                + $"next ID would have been {sequence.RemovedSequenceNextId}",
+            _ => $"created {sequence.Name}; an earlier sequence with this name was removed. The new sequence may "
+                + "repeat the old numbers, unless its --start value is higher than all of them.",
         };
 
     private static IEnumerable<string> Describe(SequenceInfo sequence)

@@ -210,7 +210,8 @@ internal static partial class TopicCommand
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "skip",
-            "Makes replicas skip a message that they cannot apply. Other readers still receive it.",
+            "Makes replicas skip a message that they cannot apply. A replica is application state that is built "
+                + "from the topic (AddReplica). Other readers still receive the message.",
             "ordo topic skip events 17"
         )
         {
@@ -239,8 +240,8 @@ internal static partial class TopicCommand
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "trim",
-            "Permanently removes the messages before an offset, even if consumers have not read them. "
-                + "Messages that replicas still need are kept.",
+            "Permanently removes the messages before an offset, even if consumers have not read them. Messages are "
+                + "kept if an application still needs them to rebuild its replicated state.",
             "ordo topic trim orders --before 1000"
         )
         {
@@ -274,7 +275,8 @@ internal static partial class TopicCommand
             "topic",
             "its messages",
             CreateNameArgument(),
-            "Removes a topic with its messages and consumers. Replicas of the topic restart with an empty state.",
+            "Removes a topic with its messages and consumers. Any replicated state that applications have built "
+                + "from the topic is reset to empty.",
             "ordo topic rm events",
             (client, name) => client.GetTopic(name).RemoveAsync()
         );
@@ -373,8 +375,8 @@ internal static partial class TopicCommand
             new("--require-checkpoint")
             {
                 Description =
-                    "Retain each message until a replica has applied it and saved a checkpoint (a copy of "
-                    + "its state). This option is required if replicas use the topic.",
+                    "Retain each message until an application has applied it and saved a checkpoint (a copy of its "
+                    + "state). This option is required for a topic that stores replicated state (AddReplica).",
             };
 
         public TopicRetentionUpdate Parse(ParseResult parsed) =>

@@ -19,7 +19,8 @@ internal static class TopicPublishCommand
         var text = new Argument<string?>("text")
         {
             Description =
-                "The message. By default, each line of standard input is a message, without its \\n or \\r\\n.",
+                "The message. If you omit it, each line of standard input is published as one message, without the "
+                + "line ending.",
             HelpName = "TEXT",
             Arity = ArgumentArity.ZeroOrOne,
         };
@@ -27,7 +28,8 @@ internal static class TopicPublishCommand
         {
             Description =
                 "An idempotency key. Repeating the command with the same key within 7 days publishes nothing new. "
-                + "Line N of standard input is sent on its own, with the key KEY-N.",
+                + "When the messages come from standard input, each line is sent in a separate request with its own "
+                + "key: KEY-1, KEY-2 and so on.",
             HelpName = "KEY",
             CustomParser = CliOptions.CreateValidatingParser(IdempotencyKeyRules.Validate),
         };
@@ -39,8 +41,9 @@ internal static class TopicPublishCommand
         };
         var expectOffset = CliOptions.IntegerOption(
             "--expect-offset",
-            "Publish the message only if this offset is the next one in the topic. When you publish lines "
-                + "from standard input, they must get consecutive offsets, starting at this one.",
+            "Publish the message only if it would get this offset in the topic. When the messages come from "
+                + "standard input, the first line must get this offset, and each later line must get the next "
+                + "offset.",
             1,
             long.MaxValue
         );
@@ -120,7 +123,7 @@ internal static class TopicPublishCommand
                 var messages = SplitLines(text);
                 if (TopicRules.ValidateMessageSize(messages[0].Length) is { } error)
                 {
-                    throw new CommandException($"Line {line}: {error} The lines before it are published.");
+                    throw new CommandException($"Line {line}: {error} All earlier lines were published.");
                 }
 
                 PrintOffsets(output, await PublishAsync(messages, key is null ? null : $"{key}-{line}"));

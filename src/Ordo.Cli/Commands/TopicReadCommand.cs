@@ -32,9 +32,9 @@ internal static partial class TopicReadCommand
         var from = new Option<string>("--from")
         {
             Description =
-                "Where to start reading. Pass an offset or the 'cursor' value that --json printed with a "
-                + "message. Unlike an offset, a cursor is rejected if the topic has since been recreated or "
-                + "restored. Default: the oldest retained message.",
+                "Where to start reading. Pass an offset or the 'cursor' value that --json printed with a message. "
+                + "Unlike an offset, a cursor is rejected if the topic has since been recreated or restored from a "
+                + "backup. Default: the oldest retained message.",
             HelpName = "OFFSET|CURSOR",
             CustomParser = CliOptions.CreateValidatingParser(static text =>
                 ParseCursor(text) is null
@@ -59,8 +59,9 @@ internal static partial class TopicReadCommand
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "read",
-            "Prints one line per message: its offset, a tab and its text. Binary data is printed in base64. "
-                + "With --json, each line is an object with either 'data' or 'base64'.",
+            "Prints one line per message: its offset, a tab and its text. Binary data is printed in base64. With "
+                + "--json, each line is a JSON object that has the message in the field 'data' (text) or 'base64' "
+                + "(binary data).",
             "ordo topic read events",
             "ordo topic read events --from 17 --follow",
             "ordo topic read events --consumer mailer --json"

@@ -23,7 +23,8 @@ internal static class UpCommand
         );
         var voters = CliOptions.IntegerOption(
             "--voters",
-            "The number of voters. The other members are learners, which replicate the log but do not delay commits.",
+            "The number of voting members in a new cluster. The other members are learners, which replicate the log "
+                + "but do not delay commits.",
             1,
             MaxMembers
         );
@@ -35,7 +36,8 @@ internal static class UpCommand
         };
         var basePort = CliOptions.IntegerOption(
             "--base-port",
-            "The base port. The ports of member N start at the base port + 10 * N. Default: 7400.",
+            "The number from which the members' ports are calculated. The ports of member N start at this number + "
+                + "10 * N. Default: 7400, so member 1 listens on port 7410.",
             1,
             65_000
         );
@@ -46,13 +48,14 @@ internal static class UpCommand
         };
         var etcd = new Option<string?>("--etcd")
         {
-            Description = "The etcd endpoints of a new cluster.",
+            Description = "The etcd servers in which a new Ordo cluster stores its log. Requires --backend etcd.",
             HelpName = "HOST:PORT,...",
         };
         var etcdPrefix = new Option<string?>("--etcd-prefix")
         {
             Description =
-                "The key prefix of a new cluster in etcd; ordo/ by default. Each cluster needs " + "its own prefix.",
+                "The prefix of all keys that a new Ordo cluster stores in etcd. Ordo clusters that share one etcd "
+                + "need different prefixes. Default: ordo/.",
             HelpName = "PREFIX",
         };
         backend.AcceptOnlyFromAmong("raft", "etcd");

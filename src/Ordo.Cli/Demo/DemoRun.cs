@@ -91,7 +91,7 @@ internal sealed class DemoRun(
         await Task.WhenAll(clients.Select(client => client.DisposeAsync().AsTask()));
         if (_statistics.IsRecorderFull)
         {
-            WriteEventToView($"stopped at the limit of {MaxIds} recorded IDs");
+            WriteEventToView($"the demo stopped, because it can record at most {MaxIds} IDs");
         }
 
         return new DemoResult(_statistics.IdCount, _failovers, _statistics.FindMissingOrDuplicateId());
@@ -131,8 +131,8 @@ internal sealed class DemoRun(
 
         var (failoverTime, longestWait) = (_statistics.GetLongestGapBetweenIds(), _statistics.GetLongestCallerWait());
         WriteEventToView(
-            $"next ID after {failoverTime.TotalMilliseconds:F0} ms; max latency "
-                + $"{longestWait.TotalMilliseconds:F0} ms; member {leader.Id} is the leader"
+            $"failover took {failoverTime.TotalMilliseconds:F0} ms; max latency {longestWait.TotalMilliseconds:F0} "
+                + $"ms; member {leader.Id} is the leader"
         );
         await Task.Delay(KilledMemberRestartDelay, stop);
         cluster.StartMember(victim);

@@ -70,8 +70,8 @@ internal sealed class LiveDemoView : IDemoView
         }
 
         var ids =
-            $"IDs: [bold]{statistics.IdCount}[/]   {rate:F0}/s   highest: [bold]{statistics.HighestId}[/]   "
-            + $"since the last: {statistics.TimeSinceLastId.TotalMilliseconds:F0} ms";
+            $"IDs: [bold]{statistics.IdCount}[/]   {rate:F0}/s   highest: [bold]{statistics.HighestId}[/]   since "
+            + $"last ID: {statistics.TimeSinceLastId.TotalMilliseconds:F0} ms";
         return new Rows([
             table,
             new Markup(ids),

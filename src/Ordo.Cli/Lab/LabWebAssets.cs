@@ -44,8 +44,8 @@ internal sealed class LabWebAssets : IDisposable
             return File.Exists(Path.Combine(folder, "_framework", "dotnet.js"))
                 ? new LabWebAssets(Path.GetFullPath(folder), sourceRoot: null)
                 : throw new CommandException(
-                    $"There is no built copy of the lab in '{folder}'. Unpack lab.zip from an Ordo release, "
-                        + "and specify the folder that contains the unpacked files.",
+                    $"There is no built copy of the lab (the simulator's web page) in '{folder}'. Unpack lab.zip "
+                        + "from an Ordo release, and specify the folder that contains the unpacked files.",
                     CommandException.UsageExitCode
                 );
         }
@@ -156,9 +156,10 @@ internal sealed class LabWebAssets : IDisposable
             await build.WaitForExitAsync(stop);
             if (build.ExitCode != 0)
             {
-                throw new CommandException(
-                    $"The page cannot be built: {output.Split('\n').FirstOrDefault(line => line.Contains("error", StringComparison.Ordinal))?.Trim() ?? output.Trim()}"
-                );
+                var firstError = output
+                    .Split('\n')
+                    .FirstOrDefault(line => line.Contains("error", StringComparison.Ordinal));
+                throw new CommandException($"The lab's web page cannot be built: {(firstError ?? output).Trim()}");
             }
         }
         catch (OperationCanceledException)

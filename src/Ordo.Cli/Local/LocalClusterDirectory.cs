@@ -147,9 +147,10 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             )
             {
                 throw new CommandException(
-                    $"'{path}' describes a cluster with another prefix in etcd. If the cluster never started "
-                        + $"because its prefix is taken, set etcd:prefix to '{etcdPrefix}' in "
-                        + "that file. Otherwise, omit --etcd-prefix, or use another --data.",
+                    $"'{path}' describes a cluster whose etcd key prefix differs from --etcd-prefix. If this cluster "
+                        + "never started because its prefix is taken by another cluster, set etcd:prefix to "
+                        + $"'{etcdPrefix}' in that file. Otherwise, omit --etcd-prefix, or pass another directory to "
+                        + "--data to create a new cluster.",
                     CommandException.UsageExitCode
                 );
             }
@@ -236,8 +237,8 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         if (cluster is not null && members is { } count && count != cluster.Members.Count)
         {
             throw new CommandException(
-                $"'{path}' describes a cluster of {cluster.Members.Count} members, not {count}. Omit "
-                    + "--members, or use another --data.",
+                $"'{path}' describes a cluster of {cluster.Members.Count} members, not {count}. Omit --members, or "
+                    + "pass another directory to --data to create a new cluster.",
                 CommandException.UsageExitCode
             );
         }

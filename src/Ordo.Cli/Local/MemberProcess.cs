@@ -68,6 +68,6 @@ internal sealed class MemberProcess : IRunningMember
             { ExitCode: 0 } => null,
             { TerminatingSignalNumber: not null } exit => $"{exit}",
             var exit when _isQuiet => $"{exit}: {exit.LastErrorLine?.TrimEnd('.') ?? "no error message"}",
-            var exit => $"{exit} (see its last line on standard error)",
+            var exit => $"{exit} (for the cause, see the member's last line on standard error)",
         };
 }

@@ -23,7 +23,8 @@ internal static class MemberReadiness
 
     private static async Task<bool> IsReadyAsync(ApiServerAddress server, CancellationToken stop)
     {
-        // Each attempt has its own channel, because a channel waits a second or more before it reconnects.
+        // Create a new gRPC channel for each attempt. A reused channel would wait a second or more before it
+        // reconnects.
         using var handler = new SocketsHttpHandler { UseProxy = false };
         using var channel = GrpcChannel.ForAddress(server.Url, new GrpcChannelOptions { HttpHandler = handler });
         try

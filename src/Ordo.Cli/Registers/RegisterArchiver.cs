@@ -32,8 +32,7 @@ internal static class RegisterArchiver
                 var removed = await sequence.ArchiveAsync(position, period, CancellationToken.None);
                 var overlap =
                     removed < written
-                        ? $"; another client had already archived the other {written - removed} of the "
-                            + "numbers in the file"
+                        ? $"; the file also contains {written - removed} more that another client had already archived"
                         : "";
                 return $"archived {RegisterCsvFile.FormatNumberCount(removed)} in {file}{overlap}";
             }
@@ -69,8 +68,8 @@ internal static class RegisterArchiver
         if (file == "-")
         {
             throw new CommandException(
-                "An archive needs a file, because the numbers must be on disk before they are removed from the "
-                    + "register. To print the numbers, use --csv."
+                "--archive needs a file and cannot write to standard output. The numbers must be on disk before "
+                    + "they are removed from the register. To print the numbers, use --csv."
             );
         }
 
@@ -81,7 +80,9 @@ internal static class RegisterArchiver
 
         if (!Directory.Exists(GetParentDirectory(file)))
         {
-            throw new CommandException($"There is no directory '{GetParentDirectory(file)}' for the archive.");
+            throw new CommandException(
+                $"There is no directory '{GetParentDirectory(file)}' for the archive. Create the directory first."
+            );
         }
     }
 
@@ -117,7 +118,9 @@ internal static class RegisterArchiver
                         or OperationCanceledException
             )
         {
-            throw new CommandException($"'{file}' was not written, and nothing was removed: {failure.Message}");
+            throw new CommandException(
+                $"'{file}' was not written, and nothing was removed from the register: {failure.Message}"
+            );
         }
         finally
         {

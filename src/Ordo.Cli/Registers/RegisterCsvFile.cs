@@ -58,7 +58,9 @@ internal static class RegisterCsvFile
                 && header[0] == "number"
                 && lines.TrueForAll(line => line.Length == ColumnCount)
                 ? [.. lines.Skip(1).Select(static fields => new RegisterCsvRow(fields))]
-                : throw new CommandException($"'{file}' is not a register archive.");
+                : throw new CommandException(
+                    $"'{file}' is not a register archive. Use a CSV file that Ordo wrote with --archive."
+                );
         }
         catch (Exception failure)
             when (failure is IOException or UnauthorizedAccessException or InvalidDataException or ArgumentException)

@@ -68,8 +68,8 @@ internal sealed class RegisterReconciliation
             (true, 0) or (false, 1) => null,
             (true, _) => $"void ({line.VoidReason}), but issued",
             (false, 0) => line.DocumentDate.Length == 0
-                ? "not issued; its details were lost in a restore, because the number was allocated "
-                    + "after the backup was taken"
+                ? "not issued; the number's date and key are unknown, because the cluster was restored from a "
+                    + "backup that is older than the number"
                 : "not issued",
             _ => $"issued {occurrences} times",
         };

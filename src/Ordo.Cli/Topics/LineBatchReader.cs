@@ -68,8 +68,8 @@ internal sealed class LineBatchReader(Stream input, int maxLines)
         if (_bufferEnd == _buffer.Length)
         {
             throw new CommandException(
-                $"A line is longer than {TopicRules.MaxMessageBytes} bytes, the maximum message size. The "
-                    + "lines before it are published."
+                $"A line is longer than {TopicRules.MaxMessageBytes} bytes, the maximum message size. All earlier "
+                    + "lines were published."
             );
         }
 

@@ -10,20 +10,19 @@ internal sealed class TextWalPrinter(TextWriter output) : WalPrinter
 {
     protected override void WriteSegment(ScannedSegment segment) =>
         output.WriteLine(
-            $"segment {segment.FileName}: {segment.Identity}, generation {segment.SegmentGeneration}, first "
-                + $"record {segment.FirstRecordNumber}, "
-                + $"{segment.SegmentSizeBytes} bytes"
+            $"segment {segment.FileName}: {segment.Identity}, segment number {segment.SegmentGeneration}, first "
+                + $"record {segment.FirstRecordNumber}, {segment.SegmentSizeBytes} bytes"
         );
 
     protected override void WriteRecord(ScannedRecord record, LogRecord content)
     {
         var entries = content.PersistBatch.Entries.Length == 1 ? "entry" : "entries";
         output.WriteLine(
-            $"  record {record.RecordNumber} at {record.Offset}: term {content.PersistBatch.Term}, vote "
-                + $"{FormatMemberId(content.PersistBatch.VotedFor)}, incarnation {content.Incarnation}, "
-                + $"{content.PersistBatch.Entries.Length} {entries} after {content.PersistBatch.PrevLogIndex} (term "
-                + $"{content.PersistBatch.PrevLogTerm}), "
-                + $"flushed before: record {record.LastFlushedRecordNumber}"
+            $"  record {record.RecordNumber} at byte {record.Offset}: term {content.PersistBatch.Term}, voted for "
+                + $"{FormatMemberId(content.PersistBatch.VotedFor)}, process start {content.Incarnation}, "
+                + $"{content.PersistBatch.Entries.Length} {entries} after index {content.PersistBatch.PrevLogIndex} "
+                + $"(term {content.PersistBatch.PrevLogTerm}), log already flushed through record "
+                + $"{record.LastFlushedRecordNumber}"
         );
         foreach (var entry in content.PersistBatch.Entries.Span)
         {
@@ -33,13 +32,13 @@ internal sealed class TextWalPrinter(TextWriter output) : WalPrinter
 
     protected override void WriteTailMarker(ScannedRecord record) =>
         output.WriteLine(
-            $"  record {record.RecordNumber} at {record.Offset}: tail marker after record "
-                + $"{record.LastFlushedRecordNumber}"
+            $"  record {record.RecordNumber} at byte {record.Offset}: tail marker (an empty record that confirms "
+                + $"that record {record.LastFlushedRecordNumber} was flushed)"
         );
 
     protected override void WriteUnknownRecord(ScannedRecord record) =>
         output.WriteLine(
-            $"  record {record.RecordNumber} at {record.Offset}: {record.Payload.Length} bytes that this "
+            $"  record {record.RecordNumber} at byte {record.Offset}: {record.Payload.Length} bytes that this "
                 + "version of Ordo cannot decode"
         );
 
@@ -48,15 +47,19 @@ internal sealed class TextWalPrinter(TextWriter output) : WalPrinter
         var tail = end switch
         {
             { HasPartialRecord: true } =>
-                $"; a torn record of {end.TornTailBytes} bytes follows, which the next start truncates",
-            { TornTailBytes: > 0 } => $"; {end.TornTailBytes} stale bytes follow, which the next start clears",
+                $"; the member will discard a partly written record of {end.TornTailBytes} bytes when it next starts",
+            { TornTailBytes: > 0 } =>
+                $"; the member will erase {end.TornTailBytes} leftover bytes after the log when it next starts",
             _ => "",
         };
-        output.WriteLine($"end in {end.FileName} at {end.Offset}: record {end.NextRecordNumber} comes next{tail}");
+        output.WriteLine(
+            $"the log ends in {end.FileName} at byte {end.Offset}; the next record will be number "
+                + $"{end.NextRecordNumber}{tail}"
+        );
     }
 
     protected override void WriteCorruption(LogErrorItem problem) =>
-        output.WriteLine($"corruption in {problem.FileName} at {problem.Offset}");
+        output.WriteLine($"corruption in {problem.FileName} at byte {problem.Offset}");
 
     private static string FormatEntry(RaftEntry entry)
     {

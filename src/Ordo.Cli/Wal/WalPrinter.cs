@@ -53,7 +53,8 @@ internal abstract partial class WalPrinter
     protected abstract void WriteCorruption(LogErrorItem problem);
 
     /// <summary>
-    /// Decodes the command of an entry. Returns null if there is none, or this version cannot read it.
+    /// Decodes the command of an entry. Returns null if the entry has no command, or if this version of Ordo cannot
+    /// decode the command.
     /// </summary>
     protected static CommandEnvelope? DecodeCommand(RaftEntry entry) =>
         entry.Kind == EntryKind.Command && CommandCodec.TryRead(entry.Command.Span, out var envelope) ? envelope : null;

@@ -46,7 +46,8 @@ internal static class IdRequestStatisticsFormatter
     {
         Add(
             statistics.SlowResponseCount,
-            $"{statistics.SlowResponseCount} stall{(statistics.SlowResponseCount == 1 ? "" : "s")} up to {FormatMilliseconds(statistics.MaxLatency)}"
+            $"{statistics.SlowResponseCount} stall{(statistics.SlowResponseCount == 1 ? "" : "s")} up to "
+                + $"{FormatMilliseconds(statistics.MaxLatency)}"
         );
         Add(reconnects, $"{reconnects} reconnect{(reconnects == 1 ? "" : "s")}");
         Add(statistics.FailureCount, $"{statistics.FailureCount} failed");

@@ -17,9 +17,9 @@ public sealed class FenceRelease
     public static FenceRelease AssumeComplete { get; } = new(new ReleaseFenceRequest());
 
     /// <summary>
-    /// Lets a sequence issue numbers in periods that are not in the backup. With
-    /// <see cref="OrdoAdmin.ReleaseAllFencesAsync"/>, it instead allows sequence names that are not in the backup. It
-    /// does not unblock sequences or periods that are in the backup.
+    /// Lets a restored sequence issue numbers in periods (years, months or days) that are not in the backup. If you
+    /// pass this value to <see cref="OrdoAdmin.ReleaseAllFencesAsync"/>, it instead unblocks all sequence names that
+    /// are not in the backup. It never unblocks a sequence or period that is in the backup.
     /// </summary>
     public static FenceRelease AllowNew { get; } = new(new ReleaseFenceRequest { AllowNew = true });
 

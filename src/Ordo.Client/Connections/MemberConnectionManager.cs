@@ -70,9 +70,9 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     }
 
     /// <summary>
-    /// The reply to the Describe call of the latest connection attempt. It is null unless the member reported that its
-    /// cluster is not bootstrapped yet. The client keeps no connection to such a member, so it answers the
-    /// application's Describe calls with this reply.
+    /// The member's reply to Describe (the cluster status call), if the latest connection attempt found a cluster that
+    /// is not bootstrapped yet. Otherwise, null. The client does not stay connected to such a member, so it returns
+    /// this saved reply when the application asks for the status.
     /// </summary>
     public DescribeReply? BootstrappingDescribeReply { get; private set; }
 
@@ -142,7 +142,10 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
     }
 
-    /// <summary>Opens a channel to a member, without checking its cluster. The caller disposes of it.</summary>
+    /// <summary>
+    /// Opens a channel to a member, without checking which cluster the member belongs to. The caller must dispose of
+    /// the channel.
+    /// </summary>
     private MemberChannel OpenChannel(Uri address) => new(_transport.Connect(address), _settings.Clock);
 
     /// <summary>Closes a failed connection. Further reports about the same connection are ignored.</summary>
@@ -382,8 +385,9 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
             {
                 ClusterMismatchError ??= new OrdoRejectedException(
                     OrdoErrorCode.ClusterMismatch,
-                    $"{exclusionReason} List the members of the intended cluster. "
-                        + "If the cluster was restored from a backup, restart this application."
+                    $"{exclusionReason} Set the client's endpoints to members of the intended cluster. A cluster "
+                        + "gets a new ID when it is restored from a backup, so restart this application after a "
+                        + "restore."
                 );
             }
         }

@@ -68,7 +68,8 @@ internal sealed class SessionWriteInvoker(UnaryCallInvoker invoker, SessionlessW
                 {
                     SessionId = 0;
                     throw new OrdoOutcomeUnknownException(
-                        "The client session ended before a result arrived. The request may have taken effect."
+                        "The client session, which the cluster uses to recognize retries, ended before a result "
+                            + "arrived. The request may have taken effect."
                     );
                 }
                 catch (OrdoException failure)

@@ -145,8 +145,8 @@ internal sealed class UnaryCallInvoker(
             throw new OrdoUnavailableException(
                 closingToken.IsCancellationRequested
                     ? "The client was closed before the call began."
-                    : "The call was not sent, because it was waiting for earlier writes from this "
-                        + $"client, which did not complete {WithinTimeoutPhrase}.",
+                    : "The call was not sent. It had to wait for earlier writes from this client, and those writes "
+                        + $"did not complete {WithinTimeoutPhrase}.",
                 canceled
             );
         }
@@ -362,7 +362,8 @@ internal sealed class UnaryCallInvoker(
 
     private void ReportSuccessUnlessLocalRead(MemberConnection connection, object? request)
     {
-        // A member can serve local reads without a quorum, so they do not show that it is healthy.
+        // A member can serve local reads without a quorum, so a successful local read does not prove that the member is
+        // healthy.
         if (
             request
             is not (

@@ -53,9 +53,9 @@ internal enum ErrorVariant
     ClosingSession,
 
     /// <summary>
-    /// After a restore, an admin specified the last number in use. Recording all numbers up to that one would exceed
-    /// the register quota. The number is probably mistyped and a retry would not help, so the status is 409 instead of
-    /// 503.
+    /// The error occurred while an admin was unblocking a restored sequence by stating its last used number. If
+    /// recording all numbers up to the stated one would exceed the register quota, the number is probably mistyped. A
+    /// retry would not help, so the HTTP status is 409 instead of 503.
     /// </summary>
     ReleasingFence,
 }

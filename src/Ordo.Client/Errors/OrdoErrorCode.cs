@@ -112,8 +112,8 @@ public enum OrdoErrorCode
     NumberNotFound = 31,
 
     /// <summary>
-    /// To continue a sequence with a format after a restore, the admin must specify its last numbers as they are
-    /// printed. The numbers are missing or do not match the format.
+    /// A request to unblock a formatted sequence after a restore has no last used numbers, or they do not match the
+    /// format. Specify the numbers as they are printed, such as <c>R-2026-00042</c>.
     /// </summary>
     NumberRequired = 32,
 

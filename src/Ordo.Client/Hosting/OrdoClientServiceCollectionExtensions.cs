@@ -91,7 +91,9 @@ public static class OrdoClientServiceCollectionExtensions
     /// <param name="topic">The topic of the state, which nothing else should use.</param>
     /// <param name="serializer">Converts the state to and from the bytes of a checkpoint.</param>
     /// <param name="options">The options, or null for the defaults.</param>
-    /// <typeparam name="TState">The state, which implements <see cref="IReplicatedState{TCommand, TResult}"/>.</typeparam>
+    /// <typeparam name="TState">
+    /// The state, which implements <see cref="IReplicatedState{TCommand, TResult}"/>.
+    /// </typeparam>
     /// <returns>The same services, for chaining.</returns>
     public static IServiceCollection AddReplica<TState>(
         this IServiceCollection services,

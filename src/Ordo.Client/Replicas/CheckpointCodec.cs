@@ -71,7 +71,7 @@ internal sealed class CheckpointCodec<TState>
             var separatorIndex = checkpoint.Span.IndexOf(ResultsStateSeparator);
             if (separatorIndex < 0)
             {
-                throw new JsonException("Its data was not written by a replica.");
+                throw new JsonException("The checkpoint is not in the format that replicas write.");
             }
 
             var results = JsonSerializer.Deserialize<StoredCommandResult[]>(checkpoint.Span[..separatorIndex]) ?? [];

@@ -140,8 +140,8 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
     [LoggerMessage(
         EventId = 16,
         Level = LogLevel.Error,
-        Message = "Cannot save a checkpoint for the replica of {Topic}. The topic cannot delete old messages "
-            + "until a checkpoint includes them. {Reason}"
+        Message = "Cannot save a checkpoint for the replica of {Topic}. The topic cannot delete old messages until "
+            + "a checkpoint saves the state that results from them. {Reason}"
     )]
     private static partial void LogCheckpointFailed(ILogger logger, Exception cause, string topic, string reason);
 

@@ -107,7 +107,7 @@ internal sealed partial class Replica<TState>(
         else if (_checkpointScheduler.LastSaveFailure is { } failure)
         {
             result = HealthCheckResult.Degraded(
-                $"Cannot checkpoint the replica of {topic.Name}. {failure.Message}",
+                $"Cannot save a checkpoint for the replica of {topic.Name}. {failure.Message}",
                 failure
             );
         }
@@ -214,7 +214,8 @@ internal sealed partial class Replica<TState>(
         if (applyingSinceMs != 0 && Environment.TickCount64 - applyingSinceMs > StuckApplyThresholdMs)
         {
             return (
-                $"The replica of {topic.Name} has spent more than {StuckApplyThresholdMs / 1000} s on one command.",
+                $"The replica of {topic.Name} has spent more than {StuckApplyThresholdMs / 1000} s on one command. "
+                    + "Check whether the state's Apply method blocks or loops.",
                 null
             );
         }
@@ -222,16 +223,16 @@ internal sealed partial class Replica<TState>(
         return _hasJoined
             ? null
             : (
-                $"The replica of {topic.Name} has not joined its topic yet. It must first load its state and "
-                    + "apply the existing commands.",
+                $"The replica of {topic.Name} is still starting. It must first load its state and apply the commands "
+                    + "that are already in its topic.",
                 null
             );
     }
 
     private OrdoUnavailableException CreateNotJoinedException() =>
         new(
-            $"The replica of {topic.Name} is not ready. Either it is still starting and has not joined its "
-                + "topic yet, or it is reloading its state. Retry after a moment."
+            $"The replica of {topic.Name} is not ready. Either it is still starting, or it is reloading its state. "
+                + "Retry after a moment."
         );
 
     private void ThrowIfCannotSubmit()
@@ -324,9 +325,10 @@ internal sealed partial class Replica<TState>(
 
         throw new OrdoResultExpiredException(
             offset,
-            $"The command with the key '{idempotencyKey}' was published and has offset {offset}. It was "
-                + "applied, unless an admin skipped it, but its result is not stored. Do not submit it with "
-                + "another key, because it could be applied twice. Read the replica's state to see its effect."
+            $"The command with the key '{idempotencyKey}' was published and has offset {offset}. Its result is not "
+                + "stored. The command was applied, unless an admin skipped it with 'ordo topic skip'. Do not "
+                + "submit the command with another key, because it could be applied twice. Read the replica's state "
+                + "to see its effect."
         );
     }
 
@@ -399,9 +401,9 @@ internal sealed partial class Replica<TState>(
                 _state = null;
                 FailPendingCommands(
                     new OrdoOutcomeUnknownException(
-                        "The command may or may not have been applied. The replica is reloading its state, "
-                            + "because messages were deleted before it read them or because its topic was "
-                            + "removed."
+                        "The command may or may not have been applied. The replica is reloading its state. Either "
+                            + "its topic was removed, or the topic deleted messages that the replica had not read "
+                            + "yet."
                     )
                 );
                 continue;
@@ -715,17 +717,17 @@ internal sealed partial class Replica<TState>(
 
     private string FormatStallMessage(StallInfo stall) =>
         stall.OccurredWhileLoadingCheckpoint
-            ? $"The replica of {topic.Name} cannot load the state that it needs to start at offset "
-                + $"{stall.Cursor.Offset}, using this version of the class {typeof(TState).Name}. "
+            ? $"The replica of {topic.Name} cannot load its saved state into this application's version of the class "
+                + $"{typeof(TState).Name}. The replica therefore cannot start at offset {stall.Cursor.Offset}. "
                 + $"{stall.Cause.Message}"
-            : $"The replica of {topic.Name} is stuck at offset {stall.Cursor.Offset}: {stall.Cause.Message} "
-                + "Deploy a version that can apply the command. If no replica has applied it, you can skip it instead "
-                + $"(ordo topic skip {topic.Name} {stall.Cursor.Offset}).";
+            : $"The replica of {topic.Name} is stuck at offset {stall.Cursor.Offset}: {stall.Cause.Message} Deploy a "
+                + "version of your application that can apply the command at that offset. If no replica has applied "
+                + $"the command, you can skip it instead (ordo topic skip {topic.Name} {stall.Cursor.Offset}).";
 
     [LoggerMessage(
         EventId = 11,
         Level = LogLevel.Warning,
-        Message = "Failed to update the replica of {Topic}, and will retry. {Reason}"
+        Message = "The replica of {Topic} failed to catch up with its topic and will retry. {Reason}"
     )]
     private static partial void LogRetrying(ILogger logger, string topic, string reason);
 

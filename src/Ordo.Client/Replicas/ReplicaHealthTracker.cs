@@ -18,8 +18,9 @@ internal sealed class ReplicaHealthTracker
     private readonly ConcurrentDictionary<IHealthCheck, bool> _replicaHealthChecks = new();
 
     /// <summary>
-    /// Whether this is the client of a unit test. Its replicas checkpoint from the first command on, and they stop if
-    /// the state cannot be saved.
+    /// Whether Ordo.Testing created the client. If so, the client's replicas start saving checkpoints at the first
+    /// command, and stop if their state cannot be saved. Even a short test thus detects a state that cannot be
+    /// serialized.
     /// </summary>
     public bool IsUnderTest { get; set; }
 

@@ -437,8 +437,8 @@ internal sealed partial class SessionStream
         var remaining = _settings.Clock.GetElapsedTime(_settings.Clock.GetTimestamp(), request.Deadline);
         if (!_settings.RetryPolicy.AllowsRetry(request.RetryCount, remaining))
         {
-            // Expire the request now. The next timer tick checks deadlines before it sends retries, so it fails the
-            // request.
+            // No retry is allowed, so move the deadline to now. The next timer tick then fails the request without
+            // resending it, because the timer checks deadlines first.
             request.Deadline = _settings.Clock.GetTimestamp();
             request.RetryAt = long.MaxValue;
             return;
@@ -495,13 +495,14 @@ internal sealed partial class SessionStream
 
     private static OrdoOutcomeUnknownException CreateNoUsableMemberException(PendingRequest request, Exception cause) =>
         new(
-            $"No member of the cluster is left to report the result: {request.OutcomeUnknownPhrase}. {cause.Message}",
+            "The request was sent, but the client can no longer ask any member for the result, so "
+                + $"{request.OutcomeUnknownPhrase}. {cause.Message}",
             cause
         );
 
     private static OrdoOutcomeUnknownException CreateSessionEndedException(PendingRequest request) =>
         new(
-            $"The client session ended before a result arrived: {request.OutcomeUnknownPhrase}. "
-                + "Use an idempotency key to make a retry safe."
+            "The client session, which the cluster uses to recognize retries, ended before a result arrived: "
+                + $"{request.OutcomeUnknownPhrase}. Use an idempotency key to make a retry safe."
         );
 }

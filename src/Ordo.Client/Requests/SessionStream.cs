@@ -117,7 +117,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
             {
                 RemoveRequest(request);
                 exception = new OperationCanceledException(
-                    "The call was canceled before its request was executed. Nothing happened.",
+                    "The call was canceled before its request was executed. Nothing was changed in the cluster.",
                     request.CancellationToken
                 );
             }
@@ -234,8 +234,8 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
         var timeoutPhrase = $"within {_settings.CallTimeout.TotalSeconds:0.###} s";
         return request.UnresolvedAttemptCount == 0
             ? new OrdoUnavailableException(
-                $"No member accepted the request {timeoutPhrase}. Nothing happened. "
-                    + $"Last error: {request.LastUnavailableMessage ?? _connectionManager.LastFailureMessage}"
+                $"No member accepted the request {timeoutPhrase}. Nothing was changed in the cluster. Last error: "
+                    + $"{request.LastUnavailableMessage ?? _connectionManager.LastFailureMessage}"
             )
             : new OrdoOutcomeUnknownException(
                 request.IdempotencyKey is null

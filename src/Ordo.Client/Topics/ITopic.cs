@@ -41,7 +41,8 @@ public interface ITopic
     /// </param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
     /// <returns>The offset of the message.</returns>
-    /// <inheritdoc cref="PublishAsync(IReadOnlyList{NewMessage}, string?, long?, CancellationToken)" path="/exception"/>
+    /// <inheritdoc cref="PublishAsync(IReadOnlyList{NewMessage}, string?, long?, CancellationToken)"
+    ///     path="/exception"/>
     ValueTask<long> PublishAsync(
         ReadOnlyMemory<byte> data,
         string contentType = "",

@@ -56,7 +56,8 @@ public static class TopicExtensions
     /// <param name="expectedOffset">The offset that the message must get, or null for any.</param>
     /// <param name="cancellationToken">Ends the wait. The message may still be published.</param>
     /// <returns>The offset of the message.</returns>
-    /// <inheritdoc cref="ITopic.PublishAsync(IReadOnlyList{NewMessage}, string?, long?, CancellationToken)" path="/exception"/>
+    /// <inheritdoc cref="ITopic.PublishAsync(IReadOnlyList{NewMessage}, string?, long?, CancellationToken)"
+    ///     path="/exception"/>
     public static ValueTask<long> PublishAsync(
         this ITopic topic,
         string text,

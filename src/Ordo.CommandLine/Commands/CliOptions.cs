@@ -104,7 +104,8 @@ public static class CliOptions
         }
 
         result.AddError(
-            $"{name} must be HOST:PORT{(defaultHost is null ? "" : " or a port")} (with a port from 1 to {HostAndPort.MaxPort}), not '{text}'"
+            $"{name} must be HOST:PORT{(defaultHost is null ? "" : " or a port")} "
+                + $"(with a port from 1 to {HostAndPort.MaxPort}), not '{text}'"
         );
         return null;
     }

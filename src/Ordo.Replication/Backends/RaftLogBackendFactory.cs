@@ -17,8 +17,8 @@ public sealed class RaftLogBackendFactory : ILogBackendFactory
     public string? LeaderTransferRejection => null;
 
     public string DescribeBarrierTimeout(TimeSpan timeout) =>
-        $"No quorum answered this member within {timeout.TotalMilliseconds} ms, so it cannot serve requests. "
-        + "/v1/cluster shows which members it can reach.";
+        $"No quorum answered this member within {timeout.TotalMilliseconds} ms, so the member cannot serve requests. "
+        + "GET /v1/cluster shows which other members it can reach.";
 
     public ClusterConfiguration? CreateStaticConfiguration(
         IEnumerable<MemberId> members,

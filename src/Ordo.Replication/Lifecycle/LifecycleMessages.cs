@@ -18,22 +18,21 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
                     + $"To add it, run: ordo cluster add {self.PeerAddress}",
             BootstrapState.NotBootstrapped => "No cluster has been bootstrapped in this data directory. "
                 + $"Start every member once with {BootstrapSetting}.",
-            BootstrapState.DataLost =>
-                $"The data directory of this member is empty, but cluster {bootstrap.DiscoveredClusterId} knows "
-                    + "another one, so the member does not vote. Put its directory back. If that "
-                    + "directory is lost, run: "
-                    + $"ordo cluster replace {self.Id}",
+            BootstrapState.DataLost => "The data directory of this member is empty, but the member joined cluster "
+                + $"{bootstrap.DiscoveredClusterId} with a different directory. Without that data, the member "
+                + "does not vote. Put its original directory back. If that directory is lost, run: ordo "
+                + $"cluster replace {self.Id}",
             BootstrapState.RolledBack =>
                 "The data directory of this member is an older copy that lacks acknowledged entries, so the member "
                     + "does not vote. Put its newest directory back.",
             BootstrapState.Corrupt or BootstrapState.Replaced => (
-                $"{corruption} This member waits until a quorum of the other members continues "
-                + "without this data directory. "
-                + "It then rejoins with an empty directory."
+                $"{corruption} This member waits until the other members form a quorum and remove its corrupt data "
+                + "directory from the cluster configuration. This member then rejoins with an empty directory."
             ).TrimStart(),
             BootstrapState.Removed =>
-                "This member was removed from the cluster, or another data directory has replaced its own. "
-                    + $"To have it join again, start it with an empty directory and {BootstrapSetting} off.",
+                "This member was removed from the cluster, or its member ID now belongs to a replacement with a "
+                    + "different data directory. To have this member join again, start it with an empty directory "
+                    + $"and {BootstrapSetting} off.",
             BootstrapState.DuplicateCluster => DescribeDuplicateCluster(bootstrap),
             _ => throw new MemberInvariantException($"Unknown bootstrap state {bootstrap.State}."),
         };
@@ -46,32 +45,33 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
                 when bootstrap.DiscoveredClusterId != Guid.Empty && options.AllowsBootstrap => new(
                 LifecycleEvent.BootstrapSkipped,
                 $"Found the existing cluster {bootstrap.DiscoveredClusterId}, so this member does not bootstrap a "
-                    + "new one. It waits until that cluster admits it ('ordo cluster add' or 'replace'). "
-                    + $"Turn {BootstrapSetting} off. To create a new cluster on purpose, stop all members of the "
-                    + "existing one and empty this data directory."
+                    + "new one. It waits until that cluster admits it (run 'ordo cluster add' or 'ordo cluster "
+                    + $"replace'). Turn {BootstrapSetting} off. To create a new cluster on purpose, stop all "
+                    + "members of the existing one and empty this data directory."
             ),
             BootstrapState.NotBootstrapped => new(
                 LifecycleEvent.NotBootstrapped,
-                $"{Directory} is new, so this member waits until its cluster admits it ('ordo cluster add' or "
-                    + $"'replace'). To create a new cluster instead, start every member once with {BootstrapSetting}. "
-                    + "If this member had a data directory before, use that one."
+                $"{Directory} is new, so this member waits until its cluster admits it (run 'ordo cluster add' or "
+                    + "'ordo cluster replace'). To create a new cluster instead, start every member once with "
+                    + $"{BootstrapSetting}. If this member had a data directory before, use that one."
             ),
             BootstrapState.DataLost => new(
                 LifecycleEvent.DataLost,
-                $"{Directory} is empty, but cluster {bootstrap.DiscoveredClusterId} knows another directory of this "
-                    + "member. The member neither votes nor acknowledges. Put the directory back and restart. "
-                    + $"If it is lost, run 'ordo cluster replace {self.Id}'."
+                $"{Directory} is empty, but this member joined cluster {bootstrap.DiscoveredClusterId} with a "
+                    + "different data directory. Without that data, the member neither votes nor acknowledges log "
+                    + "entries. Put the original directory back and restart. If it is lost, run 'ordo cluster "
+                    + $"replace {self.Id}'."
             ),
             BootstrapState.RolledBack => new(
                 LifecycleEvent.RolledBack,
-                $"{Directory} is an older copy of this member's directory. Other members remember later "
-                    + "acknowledgments, so this member neither votes nor acknowledges. Put the newest directory back "
-                    + "and restart. See docs/guides/troubleshooting.md."
+                $"{Directory} is an older copy of this member's directory. The copy lacks data that this member has "
+                    + "already acknowledged to other members, so this member neither votes nor acknowledges log "
+                    + "entries. Put the newest directory back and restart. See docs/guides/troubleshooting.md."
             ),
             BootstrapState.Removed => new(
                 LifecycleEvent.Removed,
-                $"This member was removed from its cluster, or another directory has replaced {Directory}. "
-                    + "To have it join again, start it with an empty directory."
+                "This member was removed from its cluster, or its member ID now belongs to a replacement that does "
+                    + $"not use {Directory}. To have this member join again, start it with an empty directory."
             ),
             BootstrapState.DuplicateCluster => new(
                 LifecycleEvent.DuplicateCluster,
@@ -89,24 +89,24 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
             )
             : new(
                 LifecycleEvent.ClusterCreated,
-                $"{Directory} was empty, so a new cluster begins and every sequence counts from its start. If that is "
-                    + $"not intended, stop the member and set {options.SettingPrefix}data to the previous directory."
+                $"{Directory} was empty, so a new cluster begins and every sequence starts from its first number. If "
+                    + $"that is not intended, stop the member and set {options.SettingPrefix}data to the previous "
+                    + "directory."
             );
 
     public LifecycleEffect.Notify DescribeCorruption(string corruption) =>
         new(
             LifecycleEvent.Corrupt,
-            $"{Directory}: {corruption} This member waits until a quorum of the others continues without this "
-                + "directory, which has not been changed. "
-                + "If there is no such quorum, see docs/guides/troubleshooting.md."
+            $"{Directory}: {corruption} This member waits until the other members form a quorum and let it rejoin "
+                + "with an empty directory. The corrupt directory has not been changed. If the other members "
+                + "cannot form a quorum, see docs/guides/troubleshooting.md."
         );
 
     public LifecycleEffect.Notify DescribeQuarantine(string folder) =>
         new(
             LifecycleEvent.Quarantined,
-            $"The cluster continues without the data in {Directory}. The files were moved to the "
-                + $"subdirectory {folder}, "
-                + "which can be deleted. The member rejoins with an empty directory."
+            $"The cluster continues without the data in {Directory}, which was corrupt. The files were moved to the "
+                + $"subdirectory {folder}, which can be deleted. The member rejoins with an empty directory."
         );
 
     public string DescribeBackendMismatch(string createdWith) =>
@@ -132,8 +132,9 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
     }
 
     private string DescribeDuplicateCluster(BootstrapMachine bootstrap) =>
-        $"Cluster {bootstrap.Identity.Configuration?.ClusterId} has stopped, because it was bootstrapped beside the "
-        + $"existing cluster {bootstrap.DiscoveredClusterId}. Numbers that it issued may be duplicates. Move this "
-        + $"member's data directory away, and start the member with {BootstrapSetting} off so that it can join the "
-        + "existing cluster. See 'A second cluster was bootstrapped' in docs/guides/troubleshooting.md.";
+        $"Cluster {bootstrap.Identity.Configuration?.ClusterId} has stopped, because it was bootstrapped although "
+        + $"cluster {bootstrap.DiscoveredClusterId} already existed. Numbers that the stopped cluster issued may be "
+        + $"duplicates. Move this member's data directory away, and start the member with {BootstrapSetting} off so "
+        + "that it can join the existing cluster. See 'A second cluster was bootstrapped' in "
+        + "docs/guides/troubleshooting.md.";
 }

@@ -1,6 +1,8 @@
 namespace Ordo.Replication;
 
-/// <summary>The nondeterministic values that the life cycle needs. The simulator derives them from its seed.</summary>
+/// <summary>
+/// The nondeterministic values that <see cref="MemberLifecycle"/> needs. The simulator derives them from its seed.
+/// </summary>
 public sealed record MemberEnvironment(Func<Guid> NewGuid, Func<ulong> NextRandom, Func<DateTimeOffset> GetUtcNow);
 
 /// <summary>The settings of a <see cref="MemberLifecycle"/>.</summary>
@@ -85,7 +87,10 @@ public enum MemberPhase
     /// <summary>The member hands over leadership and completes the requests that it has accepted.</summary>
     Draining,
 
-    /// <summary>The member saves its state, because its log is not on its own disk.</summary>
+    /// <summary>
+    /// The member saves a snapshot before it stops, because its log is stored externally (in etcd) and not on its own
+    /// disk.
+    /// </summary>
     SavingSnapshot,
 
     /// <summary>The host fails the remaining requests and closes the storage.</summary>

@@ -69,8 +69,9 @@ public sealed class MemberDirectory : IDisposable
             else if (identity.Member != member)
             {
                 throw new MemberInvariantException(
-                    $"{path} is the directory of member {identity.Member}, not of member {member}. "
-                        + $"Start it with {settingPrefix}member {identity.Member}, or give another {settingPrefix}data."
+                    $"{path} is the directory of member {identity.Member}, not of member {member}. Start the process "
+                        + $"with {settingPrefix}member {identity.Member}, or set {settingPrefix}data to another "
+                        + "directory."
                 );
             }
 
@@ -94,8 +95,9 @@ public sealed class MemberDirectory : IDisposable
         if (Identity.HasEverStarted && !WriteAheadLog.Exists(Disk))
         {
             throw new MemberInvariantException(
-                $"Member {Identity.Member} has used this directory before, but its log is missing. "
-                    + "Put the files back. Without them, the member must not vote."
+                $"Member {Identity.Member} has used this directory before, but its log is missing. Put the log files "
+                    + "back. The member cannot start without them, because it could vote twice in a term or forget "
+                    + "entries that it has acknowledged."
             );
         }
 

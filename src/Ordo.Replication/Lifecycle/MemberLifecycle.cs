@@ -3,7 +3,9 @@ using Ordo.Storage;
 
 namespace Ordo.Replication;
 
-/// <summary>Decides when a member bootstraps, recovers, starts, is suspended, quarantines its data and stops.</summary>
+/// <summary>
+/// Decides when a member bootstraps, recovers, starts, is suspended, moves unusable data aside (quarantine) and stops.
+/// </summary>
 /// <remarks>
 /// <para>
 /// The server and the simulator drive this state machine in the same way. They report an event by calling a method,
@@ -11,8 +13,9 @@ namespace Ordo.Replication;
 /// overlap. <see cref="Status"/> and <see cref="Progress"/> can be read at any time from any thread.
 /// </para>
 /// <para>
-/// A change of the directory's identity is written through <see cref="MemberDirectory"/> before the method returns, so
-/// a peer never learns of an identity that a crash could undo.
+/// The directory's identity records which member and cluster the data belongs to. A change to it is written through
+/// <see cref="MemberDirectory"/> before the method returns, so a peer never learns of an identity that a crash could
+/// undo.
 /// </para>
 /// </remarks>
 public sealed class MemberLifecycle
@@ -192,9 +195,9 @@ public sealed class MemberLifecycle
         if (handshake.MaxFeatureLevel < Progress.ClusterFeatureLevel)
         {
             rejection = new HandshakeRejection(
-                $"Member {handshake.From} runs a version of Ordo that is too old. That version supports "
-                    + $"only the features up to level {handshake.MaxFeatureLevel}, but this cluster uses level "
-                    + $"{Progress.ClusterFeatureLevel}. Update it."
+                $"Member {handshake.From} runs a version of Ordo that is too old. That version supports only the "
+                    + $"features up to level {handshake.MaxFeatureLevel}, but this cluster uses level "
+                    + $"{Progress.ClusterFeatureLevel}. Update Ordo on that member."
             );
         }
 
@@ -395,8 +398,9 @@ public sealed class MemberLifecycle
                 or BootstrapState.Removed;
 
     /// <summary>
-    /// Returns whether the member has found that its directory is an outdated copy or that its cluster is a duplicate.
-    /// These findings must be saved, because a restarted member might not detect them again.
+    /// Returns whether the member has found that its directory is an outdated copy or that its cluster was bootstrapped
+    /// by mistake beside an existing one. These findings must be saved, because a restarted member might not detect
+    /// them again.
     /// </summary>
     private bool HasVerdictToSave() => _bootstrap.State is BootstrapState.RolledBack or BootstrapState.DuplicateCluster;
 

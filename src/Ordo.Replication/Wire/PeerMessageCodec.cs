@@ -4,7 +4,9 @@ using Ordo.Replication.Wire.Protobuf;
 
 namespace Ordo.Replication.Wire;
 
-/// <summary>Encodes peer messages as one byte for the kind, followed by the fields. See docs/internals/formats.md.</summary>
+/// <summary>
+/// Encodes peer messages as one byte for the kind, followed by the fields. See docs/internals/formats.md.
+/// </summary>
 /// <remarks>
 /// Raft messages and forwarded commands have a hand-written encoding, so that the commands in them are slices of the
 /// frame and are not copied. The other messages are protobuf. Reading never throws on invalid bytes.

@@ -30,9 +30,8 @@ internal sealed class Caller
     private AccessUser? _cachedUser;
 
     /// <summary>
-    /// Whether this request has already waited for the member to load its user list, so that the wait is not repeated.
-    /// This field records the wait of a local read. The next field records the stricter wait of other requests, which
-    /// can need a quorum.
+    /// These two fields keep a request from waiting twice for the member's user list. The first is for local reads,
+    /// which accept a stale list. The second is for other requests, which may have to wait for a quorum.
     /// </summary>
     private bool _hasWaitedForLocalUsers;
     private bool _hasWaitedForCurrentUsers;
@@ -96,9 +95,9 @@ internal sealed class Caller
         };
         return new OperationError(
             OrdoErrorCode.Forbidden,
-            $"{subject} lacks the '{permissionName}' permission on {target}. An admin can grant it with "
-                + "'ordo access grant NAME --keep-token'. That command replaces the existing permissions, so it "
-                + "must list all that the user should have."
+            $"{subject} lacks the '{permissionName}' permission on {target}. An admin can grant it with 'ordo access "
+                + "grant NAME --keep-token'. That command replaces the existing permissions, so list every "
+                + "permission that the user should have."
         );
     }
 

@@ -41,7 +41,9 @@ internal static class StatusPage
     private static StaticAsset LoadAsset(string file)
     {
         using var stream = typeof(StatusPage).Assembly.GetManifestResourceStream(file)
-            ?? throw new InvalidOperationException($"The page {file} is not embedded.");
+            ?? throw new InvalidOperationException(
+                $"The status page file {file} is missing from the embedded resources of the assembly."
+            );
         var bytes = new byte[stream.Length];
         stream.ReadExactly(bytes);
         return new StaticAsset(bytes, $"\"{Convert.ToHexStringLower(SHA256.HashData(bytes).AsSpan(0, 8))}\"");

@@ -67,8 +67,9 @@ internal sealed partial class EmbeddedMember(
             await Task.WhenAny(host.BootstrapDecidedTask, host.StopReasonTask).WaitAsync(cancellationToken);
         }
 
-        // Wait for startup only if this member already belongs to a cluster, and never wait for a leader. If the
-        // application's instances are started one at a time, the first instance would wait forever for the others.
+        // Wait for startup only if this member already belongs to a cluster, and never wait for a leader. Bootstrapping
+        // and elections need the other members. If the application's instances start one at a time, waiting for either
+        // would block the first instance forever.
         if (host.BootstrapState == BootstrapState.Bootstrapped)
         {
             await Task.WhenAny(host.StartupFinishedTask, host.StopReasonTask).WaitAsync(cancellationToken);

@@ -88,7 +88,11 @@ internal sealed class InProcessCall<TReply> : IAsyncStreamReader<TReply>
     public void Cancel() => Abort(new Status(StatusCode.Cancelled, "Call canceled by the client."));
 
     private (Status Status, Metadata Trailers) GetEnd() =>
-        _end.Task.IsCompleted ? _end.Task.Result : throw new InvalidOperationException("The call has not ended yet.");
+        _end.Task.IsCompleted
+            ? _end.Task.Result
+            : throw new InvalidOperationException(
+                "The status and trailers are not available, because the call has not ended yet."
+            );
 
     private async Task RunAsync(
         CallOptions options,

@@ -185,7 +185,9 @@ internal sealed class InProcessCallInvoker(
         {
             if (_isCompleted)
             {
-                throw new InvalidOperationException("The request stream is already complete.");
+                throw new InvalidOperationException(
+                    "Cannot write to the request stream, because it is already complete."
+                );
             }
 
             using var registration = cancellationToken.Register(call.Cancel);

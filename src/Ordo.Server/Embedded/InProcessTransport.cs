@@ -53,7 +53,10 @@ internal sealed class InProcessTransport : IClientTransport
     /// <summary>Breaks all connections as a crash would. Another member can be attached afterward.</summary>
     public void Detach() => Interlocked.Exchange(ref _attachment, null)?.Detached.Cancel();
 
-    /// <summary>Makes the client fail its calls instead of retrying them. The first reason is kept.</summary>
+    /// <summary>
+    /// Makes the client fail its calls instead of retrying them. If this method is called again, the errors still
+    /// report the reason from the first call.
+    /// </summary>
     /// <remarks>An open connection keeps working, so that the client can still close its sessions.</remarks>
     public void BeginShutdown(string reason) => Interlocked.CompareExchange(ref _shutdownReason, reason, null);
 
@@ -78,7 +81,7 @@ internal sealed class InProcessTransport : IClientTransport
 
     private sealed class Connection : ITransportConnection
     {
-#pragma warning disable CA2213 // It has no timer or wait handle, and it must stay usable if Dispose is called twice.
+#pragma warning disable CA2213 // _closed holds no resources, and a second call to Dispose still needs to use it.
         private readonly CancellationTokenSource _closed = new();
 #pragma warning restore CA2213
         private readonly CancellationTokenRegistration _closeWhenDetached;

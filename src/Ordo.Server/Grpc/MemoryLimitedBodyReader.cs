@@ -65,7 +65,7 @@ internal sealed class MemoryLimitedBodyReader(HttpContext context, RequestMemory
         if (!consumed.Equals(_bufferStart))
         {
             // gRPC has consumed a message, so release its memory reservation. The next read reserves memory for any
-            // remaining bytes. Until then, HTTP/2 flow control limits them.
+            // remaining bytes. Until then, HTTP/2 flow control limits how many bytes can be buffered.
             Dispose();
         }
 

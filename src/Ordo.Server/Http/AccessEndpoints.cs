@@ -25,8 +25,8 @@ internal static class AccessEndpoints
             .WithName("setUser")
             .WithSummary("Create a user, or replace its permissions")
             .WithDescription(
-                "The first user that you create must have the admin permission on all resources, whatever "
-                    + "their names."
+                "The first user that you create must have the admin permission on all sequences and topics. To "
+                    + "grant it, include an empty string in the 'admin' list of name prefixes."
             );
         routes
             .MapDelete("/v1/access/{user}", RevokeAsync)
@@ -110,7 +110,9 @@ internal sealed record UserResponse(
         new(user.Name, user.HasToken, user.Grants.Read, user.Grants.Write, user.Grants.Admin, user.QuotaPercent);
 }
 
-[Description("The users. If there are none, every client may do everything.")]
+[Description(
+    "The users of the cluster. If there are none, access control is off and every client has all permissions."
+)]
 internal sealed record UserListResponse(IEnumerable<UserResponse> Users);
 
 [JsonSerializable(typeof(GrantBody))]

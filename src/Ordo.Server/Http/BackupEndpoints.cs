@@ -29,7 +29,7 @@ internal static class BackupEndpoints
             .Produces<Stream>(contentType: ContentType)
             .WithName("getBackup")
             .WithSummary("Download a backup for 'ordo restore'")
-            .WithDescription("The backup ends with a checksum, which reveals an incomplete download.");
+            .WithDescription("The backup ends with a checksum, so 'ordo restore' can detect an incomplete download.");
         routes
             .MapGet("/v1/cluster/fences", ListFencesAsync)
             .Calls(BackupOperations.ListFences)
@@ -47,8 +47,8 @@ internal static class BackupEndpoints
             .WithMetadata(quotaError)
             .WithName("releaseSequences")
             .WithSummary(
-                "Release all sequences that the latest restore blocked from issuing IDs, including the "
-                    + "names of sequences that are not in the backup"
+                "Unblock all sequences that the latest restore blocked from issuing IDs, even those missing "
+                    + "from the backup"
             );
     }
 
@@ -99,22 +99,36 @@ internal static class BackupEndpoints
 }
 
 [Description(
-    "Where numbering continues after a restore. Send an empty object only if no IDs were issued after the "
-        + "backup. Numbering then continues after the last ID in the backup."
+    "A restore blocks sequences so that they cannot repeat IDs that were issued after the backup. This "
+        + "request unblocks them by stating where numbering continues. Set at most one field. If no IDs were issued "
+        + "after the backup, send an empty object to continue after the backup's last ID."
 )]
 internal sealed record ReleaseBody(
     [property: Union(
         JsonSchemaType.Integer | JsonSchemaType.String | JsonSchemaType.Array,
-        "the last issued ID, or the last formatted number of each period, such as INV-2026-00017"
+        "the last issued ID, or the last document number (such as INV-2026-00017) of each year, month or day "
+            + "to unblock"
     )]
         JsonElement? Above = null,
-    [property: IntegerRange(0), Description("The number of IDs to skip.")] long Advance = 0,
+    [property:
+        IntegerRange(0),
+        Description(
+            "The number of IDs to skip. It must be at least the number of IDs that were issued after the backup."
+        )
+    ]
+        long Advance = 0,
     [property: Description(
-        "Releases only what is not in the backup, so that it can issue IDs. For one sequence, this means "
-            + "its new periods. For the whole cluster, it means the names of new sequences."
+        "A restore also blocks sequences and periods (years, months or days) that are missing from the "
+            + "backup, because they may have issued IDs since. Set this field to true to unblock only the missing "
+            + "periods of the named sequence, or only the missing sequences if the request names none. Before you "
+            + "do, send `above` for each one that did issue IDs."
     )]
         bool? AllowNew = null,
-    [property: Description("States that the sequence never issued a number.")] bool? NeverUsed = null
+    [property: Description(
+        "Set this field to true to confirm that the sequence has never issued a number. Ordo then removes the "
+            + "block that a restore placed on the sequence."
+    )]
+        bool? NeverUsed = null
 )
 {
     public ReleaseFenceRequest AddTo(ReleaseFenceRequest request)
@@ -147,8 +161,8 @@ internal sealed record ReleaseBody(
 }
 
 [Description(
-    "The sequences that are blocked from issuing IDs after a restore. The field `newNames` is set while "
-        + "sequences that are not in the backup are blocked too."
+    "The sequences that are blocked from issuing IDs after a restore. If `newNames` is not null, every "
+        + "sequence name that is missing from the backup is blocked too."
 )]
 internal sealed record FenceListResponse(IEnumerable<FenceResponse> Fences, FenceResponse? NewNames)
 {
@@ -160,18 +174,20 @@ internal sealed record FenceListResponse(IEnumerable<FenceResponse> Fences, Fenc
 }
 
 [Description(
-    "A fence. After a restore, it blocks a sequence or one of its periods from issuing numbers until an "
-        + "admin says where to continue."
+    "A block, called a fence, that a restore places on a sequence to prevent duplicate numbers. It applies to "
+        + "the whole sequence or to one year, month or day. It stays until an admin states where numbering "
+        + "continues."
 )]
 internal sealed record FenceResponse(
     string? Sequence,
     [property: Description(
-        "The first day of the blocked period. It is set only if the block applies to a single period."
+        "The first day of the year, month or day for which a restore has blocked numbering. It is set only if "
+            + "the block is limited to one such period."
     )]
         string? PeriodStart,
     [property: Description(
-        "Whether you must send the last number in use as `above` when you release the sequence so that it "
-            + "can issue IDs again."
+        "If true, the request that unblocks this sequence after a restore must give the last issued number in "
+            + "the field `above`."
     )]
         bool NeedsLastNumber,
     string BackupTime

@@ -26,18 +26,19 @@ internal static class CheckpointEndpoints
             .WithName("loadCheckpoint")
             .WithSummary("Load the newest checkpoint")
             .WithDescription(
-                $"The header {OffsetHeader} has the last offset that the checkpoint covers, and {CursorHeader} "
-                    + "has the cursor at which to continue reading."
+                "A checkpoint is application state that was built from a topic's messages. The response "
+                    + $"header {OffsetHeader} has the offset of the last message applied to that state. To read the "
+                    + $"later messages, pass the value of the header {CursorHeader} as `from`."
             );
         routes
             .MapPut("/v1/topics/{name}/checkpoint", SaveAsync)
             .Calls(CheckpointOperations.SaveCheckpoint)
             .AcceptsRawBody()
             .WithName("saveCheckpoint")
-            .WithSummary("Save the body as a checkpoint of up to 64 MiB")
+            .WithSummary("Save the request body (up to 64 MiB) as a checkpoint of the application's state")
             .WithDescription(
-                "If `offset` is a cursor, the checkpoint is rejected if the topic was recreated or "
-                    + "restored after you received that cursor."
+                "Prefer to pass a message's `cursor` value as `offset`. Ordo then rejects the checkpoint if "
+                    + "the topic was recreated or restored after you read the message."
             );
     }
 
@@ -60,7 +61,8 @@ internal static class CheckpointEndpoints
     /// </summary>
     private static async Task<NoContentResult> SaveAsync(
         string name,
-        [Description("The last message that the checkpoint covers, as its cursor or its offset.")] string offset,
+        [Description("The `cursor` or `offset` value of the last message that was applied to the saved state.")]
+            string offset,
         RestCall call
     )
     {

@@ -31,7 +31,10 @@ internal static class ClusterEndpoints
             .Calls(ClusterOperations.ChangeMembers)
             .WithName("changeMembers")
             .WithSummary("Add, promote, remove or replace a member")
-            .WithDescription("Send the request to the leader. A new voter gets its vote once it has caught up.");
+            .WithDescription(
+                "Send the request to the leader. A member that is added as a voter starts voting only after "
+                    + "it has caught up with the leader's log."
+            );
         routes
             .MapGet("/v1/cluster/quotas", ListQuotasAsync)
             .Calls(ClusterOperations.ListQuotas)
@@ -117,7 +120,7 @@ internal sealed record MemberResponse(
         new(member.Id, member.Role, member.Voter, member.Applied, member.Address, member.Version);
 }
 
-[Description("The member that should lead. If omitted, the current leader chooses its successor.")]
+[Description("The ID of the new leader, in the field `to`. If you omit it, the current leader chooses one.")]
 internal sealed record TransferLeaderBody([property: IntegerRange(1, MemberId.MaxValue)] long? To = null);
 
 [Description("The new leader.")]
@@ -158,7 +161,9 @@ internal sealed record ChangeMembersBody(
 [Description("The member that was added or changed.")]
 internal sealed record ChangeMembersResponse(uint Member);
 
-[Description("The quotas of the cluster, followed by each user's usage of them.")]
+[Description(
+    "The quotas and their usage. The entries for the whole cluster come first, followed by the entries for each user."
+)]
 internal sealed record QuotaListResponse(IEnumerable<QuotaResponse> Quotas);
 
 [Description("The usage and limit of a quota. The user field is null if the entry describes the whole cluster.")]

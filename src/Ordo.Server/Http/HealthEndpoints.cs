@@ -35,7 +35,7 @@ internal static class HealthEndpoints
             : new JsonResult<HealthResponse>(new HealthResponse("ready"));
 }
 
-[Description("The result of a successful probe.")]
+[Description("The response to a successful health check.")]
 internal sealed record HealthResponse(string Status);
 
 [JsonSerializable(typeof(HealthResponse))]

@@ -43,14 +43,15 @@ internal static class MessageEndpoints
             .WithName("readMessages")
             .WithSummary("Read a page of messages, or follow them as server-sent events")
             .WithDescription(
-                "With Accept: text/event-stream, each message is an event. If messages were trimmed before they were "
-                    + "sent, the last event has the type offset-out-of-range and says where to continue."
+                "If you send Accept: text/event-stream, each message arrives as a server-sent event. If the "
+                    + "next message has already been removed from the topic, the stream ends with an "
+                    + "offset-out-of-range event, which gives the position at which you can continue."
             );
         routes
             .MapPost("/v1/topics/{name}/messages/{offset}/skip", SkipAsync)
             .Calls(MessageOperations.Skip)
             .WithName("skipMessage")
-            .WithSummary("Make replicas skip a message that they cannot apply");
+            .WithSummary("Make the application's replicas of its state skip a message that they cannot apply");
     }
 
     private static async Task<JsonResult<PublishResponse>> PublishAsync(
@@ -63,7 +64,10 @@ internal static class MessageEndpoints
             bool? lines,
         [
             IntegerRange(1),
-            Description("Publishes only if the first message in this request would get this offset in the topic.")
+            Description(
+                "The offset that you expect the first published message to get. If the topic's next offset is "
+                    + "different, nothing is published."
+            )
         ]
             long? expectOffset,
         [FromHeader(Name = RestHeaders.IdempotencyKey), NotEmpty, Description(NextBody.KeyHelp)] string? key,
@@ -119,9 +123,14 @@ internal static class MessageEndpoints
 
     private static async Task<IResult> ReadAsync(
         string name,
-        [Description("A cursor or an offset. The default is the consumer's offset, or the oldest message.")]
+        [Description(
+            "Where to start reading, as an offset or as the `cursor` value of an earlier response. By "
+                + "default, reading starts at the stored offset of `consumer`, or at the oldest message if there is "
+                + "no stored offset."
+        )]
             string? from,
-        [IntegerRange(1), Description("The maximum number of messages. A page has at most 1,000.")] long? limit,
+        [IntegerRange(1), Description("The maximum number of messages to return. A JSON response has at most 1,000.")]
+            long? limit,
         [Description("How long to wait for a message, such as 500ms or 30s, up to 5m.")] string? wait,
         [
             NotEmpty,
@@ -189,7 +198,7 @@ internal static class MessageEndpoints
 
     private static Task<NoContentResult> SkipAsync(
         string name,
-        [IntegerRange(1), Description("The message.")] long offset,
+        [IntegerRange(1), Description("The offset of the message to skip.")] long offset,
         SessionHeaders session,
         RestCall call
     ) =>
@@ -227,8 +236,8 @@ internal sealed record MessagePageResponse(IEnumerable<MessageResponse> Messages
 }
 
 [Description(
-    "A message. UTF-8 text with a textual content type is in the field `data`. Any other content is in the "
-        + "field `base64`."
+    "A message. Its content is in the field `data` if the content is valid UTF-8 and has a text content type, "
+        + "such as text/plain or application/json. Otherwise, it is in the field `base64`."
 )]
 internal sealed record MessageResponse(
     long Offset,

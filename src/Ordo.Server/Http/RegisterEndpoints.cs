@@ -30,8 +30,9 @@ internal static class RegisterEndpoints
             .WithName("readRegister")
             .WithSummary("Read a sequence's register of issued numbers, as JSON or CSV")
             .WithDescription(
-                $"The header {PositionHeader} has the log position at which the register was read. If you "
-                    + "archive these numbers, send that value as `position` in the archive request."
+                $"The response header {PositionHeader} has the log position at which the register was read. To "
+                    + "remove the returned numbers from the register later, send that value as `position` to the "
+                    + "sequence's /archive route."
             );
         routes
             .MapPost("/v1/sequences/{name}/void", VoidAsync)
@@ -43,18 +44,21 @@ internal static class RegisterEndpoints
             .MapPut("/v1/sequences/{name}/periods/{period}", ClosePeriodAsync)
             .Calls(RegisterOperations.ClosePeriod)
             .WithName("closePeriod")
-            .WithSummary("Close or reopen a period");
+            .WithSummary("Close a year, month or day so that no more numbers are issued for it, or reopen it");
         routes
             .MapPost("/v1/sequences/{name}/archive", ArchiveAsync)
             .Calls(RegisterOperations.Archive)
             .WithName("archiveNumbers")
             .WithSummary("Remove numbers from a register after you have archived them outside Ordo")
-            .WithDescription("Removes nothing if one of the numbers was voided after the client read the register.");
+            .WithDescription(
+                "If one of the numbers was voided after you read the register, your copy is outdated and "
+                    + "nothing is removed. Read and save the register again, and then retry."
+            );
     }
 
     private static Task ReadAsync(
         string name,
-        [Description("Returns only the numbers of this period, such as 2026.")] string? period,
+        [Description("Returns only the numbers of this year, month or day, such as 2026.")] string? period,
         [Description("Returns only the numbers from this ID or document date onward.")] string? from,
         [Description("Returns only the numbers up to and including this ID or document date.")] string? to,
         [Description("Returns only this number, given as the full formatted number or as its ID.")] string? number,
@@ -125,7 +129,7 @@ internal static class RegisterEndpoints
 
     private static Task<NoContentResult> ClosePeriodAsync(
         string name,
-        [Description("A period such as 2026, 2026-12 or 2026-12-31.")] string period,
+        [Description("The year, month or day to close or reopen, such as 2026, 2026-12 or 2026-12-31.")] string period,
         JsonBody<ClosePeriodBody> body,
         SessionHeaders session,
         RestCall call
@@ -218,7 +222,10 @@ internal sealed record VoidBody(
 [Description("The number that was voided.")]
 internal sealed record VoidResponse(string Name, string Number, long Id);
 
-[Description("Whether the period is closed. A closed period issues no numbers.")]
+[Description(
+    "Whether to close the period (a year, month or day) or reopen it. The sequence issues no numbers for "
+        + "dates in a closed period."
+)]
 internal sealed record ClosePeriodBody(bool Closed);
 
 [Description(
@@ -230,7 +237,11 @@ internal sealed record ArchiveBody(
         Description("The value of the Ordo-Position header that was returned when you read the register.")
     ]
         long Position,
-    [property: Description("The period that was archived. Omit it if all periods were archived.")] string? Period = null
+    [property: Description(
+        "The year, month or day whose numbers you have archived, such as 2026. Omit it if you have archived "
+            + "the whole register."
+    )]
+        string? Period = null
 );
 
 [Description("How many numbers were removed.")]

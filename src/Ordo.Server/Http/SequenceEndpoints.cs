@@ -48,7 +48,9 @@ internal static class SequenceEndpoints
             .MapPatch("/v1/sequences/{name}", UpdateAsync)
             .Calls(SequenceOperations.SetKeyRetention, RegisterOperations.SetFormat)
             .WithName("updateSequence")
-            .WithSummary("Change how long new idempotency keys are kept, or the number format of future periods");
+            .WithSummary(
+                "Change how long new idempotency keys are kept, or the number format for future years, months or days"
+            );
         routes
             .MapDelete("/v1/sequences/{name}", RemoveAsync)
             .Calls(SequenceOperations.Remove)
@@ -244,9 +246,10 @@ internal sealed record NextBody(
     [property: Description(NextBody.DateHelp)] DateOnly? Date = null
 )
 {
-    public const string CountHelp = "The number of IDs. The default is 1.";
+    public const string CountHelp = "The number of IDs to issue. The default is 1.";
     public const string CreateHelp =
-        "Whether to create a missing sequence with start 1 and step 1. The default is true.";
+        "Whether to create the sequence if it does not exist. The default is true. The new sequence starts at 1 "
+        + "and counts up by 1.";
     public const string KeyHelp =
         "An idempotency key. Until the key expires, a retry with the same key receives the original result.";
     public const string DateHelp = "The date of the document. A sequence with a format requires it.";
@@ -267,8 +270,9 @@ internal sealed record NextResponse(
     )]
         string[]? Texts = null,
     [property: Description(
-        "The date that the document must show. In a chronological sequence, it can be later than the date "
-            + "that you requested. Present only if the sequence has a format."
+        "The date that the document must show. Present only if the sequence has a format. If the sequence was "
+            + "created with `chronological`, dates never go backward, so this date can be later than the one that "
+            + "you requested."
     )]
         string? Date = null,
     [property: Description("When the idempotency key expires, in UTC. Present only if the request had a key.")]
@@ -303,16 +307,18 @@ internal sealed record CreateSequenceBody(
     )]
         long? KeyRetentionMs = null,
     [property: Description("How numbers are printed, such as INV-{yyyy}-{id:00000}.")] string? Format = null,
-    [property: NotEmpty, Description("When numbers restart: year, month or day.")] string? Period = null,
+    [property: NotEmpty, Description("How often numbering restarts. Use year, month or day.")] string? Period = null,
     [property: NotEmpty, Description("The month and day on which the fiscal year begins, such as 07-01 for July 1.")]
         string? YearBegins = null,
     [property: Description(
-        "Whether to keep document dates in order within a period. If a requested date is earlier than the "
-            + "date of the previous number, the new number gets the date of the previous number."
+        "Whether to prevent document dates from going backward until numbering restarts. If you request a "
+            + "date that is earlier than the previous number's date, the new number gets the previous number's date "
+            + "instead."
     )]
         bool Chronological = false,
     [property: Description(
-        "Maps a period, such as 2026, to its first ID. Periods that are not listed begin at `start`."
+        "Maps a year, month or day, such as 2026, to the ID at which its numbering begins. Numbering begins "
+            + "at `start` for any that you do not list."
     )]
         Dictionary<string, long>? Starts = null
 )
@@ -362,8 +368,9 @@ internal sealed record UpdateSequenceBody(
 );
 
 [Description(
-    "A sequence. The fields about formats and periods are present only if the sequence has a "
-        + "format. Lists of sequences omit those fields."
+    "The settings and state of a sequence. The fields `format`, `formats`, `period`, `periods`, `yearBegins` "
+        + "and `chronological` are present only if the sequence has a format. They are always omitted when you list "
+        + "sequences."
 )]
 internal sealed record SequenceResponse(
     string Name,
@@ -378,8 +385,8 @@ internal sealed record SequenceResponse(
     IEnumerable<FormatResponse>? Formats = null,
     IEnumerable<PeriodResponse>? Periods = null,
     [property: Description(
-        "Present only when the request recreates a removed sequence. It is the ID that the removed "
-            + "sequence would have issued next."
+        "The ID that a removed sequence with the same name would have issued next. Present only if this "
+            + "request created the sequence again after its removal."
     )]
         long? RemovedNext = null
 )
@@ -406,23 +413,24 @@ internal sealed record SequenceResponse(
 }
 
 [Description(
-    "A number format, and the first period to which it applies. The field `from` is null for the original "
-        + "format, with which the sequence was created."
+    "A number format of the sequence. The field `from` is the first year, month or day that uses the format. "
+        + "It is null for the format with which the sequence was created."
 )]
 internal sealed record FormatResponse(string? From, string Format);
 
-[Description("A period of a register.")]
+[Description("A period of a sequence, which is a year, month or day with its own numbering.")]
 internal sealed record PeriodResponse(
     string Period,
     long Start,
     long Last,
     string? LastText,
     [property: Description(
-        "The first ID of this period that the register still keeps. Any earlier IDs were archived and removed."
+        "The lowest ID of this year, month or day that is still in the register. Any lower IDs were archived "
+            + "and removed."
     )]
         long KeptFrom,
     long Voids,
-    [property: Description("When the period was closed, in UTC.")] string? Closed
+    [property: Description("When this year, month or day was closed to new numbers, in UTC.")] string? Closed
 )
 {
     public static PeriodResponse From(RegisterPeriod period) =>

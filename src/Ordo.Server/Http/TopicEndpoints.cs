@@ -54,8 +54,8 @@ internal static class TopicEndpoints
             .WithName("trimTopic")
             .WithSummary("Remove the messages before an offset")
             .WithDescription(
-                "Messages that replicas still need are kept. In the response, `first` is the oldest remaining "
-                    + "offset."
+                "Messages after the topic's oldest checkpoint are kept, because applications need them to "
+                    + "rebuild their state. In the response, `first` is the oldest remaining offset."
             );
         routes
             .MapDelete("/v1/topics/{name}", RemoveAsync)
@@ -118,7 +118,10 @@ internal static class TopicEndpoints
 
     private static Task<JsonResult<TopicResponse>> TrimAsync(
         string name,
-        [Description("The first message to keep, as a cursor or an offset.")] string before,
+        [Description(
+            "Messages before this position are removed. Pass an offset, or the `cursor` value of an earlier response."
+        )]
+            string before,
         SessionHeaders session,
         RestCall call
     )
@@ -188,7 +191,8 @@ internal sealed record RetentionBody(
     [property: IntegerRange(0)] long? MaxBytes = null,
     [property: IntegerRange(0)] long? MaxAgeMs = null,
     [property: Description(
-        "If true, messages are removed only after a replica has applied them and saved a checkpoint of its state."
+        "If true, a message is kept, even beyond the retention limits, until an application has applied it "
+            + "and saved the resulting state as a checkpoint."
     )]
         bool? OnlyCovered = null
 )
@@ -273,7 +277,7 @@ internal sealed record TopicResponse(
     }
 }
 
-[Description("The retention of a topic. A limit of 0 means no limit.")]
+[Description("The limits above which a topic's oldest messages are removed. A limit of 0 means no limit.")]
 internal sealed record RetentionResponse(long MaxMessages, long MaxBytes, long MaxAgeMs, bool OnlyCovered);
 
 [Description("Topics in ordinal order of their names.")]

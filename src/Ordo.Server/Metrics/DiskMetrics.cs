@@ -19,7 +19,7 @@ internal sealed class DiskMetrics(string directory)
                 GetFileSystemType() is { } format
                     ? [new Measurement<int>(1, new KeyValuePair<string, object?>("fstype", format))]
                     : Array.Empty<Measurement<int>>(),
-            description: "Always 1. The label is the file system type of the data directory."
+            description: "The label fstype names the file system type of the data directory. The value is always 1."
         );
         meter.CreateObservableGauge(
             "ordo.disk.free",

@@ -72,7 +72,8 @@ internal static class CheckpointOperations
             ? ToPart(checkpoint.Value, (int)request.Part)
             : new OperationError(
                 CheckpointNotFound,
-                $"The checkpoint of '{request.Topic}' has no part {request.Part}."
+                $"The checkpoint of topic '{request.Topic}' has no part {request.Part}. Checkpoints are "
+                    + "downloaded in parts that are numbered from 0. Request a lower part number."
             );
     }
 

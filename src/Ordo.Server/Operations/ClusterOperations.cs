@@ -130,7 +130,7 @@ internal static class ClusterOperations
         }
 
         var cause = target is null
-            ? "No other member has taken over, because no voter is reachable and up to date."
+            ? "No other member has taken over as leader, because no other voter is reachable and up to date."
             : $"Member {target} has not become the leader, because it is unreachable, is not a voter, or "
                 + "is missing too many log entries.";
         return new OperationError(LeaderTransferFailed, $"{cause} Member {leader} leads.");
@@ -176,10 +176,10 @@ internal static class ClusterOperations
         OperationCall call
     )
     {
-        // Adding a member makes this member connect to an address that the client chose. Before that, check the
-        // permission against a user list that a quorum has confirmed.
-        // Skip this check if this member knows no users. The leader still authorizes the change when it proposes it,
-        // and without a quorum the client gets a more precise error from the change itself.
+        // Adding a member makes this member connect to an address that the client chose. A revoked admin must not be
+        // able to cause that, so first check the permission against a user list that a quorum has confirmed. Skip the
+        // check if this member knows no users, so that a missing quorum is reported by the change itself, with a more
+        // precise error. In both cases, the leader authorizes the change again.
         var caller = call.Caller;
         if (
             caller.User is not null

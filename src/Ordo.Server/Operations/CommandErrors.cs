@@ -30,7 +30,10 @@ internal static class CommandErrors
         new(OrdoErrorCode.TopicNotFound, $"There is no topic '{name}'.");
 
     public static OperationError KeyNotFound(string name, string key) =>
-        new(OrdoErrorCode.IdempotencyKeyNotFound, $"The sequence '{name}' holds no key '{key}'.");
+        new(
+            OrdoErrorCode.IdempotencyKeyNotFound,
+            $"The sequence '{name}' holds no key '{key}'. This idempotency " + "key has expired or was never used."
+        );
 
     /// <summary>Returns the error for a request whose numbers have been voided since they were issued.</summary>
     public static OperationError NumbersVoided(in IssuedRange range)
@@ -59,7 +62,7 @@ internal static class CommandErrors
             CursorError.UnknownConsumer =>
                 $"The topic '{topic}' has no consumer with this name. The topic may have been recreated. To "
                     + "start a new consumer at a specific offset, set the consumer's offset before you read.",
-            _ => $"The topic '{topic}' no longer has these messages.",
+            _ => $"The topic '{topic}' no longer has the messages at the requested offset.",
         };
         var action =
             page.CheckpointOffset > 0
@@ -137,25 +140,27 @@ internal static class CommandErrors
             ),
             CommandStatus.ResponseDiscarded => new(
                 OrdoErrorCode.ResponseDiscarded,
-                "The response to this request is no longer stored, because the client has already "
-                    + "acknowledged that it no longer needs it. Do not send this request number again."
+                "The response to this request is no longer stored, because the client has already acknowledged the "
+                    + "response. Do not send this request number again."
             ),
             CommandStatus.RequestNumberReused => new(
                 OrdoErrorCode.RequestNumberReused,
-                "The session used this request number for another request. Repeat that request as it was, or use the "
-                    + "next number."
+                "The session used this request number for another request. To retry the earlier request, send it "
+                    + "unchanged. For a new request, use the next request number."
             ),
             CommandStatus.IdempotencyKeyReused => new(
                 OrdoErrorCode.IdempotencyKeyReused,
-                "This key was used for another request. Repeat that request as it was, or use a new key."
+                "This idempotency key was used for another request. To retry the earlier request, send it "
+                    + "unchanged. For a new request, use a new key."
             ),
 
             // Sequences.
             CommandStatus.SequenceNotFound when command is ReleaseFenceCommand => new(
                 OrdoErrorCode.SequenceNotFound,
-                $"There is no sequence '{name}'. If it was created after the backup, the restore did not bring "
-                    + "it back. Run 'ordo seq create' with its original settings, and then pass its last issued "
-                    + "number to 'ordo seq release'. Until then, the sequence cannot issue numbers."
+                $"There is no sequence '{name}'. The cluster was restored from a backup, so any sequence that was "
+                    + "created after the backup is missing. Run 'ordo seq create' with the original settings. Then "
+                    + "pass the last issued number to 'ordo seq release', so that the sequence continues after "
+                    + "that number."
             ),
             CommandStatus.SequenceNotFound => SequenceNotFound(name),
             CommandStatus.SequenceRemoved => SequenceRemoved(name, result.GetPayload<RemovedSequence>().NextId),
@@ -166,16 +171,16 @@ internal static class CommandErrors
             ),
             CommandStatus.LastNumberRequired => new(
                 OrdoErrorCode.FencedAfterRestore,
-                $"'{name}' may have issued numbers that are not in the restored backup, and this request "
-                    + "does not give the last of them. The sequence stays blocked to prevent duplicates. Run "
-                    + $"{FormatRelease(name)} with the last number that it issued. For a period that issued no "
-                    + "numbers, give a formatted number with the ID 0, such as INV-2026-00000. If the sequence "
+                $"'{name}' may have issued numbers that are not in the restored backup. To prevent duplicates, the "
+                    + $"sequence stays blocked until you give its last issued number. Run {FormatRelease(name)} "
+                    + "with that number. If numbering restarts every year, month or day, and one such period has "
+                    + "no numbers, give a formatted number with the ID 0, such as INV-2026-00000. If the sequence "
                     + $"never issued any numbers, use --never-used {name}."
             ),
             CommandStatus.SequenceAlreadyUsed => new(
                 OrdoErrorCode.ConfigurationMismatch,
-                $"'{name}' has already issued numbers, so it cannot be released as never used. State the last "
-                    + $"one with {FormatRelease(name)}."
+                $"'{name}' has already issued numbers, so --never-used does not apply. To unblock the sequence "
+                    + $"after the restore, give its last issued number with {FormatRelease(name)}."
             ),
 
             // Registers.
@@ -191,21 +196,23 @@ internal static class CommandErrors
             ),
             CommandStatus.PeriodClosed => new(
                 OrdoErrorCode.PeriodClosed,
-                "The period that contains the document date was closed on "
-                    + $"{FormatDay(result.GetPayload<ClosedPeriod>().ClosedAtMs)}. "
-                    + "Use a date in an open period."
+                "The numbering period (year, month or day) that contains the document date was closed on "
+                    + $"{FormatDay(result.GetPayload<ClosedPeriod>().ClosedAtMs)}. A closed period issues no more "
+                    + "numbers. Use a date in an open period."
             ),
             CommandStatus.PeriodNotFound => new(
                 OrdoErrorCode.PeriodNotFound,
-                $"'{name}' has no such period. See 'ordo seq show {name}'."
+                $"'{name}' has no such period. A period is a year, month or day with its own numbering. To list the "
+                    + $"periods, run 'ordo seq show {name}'."
             ),
             CommandStatus.NumberAlreadyVoided => AlreadyVoided(result.GetPayload<VoidedNumber>()),
             CommandStatus.NumberVoided => NumbersVoided(IssuedRange.From(result)),
             CommandStatus.FormattedNumberRequired => new(
                 OrdoErrorCode.NumberRequired,
-                $"'{name}' issues formatted numbers. To release it, give the last issued number of each "
-                    + "period in use. Write each number in full, such as INV-2026-00017. If the format changed "
-                    + "after the backup was taken, make the same change again before you release the sequence."
+                $"'{name}' issues formatted numbers. To unblock the sequence after the restore, give the last "
+                    + "issued number of each period (year, month or day) in use. Write each number in full, such "
+                    + "as INV-2026-00017. If the format changed after the backup was taken, make the same change "
+                    + "again first."
             ),
             CommandStatus.NumberNotFound => new(
                 OrdoErrorCode.NumberNotFound,
@@ -213,13 +220,15 @@ internal static class CommandErrors
             ),
             CommandStatus.NumberAmbiguous => new(
                 OrdoErrorCode.NumberAmbiguous,
-                $"Several periods of '{name}' have issued the ID {ClientInputText.QuoteAndTruncate(number)}. Use "
-                    + "the full formatted number, such as INV-2026-00017, instead of the ID."
+                $"Several periods of '{name}' have issued the ID {ClientInputText.QuoteAndTruncate(number)}, "
+                    + "because the IDs restart every year, month or day. Use the full formatted number, such as "
+                    + "INV-2026-00017, instead of the ID."
             ),
             CommandStatus.NumberArchived => new(
                 OrdoErrorCode.NumberArchived,
-                $"{ClientInputText.QuoteAndTruncate(number)} is archived. Look it up or annotate it in the "
-                    + "archive. The archive is the file that 'ordo seq register --archive' wrote."
+                $"{ClientInputText.QuoteAndTruncate(number)} is archived, so the cluster can no longer show or void "
+                    + "it. Find the number in the file that 'ordo seq register --archive' wrote, and record any "
+                    + "correction there."
             ),
             CommandStatus.RegisterNotEmpty => new(
                 OrdoErrorCode.RegisterNotEmpty,
@@ -232,9 +241,10 @@ internal static class CommandErrors
                     + "register has changed, read it again from the start, or run the archive command again."
             ),
             CommandStatus.InvalidFormat => OperationError.Invalid(
-                "A format must contain {id} exactly once. It must also contain enough of the date to tell "
-                    + "periods apart. Yearly periods need {yyyy}. Monthly periods need the year and {MM}. Daily "
-                    + "periods need the year, the month and {dd}. An example is INV-{yyyy}-{id:00000}."
+                "A format must contain {id} exactly once. If the IDs restart in each period (year, month or day), "
+                    + "the format must also contain enough of the date to keep the numbers unique. Yearly periods "
+                    + "need {yyyy}. Monthly periods need the year and {MM}. Daily periods need the year, the month "
+                    + "and {dd}. An example is INV-{yyyy}-{id:00000}."
             ),
             CommandStatus.FormatConflict => new(
                 OrdoErrorCode.FormatConflict,
@@ -244,8 +254,9 @@ internal static class CommandErrors
             ),
             CommandStatus.FormatImmutable => new(
                 OrdoErrorCode.FormatImmutable,
-                $"The format of '{name}' cannot be changed. A new format applies from the next period, but the "
-                    + "numbers of this sequence never restart, so it has no next period."
+                $"The format of '{name}' cannot be changed. A new format takes effect when numbering restarts in a "
+                    + "new year, month or day, but the numbers of this sequence never restart. Create another "
+                    + "sequence with the new format."
             ),
 
             // Topics.
@@ -333,9 +344,10 @@ internal static class CommandErrors
         {
             return new(
                 code,
-                "To release the sequence, its register must record every number up to the one that you "
-                    + "stated. That would exceed the quota for registers. Check the number for typos. If it is "
-                    + $"correct, free space with 'ordo seq register {name} --archive FILE', and then retry.",
+                "Unblocking the sequence after a restore adds a register entry for every missing number up to the "
+                    + "number that you gave. The new entries would exceed the quota for registers. Check the "
+                    + $"number for typos. If it is correct, free space with 'ordo seq register {name} --archive "
+                    + "FILE', and then retry.",
                 ErrorVariant.ReleasingFence
             );
         }
@@ -355,7 +367,11 @@ internal static class CommandErrors
     /// <param name="nextId">The ID that would have been next, or <see cref="long.MaxValue"/> if none was left.</param>
     private static OperationError SequenceRemoved(string name, long nextId)
     {
-        var hint = nextId == long.MaxValue ? "" : $" To continue where it ended, use start {nextId} and the same step.";
+        var hint =
+            nextId == long.MaxValue
+                ? ""
+                : $" To continue its numbering, use start {nextId} and the same "
+                    + "step (the increment between IDs) as before.";
         return new(OrdoErrorCode.SequenceRemoved, $"The sequence '{name}' was removed. Create it again.{hint}");
     }
 
@@ -364,10 +380,11 @@ internal static class CommandErrors
         {
             NextIdsCommand next => DescribeExhaustion(name, next.Count, current: null),
             ReleaseFenceCommand =>
-                $"This request would advance a sequence past the largest possible ID, {long.MaxValue}. No "
-                    + "sequence was unblocked. Check the numbers in the request.",
-            _ => $"'{name}' cannot issue that many numbers in this period, because they would exceed the "
-                + "largest possible ID.",
+                $"This request would advance a sequence past the largest possible ID, {long.MaxValue}. The "
+                    + "sequences that were blocked after the restore stay blocked. Check the numbers in the "
+                    + "request.",
+            _ => $"'{name}' cannot issue the requested count of numbers for this document date, because the last "
+                + "number would exceed the largest possible ID.",
         };
 
     private static string DescribeMismatch(in CommandResult result, Command? command, string name)
@@ -388,8 +405,9 @@ internal static class CommandErrors
         return settings.Template is { } template
             ? $"The sequence '{name}' already exists and issues formatted numbers, such as "
                 + $"{template.Format(1)}. Choose another name for a sequence of plain IDs."
-            : $"The sequence '{name}' exists with start {settings.StartId}, step {settings.Step} and a key retention "
-                + $"of {settings.KeyRetentionMs} ms.";
+            : $"The sequence '{name}' exists with start {settings.StartId}, step {settings.Step} and a key "
+                + $"retention of {settings.KeyRetentionMs} ms. The request has different settings. Use the existing "
+                + "settings, or choose another name.";
     }
 
     private static string DescribeFence(in CommandResult result, Command? command, string name)
@@ -398,22 +416,26 @@ internal static class CommandErrors
         var period = result.Payload as FencedPeriod;
         var backupTime = UnixTime.ToUtc(period?.BackupTimeMs ?? result.GetPayload<FencedSequence>().BackupTimeMs);
         var cause =
-            $"The cluster was restored from a backup of {backupTime:yyyy-MM-dd HH:mm:ss} UTC. It does not know which "
-            + $"numbers of '{name}' were issued after that, or which keys were used.";
+            $"The cluster was restored from a backup of {backupTime:yyyy-MM-dd HH:mm:ss} UTC. It does not know "
+            + $"which numbers of '{name}' were issued after that time, or which idempotency keys were used. To "
+            + "prevent duplicates, it has blocked new numbers.";
         if (period is { Template: var template })
         {
-            return $"{cause} In your own records, find the last number in use in the period that contains "
-                + $"{template.DocumentDateText}. Then run {release} with the full formatted number. If that "
-                + $"period issued nothing after the backup, use {template.Format(Math.Max(period.LastId, 0))} "
-                + "as the number. After you have done this for all periods in use, release the sequence with "
-                + "--allow-new-periods so that future periods can start.";
+            return $"{cause} In your own records, find the last number in use in the numbering period (year, month "
+                + $"or day) that contains {template.DocumentDateText}. Then run {release} with the full formatted "
+                + "number. If that period issued nothing after the backup, use "
+                + $"{template.Format(Math.Max(period.LastId, 0))} as the number. Repeat these steps for every "
+                + $"period in use. In the last command, add '--allow-new-periods {name}' so that future periods can "
+                + "start.";
         }
 
         return command is IssueNumbersCommand
-            ? $"{cause} Create the sequence again with its original format. Then, for each period in use, "
-                + $"run {release} with the last number that was issued in that period."
-            : $"{cause} Find the last ID in use, and run 'ordo seq release --above {name}=ID'. For a name that was "
-                + "never used, see --never-used and --allow-new-names.";
+            ? $"{cause} Create the sequence again with its original format. Then, for each numbering period (year, "
+                + $"month or day) in use, run {release} with the last number that was issued in that period."
+            : $"{cause} Find the last ID in use, and run 'ordo seq release --above {name}=ID'. If the sequence "
+                + $"never issued an ID, use '--never-used {name}' instead of --above. After you have used --above "
+                + "for every sequence created since the backup, use --allow-new-names to let new sequences issue "
+                + "IDs.";
     }
 
     private static string FormatRelease(string name) => $"'ordo seq release --above {name}=NUMBER'";

@@ -89,7 +89,8 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
             if (frame.Items.Count > MaxItemsPerRequestFrame)
             {
                 return OperationError.Invalid(
-                    $"A frame has {frame.Items.Count} items. Send at most {MaxItemsPerRequestFrame} in each frame."
+                    $"A frame has {frame.Items.Count} items. Send at most {MaxItemsPerRequestFrame} in each frame "
+                        + "(one NextFrame message of the gRPC stream)."
                 );
             }
 
@@ -140,7 +141,10 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
 
     private static OperationError? Validate(NextItem item) =>
         item is { HasExpectOffset: true, Message: null, Publication: null }
-            ? OperationError.Invalid("An item can have expect_offset only if it publishes messages.")
+            ? OperationError.Invalid(
+                "An item can have expect_offset only if it publishes messages to a topic. "
+                    + "Remove expect_offset from this NextItem."
+            )
             : null;
 
     private void SubmitItem(NextFrame frame, NextItem item, Command command, OperationError? rejection)

@@ -66,7 +66,11 @@ internal sealed class MemberOptionsValidator(SettingScope scope, SettingErrorFor
             where port > 0
             select $"{member.Address}:{port}";
         return FindDuplicate(endpoints) is { } endpoint
-            ? errors.Invalid(SettingKeys.Members, $"a list with {endpoint} twice", "each address and port once")
+            ? errors.Invalid(
+                SettingKeys.Members,
+                $"a list with {endpoint} twice",
+                "a different combination of " + "address and port for every endpoint"
+            )
             : null;
     }
 

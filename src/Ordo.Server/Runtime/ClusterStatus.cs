@@ -78,8 +78,8 @@ internal sealed record ClusterStatus(
             _ when id == info.LeaderId => (
                 FormatRole(ConsensusRole.Leader),
                 info.PeerStatuses.GetValueOrDefault(id).Status?.AppliedIndex ?? default
-            ), // A member that still follows a leader can reach it.
-            // Learners do not connect to each other, so a missing status does not mean that one is unreachable.
+            ), // The leader counts as reachable for as long as this member follows it.
+            // Learners do not connect to each other, so a learner never reports another learner as unreachable.
             _ when !entry.ShouldBeVoter
                     && info.Configuration.Voters.Count > 0
                     && info.Configuration.FindMember(info.SelfId) is { ShouldBeVoter: false } => ("learner", default),
@@ -109,7 +109,8 @@ internal sealed record ClusterStatus(
         };
 
     /// <summary>
-    /// Reports a peer as a follower if its last status claims leadership but it is not the known leader.
+    /// Changes a peer's reported role from leader to follower. It is called only for peers other than the current
+    /// leader, whose claims to lead are outdated.
     /// </summary>
     private static ConsensusRole CorrectStaleLeaderRole(ConsensusRole reportedRole) =>
         reportedRole == ConsensusRole.Leader ? ConsensusRole.Follower : reportedRole;

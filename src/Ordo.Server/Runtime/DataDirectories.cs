@@ -47,8 +47,8 @@ internal static class DataDirectories
             if (MemberDirectory.LoadAndValidateIdentity(disk, path) is { HasEverStarted: true })
             {
                 throw new MemberInvariantException(
-                    $"Cannot create a new cluster, because {path} holds the data of a member that has been "
-                        + "started before. To run the existing cluster, put its ordo.json back next to that "
+                    $"Cannot create a new cluster, because {path} holds the data of a member that has been started "
+                        + "before. To run the existing cluster, put its ordo.json back in the parent of that "
                         + "directory. To create a new cluster, use a different --data directory."
                 );
             }
@@ -69,7 +69,10 @@ internal static class DataDirectories
         var disk = new PosixDisk(path);
         if (MemberDirectory.LoadIdentity(disk) is not { HasEverStarted: true } identity)
         {
-            throw new MemberInvariantException($"{path} is not the directory of a previously started member.");
+            throw new MemberInvariantException(
+                $"{path} is not the directory of a previously started member. "
+                    + "Specify the data directory of one member, such as ordo-data/member-1."
+            );
         }
 
         using var directory = Open(disk, path, identity.Member);

@@ -163,8 +163,8 @@ internal sealed class MemberEventLoop(
             _waitingReads.FailAll(
                 new Failure(
                     FailureKind.Unavailable,
-                    "This member receives no new entries, because it cannot reach a quorum or write to its disk. "
-                        + "Continue reading at another member."
+                    "This member receives no new log entries, because it cannot reach a quorum or write to its "
+                        + "disk. Continue reading at another member."
                 )
             );
         }

@@ -10,8 +10,8 @@ namespace Ordo.Server.Runtime;
 /// </summary>
 /// <remarks>
 /// Listeners can read the values on any thread, without waiting for the event loop. The names are a public contract,
-/// which docs/reference/metrics.md describes. The Prometheus exporter adds the unit and type, so <c>ordo.flush</c> becomes
-/// <c>ordo_flush_seconds_total</c>.
+/// which docs/reference/metrics.md describes. The Prometheus exporter adds the unit and type, so <c>ordo.flush</c>
+/// becomes <c>ordo_flush_seconds_total</c>.
 /// </remarks>
 internal sealed class MemberMetrics : IDisposable
 {
@@ -275,13 +275,12 @@ internal sealed class MemberMetrics : IDisposable
         AddGauge("ordo.topic.bytes", "Bytes of topic messages and checkpoints.", _ => Features.TopicBytes, "By");
         AddGauge(
             "ordo.quota.used_percent",
-            "How full the cluster quotas are, in percent. This is the usage of the quota that is closest "
-                + "to its limit.",
+            "The usage, in percent, of the cluster quota that is closest to its limit.",
             _ => Features.HighestQuotaUsedPercent
         );
         AddCounter(
             "ordo.ids",
-            "The number of IDs issued through any member, counted as this member applies the log.",
+            "The number of IDs that the whole cluster issued in the log entries that this member has applied.",
             _ => Features.IssuedIdCount
         );
         AddCounter(
@@ -319,13 +318,13 @@ internal sealed class MemberMetrics : IDisposable
             "s",
             "The duration of the longest log flush since the member started."
         );
-        AddCounter("ordo.event_loop.steps", "Steps of the member's event loop.", () =>
+        AddCounter("ordo.event_loop.steps", "The number of iterations that the member's event loop has run.", () =>
             Interlocked.Read(ref _eventLoopStepCount)
         );
-        AddCounter("ordo.event_loop.inputs", "Inputs handled by the event loop.", () =>
+        AddCounter("ordo.event_loop.inputs", "Inputs, such as requests, handled by the event loop.", () =>
             Interlocked.Read(ref _eventLoopInputCount)
         );
-        AddCounter("ordo.requests.overloaded", "Requests rejected because the inbox was full.", () =>
+        AddCounter("ordo.requests.overloaded", "Requests rejected because the member's request queue was full.", () =>
             Interlocked.Read(ref _busyRejectionCount)
         );
         AddCounter("ordo.peer.frames_sent", "Frames sent to peers.", () => Interlocked.Read(ref _peerFramesSent));

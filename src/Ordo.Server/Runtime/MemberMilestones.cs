@@ -87,9 +87,9 @@ internal sealed class MemberMilestones
         failure switch
         {
             OutOfMemoryException =>
-                "The member ran out of memory. It must hold all of the cluster's data in memory, so give "
-                    + "it at least as much memory as the members had when that data was written. See 'Memory and "
-                    + "quotas' in docs/guides/operations.md.",
+                "The member ran out of memory. It must hold all of the cluster's data in memory, so its memory "
+                    + "limit must be at least as high as that of the members that wrote the data. Raise the limit, "
+                    + "and restart the member. See 'Memory and quotas' in docs/guides/operations.md.",
             RaftInvariantException
             or MemberInvariantException
             or StorageException

@@ -73,6 +73,13 @@ public record MemberSettings
     /// The maximum number of pending commands, and separately of pending reads (<c>requests:maxPending</c>).
     /// </summary>
     /// <remarks>1 to 65,536. Default 16,384.</remarks>
-    [Setting("requests:maxPending"), Range(1, 65_536, ErrorMessage = "{1} to {2} commands and as many reads")]
+    [
+        Setting("requests:maxPending"),
+        Range(
+            1,
+            65_536,
+            ErrorMessage = "{1} to {2} (the limit applies separately to " + "pending commands and pending reads)"
+        )
+    ]
     public int MaxPendingRequests { get; set; } = 16_384;
 }

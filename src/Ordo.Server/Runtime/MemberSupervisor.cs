@@ -51,7 +51,9 @@ internal sealed class MemberSupervisor : IAsyncDisposable
     /// <summary>The inbox of the current <see cref="MemberRun"/>, or null if the storage is not open.</summary>
     public MemberInbox? Inbox => _run?.Inbox;
 
-    /// <summary>The member's state when its role last changed, or null while it does not run.</summary>
+    /// <summary>
+    /// The member's status at the time of its last role change, or null while the member is not running.
+    /// </summary>
     public LocalMemberInfo? InfoAtLastRoleChange
     {
         get => _infoAtLastRoleChange;
@@ -238,8 +240,9 @@ internal sealed class MemberSupervisor : IAsyncDisposable
         {
             LifecycleEvent.Joined => LogLevel.Information,
 
-            // A standalone member creates a cluster only if an operator passed --bootstrap, so that is not a warning.
-            // An embedded member does so by default, which could hide a lost data directory, so it logs a warning.
+            // A standalone member creates a cluster only if an operator passed --bootstrap, so log the event as
+            // information. An embedded member creates one by default, even after losing its data directory, so log a
+            // warning in that case.
             LifecycleEvent.ClusterCreated when !_services.Options.IsEmbedded => LogLevel.Information,
             LifecycleEvent.ClusterCreated
             or LifecycleEvent.NotBootstrapped

@@ -16,9 +16,9 @@ internal static class QuotaAdvice
             QuotaResource.Registers => "Archive a large register with 'ordo seq register NAME --archive FILE'.",
             QuotaResource.Sessions => "Close sessions, or wait for idle ones to expire.",
             QuotaResource.Responses =>
-                "Client sessions store responses until the client confirms that it has received them. To "
-                    + "confirm them, clients must send a higher lowest-awaited request number with their next "
-                    + "request. Over HTTP, this is the Ordo-Lowest-Awaited header.",
+                "Client sessions store responses until the client confirms that it has received them. To confirm "
+                    + "responses, send the number of your oldest unanswered request with each request. Over HTTP, "
+                    + "use the Ordo-Lowest-Awaited header.",
             QuotaResource.Topics => "Remove topics that are no longer needed.",
             QuotaResource.Consumers => "Remove consumers that are no longer needed.",
             QuotaResource.Messages =>

@@ -45,7 +45,7 @@ internal sealed class RequestGateway(MemberSupervisor supervisor, MemberMetrics 
         if (rejection is null)
         {
             metrics.RecordBusyRejection();
-            rejection = "Busy: the inbox of this member is full. Retry after a moment.";
+            rejection = "Busy: the request queue of this member is full. Retry after a moment.";
         }
 
         request.Reject(new Failure(FailureKind.Unavailable, rejection));

@@ -15,7 +15,7 @@ public abstract class StorageException : Exception
 public abstract class CorruptFileException : StorageException
 {
     private const string RecoveryAdvice =
-        "Quarantine the data directory. If the other members have a quorum, run 'ordo cluster replace' to replace "
+        "Move the data directory aside. If the other members have a quorum, run 'ordo cluster replace' to replace "
         + "this member. Otherwise, see docs/guides/troubleshooting.md.";
 
     private protected CorruptFileException(string file, long offset, string reason)
@@ -84,6 +84,6 @@ public sealed class FormatTooOldException(string file, uint foundVersion, uint s
         file,
         $"'{file}' has format {foundVersion}, which an earlier version of Ordo wrote. This version reads only format "
             + $"{supportedVersion} and has changed nothing. "
-            + "Run the earlier version on this directory, or use an empty one "
-            + "and create each sequence with a start above its last number."
+            + "Run the earlier version on this directory, or start this version on an empty directory "
+            + "and create each sequence with a start value above the last number that the sequence issued."
     );

@@ -96,7 +96,7 @@ internal sealed class LogScanner
             throw new CorruptLogException(
                 next.FileName,
                 SegmentHeader.FirstRecordNumberOffset,
-                $"it starts with record {next.Header.FirstRecordNumber} instead of record {number}"
+                $"the file starts with record {next.Header.FirstRecordNumber} instead of record {number}"
             );
         }
     }

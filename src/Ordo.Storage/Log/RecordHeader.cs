@@ -12,7 +12,9 @@ namespace Ordo.Storage;
 /// flushed, so a valid header proves that all earlier records were flushed.
 /// </remarks>
 /// <param name="RecordNumber">The consecutive record number, starting at 1.</param>
-/// <param name="LastFlushedRecordNumber">The number of the newest record that was flushed before this one was written.</param>
+/// <param name="LastFlushedRecordNumber">
+/// The number of the newest record that was flushed before this one was written.
+/// </param>
 internal readonly record struct RecordHeader(
     int PayloadLength,
     uint PayloadChecksum,

@@ -1,6 +1,9 @@
 namespace Ordo.Storage;
 
-/// <content>Scrubbing finds damage while the member can still repair it from its in-memory state.</content>
+/// <content>
+/// Verifies the log files in the background (scrubbing), to find damage while the member can still repair it from its
+/// in-memory state.
+/// </content>
 public sealed partial class WriteAheadLog
 {
     private ulong _corruptSegmentGeneration; // The segment that was most recently marked as corrupt.

@@ -136,7 +136,7 @@ public sealed partial class WriteAheadLog : IDisposable
         ThrowIfFailed();
         if (FlushedRecordNumber == LastRecordNumber)
         {
-            throw new InvalidOperationException("There is nothing to flush.");
+            throw new InvalidOperationException("There is nothing to flush. Write a record before you call Flush.");
         }
 
         try

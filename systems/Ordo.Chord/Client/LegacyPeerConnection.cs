@@ -52,7 +52,7 @@ internal sealed class LegacyPeerConnection : IDisposable
                 );
             }
 
-            error = $"the server reported the unknown type '{type}'";
+            error = $"the server reported its type as '{type}', which is neither a registry nor a node";
         }
         catch (RpcException failure)
         {
@@ -60,7 +60,7 @@ internal sealed class LegacyPeerConnection : IDisposable
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            error = "the server did not report its type in time";
+            error = "the server did not report its type (registry or node) in time";
         }
 
         peer.Dispose();

@@ -19,7 +19,7 @@ internal static class ChordArguments
                 CliOptions.ParseAddress(result, result.Tokens[0].Value, "the address", LoopbackHost),
         };
 
-    /// <summary>Creates an argument for a peer's address. Its value is null if it is omitted.</summary>
+    /// <summary>Creates an argument for a peer's address. The value is null if the user omits the argument.</summary>
     public static Argument<HostAndPort?> CreateOptionalAddressArgument(string description) =>
         new("address")
         {

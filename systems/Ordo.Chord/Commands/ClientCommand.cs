@@ -12,8 +12,8 @@ internal static class ClientCommand
         var command = new CliCommand(
             "client",
             "Runs an interactive client. Its commands are connect <ip>:<port>, get_info, save \"<key>\" "
-                + "<text>, find <key>, remove <key> and quit. It also works with other implementations of the "
-                + "classic protocol.",
+                + "<text>, find <key>, remove <key> and quit. It also works with registries and nodes that use the "
+                + "protocol of the course project that Ordo's Chord reimplements.",
             "ordo chord client",
             "ordo chord client 127.0.0.1:5001",
             "printf 'save \"Kazan\" a text\\nfind Kazan\\n' | ordo chord client 127.0.0.1:5001"

@@ -150,7 +150,7 @@ internal static class NodeCommand
             {
                 StatusCode.Unavailable when PeerChannel.IsConnectFailure(failure) =>
                     $"cannot connect to a registry at {registry} ({failure.Status.Detail}). Start one with "
-                        + $"'ordo chord registry {registry} 5'.",
+                        + $"'ordo chord registry {registry} 5', where 5 is the ID length in bits.",
                 StatusCode.Unimplemented =>
                     $"{registry} is a node, not a registry. Give the registry's address before the new "
                         + "node's address, or use '--join "

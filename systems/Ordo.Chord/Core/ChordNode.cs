@@ -10,7 +10,8 @@ namespace Ordo.Chord.Core;
 /// <summary>One Chord node as a pure state machine, without a clock, a thread or a socket.</summary>
 /// <remarks>
 /// The inputs are messages, timer ticks and client operations. The host makes one call at a time and empties the
-/// <see cref="Outbox"/> after each. This class only dispatches; the algorithm is in <see cref="ChordProtocol"/>.
+/// <see cref="Outbox"/> after each. This class only dispatches the inputs. The algorithm is in
+/// <see cref="ChordProtocol"/>.
 /// </remarks>
 internal sealed class ChordNode
 {
@@ -449,9 +450,9 @@ internal sealed class ChordNode
     }
 
     /// <summary>
-    /// Clears the store if this node's successor has not renewed its lease (the permission to serve its keys) for a
-    /// very long time. Meanwhile, the other nodes may have removed keys and discarded the tombstones. This node's old
-    /// entries could then bring the removed keys back.
+    /// Clears the store if this node's lease (the permission to serve its keys) expired a very long time ago.
+    /// Meanwhile, the other nodes may have removed keys and discarded the tombstones. This node's old entries could
+    /// then bring the removed keys back.
     /// </summary>
     private void ClearStoreIfStale()
     {

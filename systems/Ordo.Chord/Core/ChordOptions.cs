@@ -51,7 +51,9 @@ internal sealed record ChordOptions(IdSpace IdSpace)
     /// <summary>How many times a request is sent, including the first attempt.</summary>
     public int MaxRequestAttempts { get; init; } = 2;
 
-    /// <summary>How long a node may serve its range after its successor last confirmed that range.</summary>
+    /// <summary>
+    /// How long a node may serve its keys after its successor last confirmed that the node owns them.
+    /// </summary>
     public TimeSpan LeaseDuration { get; init; } = TimeSpan.FromSeconds(2);
 
     public TimeSpan OperationTimeout { get; init; } = TimeSpan.FromSeconds(5);

@@ -114,8 +114,8 @@ internal sealed class ChordProtocol(
 
     /// <summary>Joins the ring that another node belongs to.</summary>
     /// <remarks>
-    /// The node finds its successor and copies the keys of its future range before it notifies anyone. The successor
-    /// keeps serving those keys until it accepts the notification, so they stay available throughout.
+    /// The node finds its successor and copies the keys of its future range before announcing itself. The successor
+    /// serves those keys until it accepts the new node as its predecessor, so the keys stay available during the join.
     /// </remarks>
     public void Join(NodeRef seed)
     {
@@ -307,8 +307,9 @@ internal sealed class ChordProtocol(
             return;
         }
 
-        // This node measures the lease from the time it sends the request, and the successor from the time it receives
-        // the request. This node therefore stops serving before the successor considers the lease expired.
+        // A lease is the successor's permission for this node to serve its keys. This node measures the lease from the
+        // time it sends the request, and the successor from the time it receives the request. This node therefore stops
+        // serving before the successor considers the lease expired.
         var sentAt = context.Now;
         if (membership.IsLegacyNode(successor))
         {
@@ -362,8 +363,9 @@ internal sealed class ChordProtocol(
     {
         if (other.Id.IsStrictlyBetween(Self.Id, successor.Id))
         {
-            // The other node lies between this node and its successor, so stabilize again to adopt it. Do so only once
-            // per round. Without that limit, this node would loop continuously if the other node has failed.
+            // The other node lies between this node and its successor, so it is a closer successor. Stabilize again to
+            // adopt it, but only once per round. Otherwise, this node would retry continuously if the other node has
+            // failed.
             if (_successorRecheckedThisRound != successor)
             {
                 _successorRecheckedThisRound = successor;
@@ -382,8 +384,8 @@ internal sealed class ChordProtocol(
     /// <remarks>This is Zave's rectify. Stoica et al. call the receiving side notify as well.</remarks>
     public void Rectify(NodeRef candidate, NotifyRequest request)
     {
-        // Any request from the predecessor shows that it is alive, even if the request is rejected below. Renew its
-        // lease first, so that this node does not take over its keys.
+        // Any request from the predecessor shows that it is alive, even if the request is rejected below. Renew the
+        // predecessor's lease first, so that this node does not take over the predecessor's keys.
         if (table.Predecessor == candidate)
         {
             membership.RenewPredecessorLease();
@@ -396,8 +398,8 @@ internal sealed class ChordProtocol(
         }
 
         // A joining node must claim exactly the key range that this node gives up. With a larger claim, some keys would
-        // have two owners. With a smaller claim, some keys would have no owner. The node that later took over those
-        // keys would not know that they are stored here. The response reports the correct range.
+        // have two owners. With a smaller claim, some keys would have no owner. A node that took over those keys later
+        // would not know that this node stores them. The response reports the correct range.
         if (request.IsJoining && range.Owns(candidate.Id) && request.ClaimedRangeStart != range.Start)
         {
             context.Send(candidate, membership.CreateNeighborsResponse(request.RequestId));

@@ -4,7 +4,9 @@ namespace Ordo.Chord.Core;
 
 internal readonly record struct Envelope(NodeRef From, NodeRef To, RingMessage Message);
 
-/// <summary>The output of a node's state machine. The host processes it in order and then clears it.</summary>
+/// <summary>
+/// The output of a node's state machine. The host processes the items in order and then clears the outbox.
+/// </summary>
 internal sealed class Outbox
 {
     private readonly List<Envelope> _messages = [];

@@ -105,7 +105,8 @@ internal sealed class NodeHost : IAsyncDisposable
 
     /// <summary>Formats the settings that two nodes must share to communicate, as <c>bits/hash/replicas</c>.</summary>
     public static string FormatRingSettings(ChordOptions options) =>
-        $"{options.IdSpace.Bits}/{(options.IdSpace.HashAlgorithm == KeyHashAlgorithm.Sha1 ? "sha1" : "adler32")}/{options.ReplicationFactor}";
+        $"{options.IdSpace.Bits}/{(options.IdSpace.HashAlgorithm == KeyHashAlgorithm.Sha1 ? "sha1" : "adler32")}/"
+        + $"{options.ReplicationFactor}";
 
     public void Start(IEnumerable<ChordNode> nodes)
     {

@@ -41,7 +41,10 @@ internal static class NodeIdAllocator
             .ToList();
         return freeIds.Count > 0
             ? freeIds
-            : throw new CommandException($"the ring at {seed} is full. All {1L << space.Bits} IDs are in use.");
+            : throw new CommandException(
+                $"the ring at {seed} is full. All {1L << space.Bits} IDs are in use. Stop a node, or start a new "
+                    + "ring with a larger --bits value."
+            );
     }
 
     /// <summary>

@@ -294,6 +294,7 @@ internal sealed class NodeServer : IAsyncDisposable
     private static string FormatStatusLine(ChordNode node)
     {
         var space = node.Options.IdSpace;
-        return $"predecessor = {space.FormatId((node.RoutingTable.Predecessor ?? node.Self).Id)}, my id = {space.FormatId(node.Self.Id)}, successor = {space.FormatId(node.RoutingTable.Successor.Id)}";
+        return $"predecessor = {space.FormatId((node.RoutingTable.Predecessor ?? node.Self).Id)}, "
+            + $"my id = {space.FormatId(node.Self.Id)}, successor = {space.FormatId(node.RoutingTable.Successor.Id)}";
     }
 }

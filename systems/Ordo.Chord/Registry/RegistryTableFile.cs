@@ -38,7 +38,7 @@ internal sealed class RegistryTableFile(IDisk disk)
             );
     }
 
-    /// <summary>Writes a table; it is durable when this returns.</summary>
+    /// <summary>Writes a table and flushes it to disk before returning.</summary>
     /// <exception cref="IOException">The write failed. The file holds either the old or the new table.</exception>
     public void Save(RegistryTable table)
     {

@@ -45,7 +45,7 @@ internal static class RegistryTableLoader
         }
         catch (IOException failure)
         {
-            throw new CommandException($"the table in '{directory}' cannot be read: {failure.Message}");
+            throw new CommandException($"the list of nodes in '{directory}' cannot be read: {failure.Message}");
         }
     }
 

@@ -20,7 +20,7 @@ internal sealed class RegistryTableManager(RegistryTable table, RegistryTableFil
 
     /// <summary>Registers a node and prints its ID and neighbors.</summary>
     /// <returns>The node, or null if the table is full.</returns>
-    /// <exception cref="IOException">The table cannot be written; nothing has changed.</exception>
+    /// <exception cref="IOException">The table cannot be written to disk. The node is not registered.</exception>
     public RegisteredNode? RegisterNode(HostAndPort address)
     {
         lock (_lock)
@@ -57,7 +57,7 @@ internal sealed class RegistryTableManager(RegistryTable table, RegistryTableFil
 
     /// <summary>Removes a node.</summary>
     /// <returns>Whether the node was registered.</returns>
-    /// <exception cref="IOException">The table cannot be written; nothing has changed.</exception>
+    /// <exception cref="IOException">The table cannot be written to disk. The node stays registered.</exception>
     public bool RemoveNode(int id)
     {
         lock (_lock)
@@ -68,7 +68,7 @@ internal sealed class RegistryTableManager(RegistryTable table, RegistryTableFil
 
     /// <summary>Removes a node unless its ID has since been assigned to another node.</summary>
     /// <returns>Whether the node was removed.</returns>
-    /// <exception cref="IOException">The table cannot be written; nothing has changed.</exception>
+    /// <exception cref="IOException">The table cannot be written to disk. The node stays registered.</exception>
     public bool RemoveNode(RegisteredNode node)
     {
         lock (_lock)

@@ -273,7 +273,7 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
             return CreateOutcome(operation, ResolveOwner(saved.Message, node, table), OutcomeKind.Success);
         }
 
-        var cause = "another write stored a text value under this key at the same time";
+        var cause = "another write stored a value under this key at the same time";
         try
         {
             await peer.RemoveAsync(operation.Key);
@@ -300,8 +300,8 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
         // If the save did not succeed, the outcome is unknown even when the node reported that the key exists. The key
         // may hold the old text, the new text from a save whose response was lost, or another client's text.
         var error =
-            $"the old text may have been removed from {FormatNode(node)}, "
-            + $"and saving the new one was not confirmed: {cause}";
+            $"replacing a value on {FormatNode(node)} takes two steps. The old value may have been removed, "
+            + $"but the node did not confirm that it saved the new value: {cause}";
         return saved.State
             ? CreateOutcome(operation, ResolveOwner(saved.Message, node, table), OutcomeKind.Success)
             : CreateOutcome(operation, node, OutcomeKind.Unknown, error);

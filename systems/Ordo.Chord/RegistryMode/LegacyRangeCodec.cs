@@ -36,7 +36,10 @@ internal static class LegacyRangeCodec
     public static string GetLegacyKey(IdSpace space, StoreEntry entry) =>
         entry.Name.Key ?? space.IdToNumber(entry.Name.KeyId).ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>Converts a handover response to entries. They include keys only if an Ordo node sent them.</summary>
+    /// <summary>
+    /// Converts a handover response to entries. An Ordo node sends the text of each key. A non-Ordo node sends only the
+    /// key's numeric ID, so the key of the resulting entry is null.
+    /// </summary>
     public static List<StoreEntry> ToStoreEntries(IdSpace space, deligate_output response)
     {
         var entries = new List<StoreEntry>();

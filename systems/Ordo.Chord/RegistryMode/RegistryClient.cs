@@ -111,7 +111,7 @@ internal sealed class RegistryClient(
                     ?? throw new RpcException(
                         new Status(
                             StatusCode.FailedPrecondition,
-                            $"node {AssignedNodeId} is missing from the registry's table, although it has "
+                            $"node {AssignedNodeId} is missing from the registry's list, although the node has "
                                 + "just registered"
                         )
                     );
@@ -209,8 +209,8 @@ internal sealed class RegistryClient(
     }
 
     /// <summary>
-    /// Returns true if this node's ID is listed with its address, false if it is listed only with another address, and
-    /// null if it is not listed.
+    /// Looks up this node's ID in the registry's table. Returns true if the ID is listed with this node's address,
+    /// false if the ID is listed only with another address, and null if the ID is not listed.
     /// </summary>
     private bool? IsRegisteredAsSelf(IEnumerable<string> entries)
     {
@@ -254,7 +254,10 @@ internal sealed class RegistryClient(
             );
         }
 
-        warn($"registered again as node {AssignedNodeId}, because {registry} no longer listed node {previousId}");
+        warn(
+            $"registered again as node {AssignedNodeId}, because the registry at {registry} no longer listed "
+                + $"this node under its previous ID {previousId}"
+        );
         await host.ReplaceNodeWithNewIdAsync(new NodeRef(space.NumberToId(AssignedNodeId), host.Address));
     }
 }

@@ -75,7 +75,10 @@ internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBas
         return outcome.Kind == OutcomeKind.Success
             ? new GetReply { Text = outcome.Text ?? "", Owner = RingMessageCodec.ToWire(outcome.Owner!) }
             : throw new RpcException(
-                new Status(StatusCode.NotFound, $"the key does not exist on its owner at {outcome.Owner!.Address}")
+                new Status(
+                    StatusCode.NotFound,
+                    $"the key does not exist on {outcome.Owner!.Address}, the node that is responsible for it"
+                )
             );
     }
 

@@ -56,7 +56,8 @@ internal sealed class RingPeerService(Task<NodeHost> hostReady, CancellationToke
             throw new RpcException(
                 new Status(
                     StatusCode.FailedPrecondition,
-                    $"the ring settings differ. The receiver uses {localRingName}"
+                    $"the ring settings differ. The receiving node uses {localRingName} "
+                        + "(ID bits/hash algorithm/copies of each key). Start all nodes with the same settings"
                 )
             );
         }

@@ -31,8 +31,9 @@ internal static class SeedNodeResolver
                 if (response.Ring.Length > 0 && response.Ring != ringSettings)
                 {
                     throw new CommandException(
-                        $"{address} uses the ring settings {response.Ring} (bits/hash/replicas), but this node "
-                            + $"uses {ringSettings}. Use the same --bits and --replicas."
+                        $"{address} uses the ring settings {response.Ring} (ID bits/hash function/number of "
+                            + $"replicas), but this node uses {ringSettings}. Use the same --bits and --replicas "
+                            + "on every node."
                     );
                 }
 
@@ -46,8 +47,9 @@ internal static class SeedNodeResolver
             catch (RpcException failure) when (failure.StatusCode == StatusCode.Unimplemented)
             {
                 throw new CommandException(
-                    $"{address} is not an Ordo Chord node. To join through a registry, use 'ordo chord node "
-                        + "REGISTRY ADDRESS'."
+                    $"{address} is not an Ordo Chord node. Check the address. If it belongs to a registry (a "
+                        + "central server that lists the ring's nodes), join with 'ordo chord node REGISTRY "
+                        + "ADDRESS'."
                 );
             }
             catch (RpcException failure)

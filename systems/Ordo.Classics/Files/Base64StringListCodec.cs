@@ -2,7 +2,10 @@ using System.Text;
 
 namespace Ordo.Classics.Files;
 
-/// <summary>The encoding on all three ports: a list of strings, each in base64, joined by <c>-</c>.</summary>
+/// <summary>
+/// Encodes the messages on the client, election and leader ports. A message is a list of strings, each in base64,
+/// joined by <c>-</c>.
+/// </summary>
 internal static class Base64StringListCodec
 {
     public static string Encode(params IEnumerable<string> elements) =>

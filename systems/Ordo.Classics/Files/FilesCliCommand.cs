@@ -13,8 +13,9 @@ internal static class FilesCliCommand
         var arguments = new Argument<string[]>("server")
         {
             Description =
-                "The server's number, the configuration file and an optional history file to start from. "
-                + "Without arguments, three servers start on this machine.",
+                "N is the number of the server to run, and CONFIG is the file that lists all servers. HISTORY is "
+                + "an optional file of transactions that a new server loads as its initial data. Without "
+                + "arguments, three servers start on this machine.",
             HelpName = "N CONFIG [HISTORY]",
             Arity = ArgumentArity.ZeroOrMore,
         };
@@ -26,7 +27,8 @@ internal static class FilesCliCommand
         };
         var command = new CliCommand(
             "files",
-            "Replicates small text files with the bully election and Zab. Changes need a quorum of the servers.",
+            "Replicates small text files across servers. The servers elect a leader with the bully algorithm and "
+                + "order changes with Zab, ZooKeeper's broadcast protocol. Changes need a quorum of the servers.",
             "ordo classic files",
             "ordo classic files 0 servers.config",
             "ordo classic files client localhost 2002"
@@ -98,14 +100,16 @@ internal static class FilesCliCommand
         var servers = FilesConfig.Read(configPath);
         var self = servers.FirstOrDefault(server => $"{server.Number}" == number)
             ?? throw new CommandException(
-                $"{configPath} has no server '{number}', only {string.Join(", ", servers.Select(server => server.Number))}."
+                $"{configPath} has no server '{number}'. Use one of these server numbers: "
+                    + $"{string.Join(", ", servers.Select(server => server.Number))}."
             );
         return FilesHost.RunAsync(
             self,
             servers,
             Path.Combine(directory, $"server-{self.Number}"),
             historyPath,
-            line => printer.EnqueueLine(LineSanitizer.Sanitize(line)), // Lines quote commands, which may contain control characters.
+            // Lines quote commands, which may contain control characters.
+            line => printer.EnqueueLine(LineSanitizer.Sanitize(line)),
             stop
         );
     }

@@ -68,8 +68,9 @@ internal static class FilesClient
         return Base64StringListCodec.Decode(response) is [{ Length: > 0 } text, ..]
             ? text
             : throw new CommandException(
-                $"{server} sent no valid response, so the outcome is unknown. Check that it is a client port, which "
-                    + "is the last number in a line of the configuration file (by default 2002, 2102 or 2202)."
+                $"{server} sent no valid response, so the outcome is unknown. Check that you connected to the "
+                    + "server's client port. The client port is the last number in the server's line of the "
+                    + "configuration file (by default 2002, 2102 or 2202)."
             );
     }
 }

@@ -118,9 +118,10 @@ internal sealed class FilesHost
                 }
 
                 throw new CommandException(
-                    $"The data directory {directory} was created for '{owner}', but this server is now "
-                        + $"configured as '{identity}'. Restore the previous configuration file, or start a new "
-                        + "cluster from a history file."
+                    $"The data directory {directory} was created for '{owner}', but this server is now configured "
+                        + $"as '{identity}'. Restore the previous configuration file, or start a new cluster with "
+                        + "empty data directories. To keep the replicated files, pass a copy of "
+                        + $"server_{options.OwnServerNumber}.history to each new server as its HISTORY argument."
                 );
             }
 

@@ -51,8 +51,9 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
             if (Math.Max(transaction.Zxid.Epoch, transaction.Zxid.Counter) > MaxEpochOrCounter)
             {
                 throw new CommandException(
-                    $"{path}, line {index + 1}: {transaction.Zxid} is too high. "
-                        + $"Renumber the lines with epochs and counters of at most {MaxEpochOrCounter}."
+                    $"{path}, line {index + 1}: {transaction.Zxid} is too high for a transaction ID "
+                        + "(epoch,counter). Renumber the lines with epochs and counters of at most "
+                        + $"{MaxEpochOrCounter}."
                 );
             }
 
@@ -130,8 +131,9 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
             var oldPath = candidates.First(candidate => !File.Exists(candidate));
             File.Move(path, oldPath);
             print(
-                $"SERVER: Saved the previous {path} as {oldPath}, because it has lines that this server's log lacks. "
-                    + "This is expected after a start with an empty data directory."
+                $"SERVER: Saved the previous {path} as {oldPath}, because the file lists transactions that are not "
+                    + "in this server's data directory. This is expected after a start with an empty data "
+                    + "directory."
             );
         }
 

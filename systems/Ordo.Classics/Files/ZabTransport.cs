@@ -21,7 +21,7 @@ internal sealed class ZabTransport(
     CancellationToken stop
 )
 {
-    /// <summary>A peer that falls this far behind is disconnected. It catches up in its next session.</summary>
+    /// <summary>A peer that falls this far behind is disconnected. It catches up after it reconnects.</summary>
     private const int MaxQueuedMessages = 64 * 1024;
 
     private readonly Dictionary<int, FilesServerConfig> _peerConfigs = peers.ToDictionary(peer => peer.Number);

@@ -8,7 +8,8 @@ namespace Ordo.Classics.Hosting;
 /// <remarks>
 /// A batch can be larger than a log record, so it is split into chunks. Flags in the first byte of each chunk mark
 /// the first and the last chunk.
-/// Recovery ignores a batch whose last chunk is missing, because nothing that depends on it has been sent.
+/// Recovery ignores a batch whose last chunk is missing, which is safe because a node sends its messages only after the
+/// whole batch is stored.
 /// </remarks>
 internal sealed class Journal : IDisposable
 {

@@ -31,9 +31,9 @@ internal static class NodeDirectory
         if (File.Exists(Path.Combine(directory, OrdoMemberFileName)))
         {
             throw new CommandException(
-                $"This server cannot use the data directory {directory}. It was created by a member of an "
-                    + "Ordo cluster, or by the earlier, topic-based version of this server, which stored its "
-                    + $"data in a different format. {upgradeAdvice}"
+                $"This server cannot use the data directory {directory}. The directory has an incompatible format, "
+                    + "because it was created by a member of an Ordo cluster or by an earlier version of this "
+                    + $"server. {upgradeAdvice}"
             );
         }
 

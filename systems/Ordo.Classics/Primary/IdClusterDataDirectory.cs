@@ -25,9 +25,9 @@ internal sealed class IdClusterDataDirectory(string path)
             journal.Dispose();
             throw new CommandException(
                 $"{GetServerPath(number)} was last used with {state.ServerCount} servers and --protocol "
-                    + $"{state.Protocol.ToString().ToLowerInvariant()}. To change either setting, stop all "
-                    + "servers and start "
-                    + "them together with 'ordo classic primary'."
+                    + $"{state.Protocol.ToString().ToLowerInvariant()}. The current settings are different. To "
+                    + "change either setting, stop all servers and start them together with 'ordo classic "
+                    + "primary'."
             );
         }
 
@@ -102,10 +102,9 @@ internal sealed class IdClusterDataDirectory(string path)
         if (copyCount < required)
         {
             throw new CommandException(
-                $"{path} has the data of only {copyCount} of the {serverCount} servers of the last run, but "
-                    + $"{required} are "
-                    + "needed to know the last ID. Restore the missing directories. "
-                    + "To start from ID 1 instead, delete the data directories of all servers."
+                $"{path} has the data of only {copyCount} of the {serverCount} servers of the last run. Determining "
+                    + $"the last issued ID requires the data of at least {required} of them. Restore the missing "
+                    + "directories. To start from ID 1 instead, delete the data directories of all servers."
             );
         }
     }

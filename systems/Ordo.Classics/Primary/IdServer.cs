@@ -122,9 +122,9 @@ internal sealed class IdServer
             if (message is LegacyUpdateIdMessage && _peerLinks.GetValueOrDefault(sender) is not { IsLegacyPeer: true })
             {
                 throw new XmlRpcFaultException(
-                    $"Server {_settings.ServerNumber} rejected the call. It accepts update_id only after it "
-                        + "has detected that server 1 is not an Ordo server and supports only the protocol of "
-                        + "the original course project."
+                    $"Server {_settings.ServerNumber} rejected the call. The update_id method is only for clusters "
+                        + "whose primary (server 1) runs the original course project's code instead of Ordo. "
+                        + "This server has not detected such a primary."
                 );
             }
 

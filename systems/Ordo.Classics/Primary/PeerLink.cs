@@ -67,8 +67,9 @@ internal sealed class PeerLink(
                     log.Error($"Server {peer} rejected a call from server {settings.ServerNumber}: {error.Message}");
                 }
 
-                // The peer may restart as a different implementation, so detect its kind again. A legacy peer stays
-                // marked as legacy, because a backup of a legacy primary sends no call that could repeat the detection.
+                // The peer may restart as a different implementation, so detect its kind again. The exception is a
+                // legacy peer, which runs the original course project's code. If that peer is the primary, this server
+                // sends it no call that could repeat the detection.
                 _peerKind = _peerKind == PeerKind.Legacy ? PeerKind.Legacy : PeerKind.Unknown;
                 _lastIdSentToLegacyPeer = 0;
                 DequeueBatch(MaxQueuedMessages);
@@ -101,8 +102,8 @@ internal sealed class PeerLink(
             return;
         }
 
-        // A server of the original project is also sent Ordo's heartbeats. It answers them with an XML-RPC fault, which
-        // shows that the server is running and has not been replaced by an Ordo server.
+        // Send heartbeats even to a server that runs the original course project's code. Such a server answers with an
+        // XML-RPC fault, which shows that the server is running and has not been replaced by an Ordo server.
         if (!IsLegacyPeer || batch is not [UpdateIdMessage { RequestIds.Count: > 0 }])
         {
             _peerKind = await SendAndDetectPeerKindAsync(client, batch, stop);

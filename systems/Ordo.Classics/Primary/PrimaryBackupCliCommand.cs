@@ -29,7 +29,8 @@ internal static class PrimaryBackupCliCommand
         };
         var command = new CliCommand(
             "primary",
-            "Issues IDs over XML-RPC by primary-based total order broadcast. A client can call get_id on any server.",
+            "Issues IDs over XML-RPC. By default, one server (the primary) assigns each ID and broadcasts it to "
+                + "the others. A client can call get_id on any server.",
             "ordo classic primary",
             "ordo classic primary --config config.json --processes",
             "ordo classic primary --protocol multicast",
@@ -209,8 +210,9 @@ internal static class PrimaryBackupCliCommand
         private readonly Option<string> _protocolOption = new Option<string>("--protocol")
         {
             Description =
-                "How requests are ordered. 'primary' needs a quorum of the servers. 'multicast' is Lamport's totally "
-                + "ordered multicast, which has no primary, needs FIFO channels, and blocks while any server is down.",
+                "How requests are ordered. With 'primary', one server assigns the IDs, and a quorum of the servers "
+                + "must be running. With 'multicast', the servers agree on the order by Lamport's totally "
+                + "ordered multicast, and all of them must be running.",
             DefaultValueFactory = _ => "primary",
         }.AcceptOnlyFromAmong("primary", "multicast");
 

@@ -25,7 +25,7 @@ internal sealed class XmlRpcClient(Uri server) : IDisposable
             if (response.Version == HttpVersion.Version10)
             {
                 // Python's server speaks HTTP/1.0 and closes the connection without announcing it in a header.
-                // HttpClient would keep that connection, and the next call could be lost on it.
+                // HttpClient would try to reuse the closed connection, and the next call could fail.
                 _http.Dispose();
                 _http = CreateHttpClient();
             }

@@ -17,8 +17,8 @@ internal sealed class RaftLabNode
 {
     /// <summary>
     /// How far one request may raise the term. Terms have 32 bits on the wire, so without this limit one forged request
-    /// could exhaust them. A server that really is further behind learns the current term from the responses to its own
-    /// requests.
+    /// could raise the term to its maximum and prevent further elections. A server that really is further behind learns
+    /// the current term from the responses to its own requests.
     /// </summary>
     private const int MaxTermIncrease = 1_000_000;
 
@@ -72,7 +72,7 @@ internal sealed class RaftLabNode
     public MemberId LeaderId => _raft.Leader;
 
     /// <summary>
-    /// The leader if it is known. Otherwise, the other server that this one voted for, or null.
+    /// The leader if it is known. Otherwise, the other server that this server voted for, or null.
     /// </summary>
     public RaftServerConfig? LeaderOrVotedForServer =>
         !LeaderId.IsNone ? _config[LeaderId]
@@ -210,9 +210,9 @@ internal sealed class RaftLabNode
         {
             _hasWarnedOfLogConflict = true;
             _warn(
-                $"The log of leader {leaderId} conflicts with entries that are committed here, so this server rejects "
-                    + "that log and keeps its own values. "
-                    + "Restart this server to discard its values and follow the leader."
+                $"The log of leader {leaderId} conflicts with entries that this server has committed. This server "
+                    + "therefore rejects the leader's log and keeps its own data. Restart this server to make it "
+                    + "discard its data and follow the leader."
             );
         }
     }

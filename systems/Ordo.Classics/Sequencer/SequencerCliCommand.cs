@@ -68,7 +68,8 @@ internal static class SequencerCliCommand
         );
         var command = new CliCommand(
             "sequencer",
-            "Issues the IDs 1, 2, 3, ... over TCP. A client gets its ID once every live server has delivered it.",
+            "Issues the IDs 1, 2, 3, ... over TCP. A client gets its ID once every live server has stored and "
+                + "acknowledged the ID.",
             "ordo classic sequencer",
             "ordo classic sequencer --config config.py --servers 5 --processes",
             "ordo classic sequencer client"
@@ -228,7 +229,7 @@ internal static class SequencerCliCommand
         var dataPath = CreateDataOption();
         var command = new CliCommand(
             "server",
-            "Runs one server, which receives IDs from a sequencer and delivers them in order.",
+            "Runs one server, which receives IDs from a sequencer and stores and acknowledges them in order.",
             "ordo classic sequencer server 127.0.0.1:7003"
         )
         {

@@ -70,8 +70,9 @@ internal sealed record SequencerConfig(IPAddress Host, int SequencerPort, int Fi
         return lastPort <= IPEndPoint.MaxPort && (SequencerPort < FirstServerPort || SequencerPort > lastPort)
             ? this
             : throw new CommandException(
-                $"{ServerCount} servers need the ports from {FirstServerPort} to {lastPort}. "
-                    + $"The range must not exceed {IPEndPoint.MaxPort} or include the sequencer's port {SequencerPort}."
+                $"{ServerCount} servers need the ports from {FirstServerPort} to {lastPort}. The range must not "
+                    + $"exceed {IPEndPoint.MaxPort} or include the sequencer's port {SequencerPort}. Change "
+                    + "start_port in the configuration file, or use fewer servers."
             );
     }
 }

@@ -67,10 +67,11 @@ internal sealed class SequencerDataDirectory
             if (isCounterUnknown && hasExternalServers)
             {
                 throw new CommandException(
-                    $"The sequencer does not know which ID to issue next, because {SequencerJournalPath} "
-                        + "has no counter and external servers cannot report their last ID. If no ID has been "
-                        + "issued yet, pass --continue-after 0. Otherwise, pass --continue-after with the last "
-                        + "ID that was issued. Remove the option once the sequencer has started."
+                    $"The sequencer does not know which ID to issue next. {SequencerJournalPath} has no counter, "
+                        + "and servers that you start yourself (--external-servers) cannot report their last ID. "
+                        + "If no ID has been issued yet, pass --continue-after 0. Otherwise, pass "
+                        + "--continue-after with the last ID that was issued. Remove the option once the "
+                        + "sequencer has started."
                 );
             }
 
@@ -84,8 +85,9 @@ internal sealed class SequencerDataDirectory
                 saved = AdvanceLastIssuedIdFromLocalServers(saved, isCounterUnknown);
             }
 
-            // Store the counter before any server runs, even if it is 0. Anyone can send ID 1 to a server. If the next
-            // start found that ID but no counter, it would wrongly report that the counter was lost.
+            // Store the counter before any server runs, even if it is 0. Anyone can send ID 1 to a server. If the
+            // sequencer found that ID but no counter at its next start, it would wrongly report that the counter was
+            // lost.
             var record = saved.ToBytes();
             journal.WriteBatch([record], replacesRecords: true);
             return new SequencerNode(ports, [record], window);
@@ -152,11 +154,9 @@ internal sealed class SequencerDataDirectory
             {
                 var port = Path.GetFileName(directory)[ServerDirectoryPrefix.Length..];
                 throw new CommandException(
-                    $"Server {port} has delivered ID {server.LastDeliveredId}, but the sequencer has no "
-                        + "record of it and "
-                        + "would issue it again. "
-                        + $"Restore {SequencerJournalPath}, or pass the last ID that was issued with "
-                        + "--continue-after."
+                    $"Server {port} has delivered ID {server.LastDeliveredId}, but the sequencer has no record of "
+                        + $"that ID and would issue a duplicate. Restore {SequencerJournalPath}, or pass the last "
+                        + "ID that was issued with --continue-after."
                 );
             }
 

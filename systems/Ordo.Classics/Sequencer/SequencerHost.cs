@@ -42,9 +42,9 @@ internal sealed class SequencerHost
     /// <exception cref="CommandException">The process may not open enough files.</exception>
     public static int ComputeSendWindowSize(int serverCount)
     {
-        // Each server in this process needs three file descriptors for its port and its journal. They come from the
-        // budget for outgoing connections, half of which is reserved for sending IDs. The budget must therefore be at
-        // least six descriptors per server.
+        // Each server in this process needs three file descriptors for its port and its journal. These descriptors may
+        // use only half of the budget for outgoing connections, because the other half is reserved for sending IDs. The
+        // budget must therefore be at least six descriptors per server.
         FileDescriptorLimit.EnsureSufficient(connectionCount: 6 * serverCount, serverCount);
         return Math.Min(
             ServerDeliveryProgress.MaxInFlightIds,

@@ -80,7 +80,8 @@ internal sealed class SocketListener : IDisposable
 
         async Task HandleAsync(Socket connection)
         {
-            // This source has no timer, so it needs no disposal. An eviction may cancel it after the handler has ended.
+            // Do not dispose this token source, because evicting the connection may cancel it after the handler has
+            // ended. The source has no timer, so nothing leaks.
             var connectionCancellation = new CancellationTokenSource();
             using var stopRegistration = stop.Register(connectionCancellation.Cancel);
             var entry = _connections.AddAndEvictIfFull(() =>

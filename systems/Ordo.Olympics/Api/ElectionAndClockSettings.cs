@@ -23,7 +23,10 @@ internal sealed record ElectionAndClockSettings
     /// <summary>The clock of the database starts up to this many seconds ahead of the system clock.</summary>
     public int MaxDatabaseClockOffsetSeconds => (int)Math.Ceiling(MaxClockSkew.TotalSeconds);
 
-    /// <summary>How many seconds apart correct clocks can be: their initial offsets plus the permitted drift.</summary>
+    /// <summary>
+    /// The maximum difference between two correct clocks, in seconds. It is the largest initial offset plus the
+    /// permitted drift.
+    /// </summary>
     public double MaxClockSpreadSeconds =>
         Math.Max(MaxFrontEndClockOffsetSeconds, MaxDatabaseClockOffsetSeconds) + MaxClockSkew.TotalSeconds;
 }

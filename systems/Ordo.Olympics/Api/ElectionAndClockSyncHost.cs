@@ -219,7 +219,9 @@ internal sealed class ElectionAndClockSyncHost(
         }
     }
 
-    /// <summary>Returns another server's clock minus this one's, or null if it gives no valid response.</summary>
+    /// <summary>
+    /// Returns another server's clock minus this server's clock, or null if the other server gives no valid response.
+    /// </summary>
     private async Task<double?> GetClockDifferenceAsync(string server, double offset, CancellationToken stop)
     {
         var response = await peerClient.CallAsync(server, $"getClock/{FormatSeconds(offset)}", stop);

@@ -60,8 +60,8 @@ internal sealed class ForeignMemberMulticastEndpoints(
 
     /// <summary>
     /// Rejects a Lamport time that is out of range. Each view (the period between two joins) has its own range of
-    /// times. A foreign front end may use only the lower half, so that it cannot push the clocks into the next view's
-    /// range.
+    /// times. A front end of another implementation may use only the lower half of that range, so that it cannot push
+    /// the clocks into the next view's range.
     /// </summary>
     private static void EnsureLogicalTimeInRange(ForeignMember member, long time)
     {
@@ -98,8 +98,9 @@ internal sealed class ForeignMemberMulticastEndpoints(
             if (message.Time <= _latestAcceptedLogicalTime)
             {
                 throw new RequestFailedException(
-                    $"Timestamp {message.Time} is not after {_latestAcceptedLogicalTime}. "
-                        + "Each timestamp must be greater than the previous one. Send calls one at a time, in order."
+                    $"Timestamp {message.Time} is not after {_latestAcceptedLogicalTime}, the latest accepted "
+                        + "timestamp. Each timestamp must be greater than the previous one. Send calls one at a "
+                        + "time, in order."
                 );
             }
 
@@ -147,8 +148,8 @@ internal sealed class ForeignMemberMulticastEndpoints(
 
         return Find()
             ?? throw new RequestFailedException(
-                $"Front end {name} is not a foreign member of the multicast group. "
-                    + "Call /joinMulticast/<pid>/<ip:port>/<auth> first."
+                $"Front end {name} has not joined the multicast group as a foreign (non-Ordo) front end. Call "
+                    + "/joinMulticast/<pid>/<ip:port>/<auth> first."
             );
 
         ForeignMember? Find() =>

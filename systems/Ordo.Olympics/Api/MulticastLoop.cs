@@ -248,7 +248,9 @@ internal sealed class MulticastLoop(
         Raffle = multicast.Raffle;
     }
 
-    /// <summary>Returns the front ends whose links are broken, and the foreign one if delivery has stalled.</summary>
+    /// <summary>
+    /// Returns the front ends whose links are broken, plus the foreign front end if message delivery has stalled.
+    /// </summary>
     /// <remarks>
     /// A foreign front end (another implementation) can stall delivery even though its link works. It may never
     /// acknowledge, or it may send a message to only some members. Removing that front end fixes both cases, because

@@ -30,7 +30,9 @@ internal sealed class OffsetClock(TimeProvider time, double offset)
         }
     }
 
-    /// <summary>Returns the difference to the leader's clock, and remembers it for <see cref="AdjustToBerkeleyAverage"/>.</summary>
+    /// <summary>
+    /// Returns the difference to the leader's clock, and remembers it for <see cref="AdjustToBerkeleyAverage"/>.
+    /// </summary>
     public double MeasureDifferenceToLeader(double leaderOffset)
     {
         lock (_lock)

@@ -4,7 +4,9 @@ using Ordo.Olympics.Core;
 
 namespace Ordo.Olympics.Api;
 
-/// <summary>Parses the arguments in a request path. An invalid one throws <see cref="RequestFailedException"/>.</summary>
+/// <summary>
+/// Parses the arguments in a request path. An invalid one throws <see cref="RequestFailedException"/>.
+/// </summary>
 internal static class UrlPathArguments
 {
     /// <summary>Parses a whole number from 0 to <paramref name="max"/>.</summary>

@@ -155,7 +155,7 @@ internal static class ClientCliCommands
     {
         var host = new Option<string>($"--{optionPrefix}_ip_addr")
         {
-            Description = "The IP address of the dispatcher.",
+            Description = "The IP address of the dispatcher, which assigns each client to a front end.",
             HelpName = "IP",
             DefaultValueFactory = _ => "127.0.0.1",
         };
@@ -224,7 +224,8 @@ internal static class ClientCliCommands
 
                     await WriteLineAsync(
                         parseResult,
-                        $"Time taken to perform each {request} request: {(requestTime.Elapsed.TotalSeconds / count).ToString("F6", CultureInfo.InvariantCulture)}"
+                        $"Time taken to perform each {request} request: "
+                            + (requestTime.Elapsed.TotalSeconds / count).ToString("F6", CultureInfo.InvariantCulture)
                     );
                 }
             }

@@ -11,7 +11,7 @@ using Ordo.Systems;
 namespace Ordo.Olympics.Commands;
 
 /// <summary>
-/// The options that all servers share. Every process needs the same values to find the others.
+/// The options that all servers share. Every process needs the same values to find the other servers.
 /// </summary>
 internal sealed class OlympicsCliOptions
 {
@@ -28,12 +28,13 @@ internal sealed class OlympicsCliOptions
 
     private readonly Option<IPAddress?> _dispatcherHostOption = CreateHostOption(
         "--disp_ip",
-        "The IP address of the dispatcher and the front ends.",
+        "The IP address of the front ends, which serve clients, and of the dispatcher, which assigns each client "
+            + "to a front end.",
         IPAddress.Loopback
     );
     private readonly Option<int> _dispatcherPortOption = CreatePortOrCountOption(
         "--disp_port",
-        "The port of the dispatcher.",
+        "The port of the dispatcher, which assigns each client to a front end.",
         9000
     );
     private readonly Option<int> _firstFrontEndPortOption = CreatePortOrCountOption(
@@ -54,8 +55,9 @@ internal sealed class OlympicsCliOptions
     private readonly Option<string> _raffleOrderingOption = new("--raffle_order")
     {
         Description =
-            "How the raffle orders the client requests from which it draws a winner. 'lamport' uses "
-            + "Lamport's totally ordered multicast. 'ordo' uses the log of the Ordo cluster.",
+            "How the front ends agree on the order of client requests. Every 100th request in that order enters a "
+            + "raffle. 'lamport' uses Lamport's totally ordered multicast. 'ordo' uses the log of the Ordo "
+            + "cluster.",
         DefaultValueFactory = _ => "lamport",
     };
 
@@ -100,7 +102,10 @@ internal sealed class OlympicsCliOptions
     public Option<bool> EnableClockSyncOption { get; } =
         CreateBooleanOption("--is_clock_sync", "Whether the leader synchronizes the clocks.");
     public Option<bool> EnableRaffleOption { get; } =
-        CreateBooleanOption("--is_raffle", "Whether the dispatcher periodically draws a raffle winner.");
+        CreateBooleanOption(
+            "--is_raffle",
+            "Whether the dispatcher periodically draws a raffle winner from the client requests."
+        );
     public Option<TimeSpan?> ScorePullIntervalOption { get; } =
         CliOptions.SecondsOption(
             "--pull_interval",
@@ -246,8 +251,8 @@ internal sealed class OlympicsCliOptions
     /// <param name="address">The HTTP address of this server.</param>
     public Task<BackingCluster> OpenClusterAsync(ParseResult parseResult, IPEndPoint address, CancellationToken stop)
     {
-        // Only three servers host a member, because more members would slow down every write. A quorum of two can
-        // bootstrap the cluster, so the system also starts with a single front end.
+        // Only three servers embed an Ordo member, because more members would slow down every write. A quorum of two
+        // can bootstrap the cluster, so the system also starts with a single front end.
         IPEndPoint[] members =
         [
             GetDatabaseAddress(parseResult),

@@ -224,9 +224,13 @@ internal sealed class OlympicsServer : IAsyncDisposable
         var initialOffset = Clock.OffsetSeconds;
         await host.StartAsync(stop);
         PrintLine($"{startupMessage} {address.Address} {address.Port}");
-        PrintLine(
-            $"Running {_tier switch { ServerTier.FrontEnd => "Front End", ServerTier.Database => "Database Server", _ => "Dispatcher" }} HTTP Server"
-        );
+        var tierName = _tier switch
+        {
+            ServerTier.FrontEnd => "Front End",
+            ServerTier.Database => "Database Server",
+            _ => "Dispatcher",
+        };
+        PrintLine($"Running {tierName} HTTP Server");
         if (_tier != ServerTier.Dispatcher)
         {
             PrintLine($"Initial Offset of {address} is {initialOffset}");

@@ -53,7 +53,8 @@ internal sealed class ScoreStoreSelectionGuard(ServerRegistry registry, string s
 
         var current = registry.Read(state => state.Store);
         throw new CommandException(
-            $"The system has switched to --store {current}. Restart this server with that option."
+            $"The other Olympics servers have switched to --store {current}, so this server is stopping. "
+                + $"Restart it with --store {current}."
         );
     }
 
@@ -64,11 +65,13 @@ internal sealed class ScoreStoreSelectionGuard(ServerRegistry registry, string s
         if (directory is null || directory != recorded)
         {
             var steps = recorded is null
-                ? $"run it once with --store {current} --files DIR, stop all servers, and use the same --files DIR"
-                : $"stop all servers, and add --files {recorded} when you restart them with the new --store value";
+                ? $"first run all servers with --store {current} --files DIR, which saves the scores in DIR. "
+                    + $"Then stop all servers, and restart them with --store {store} --files DIR"
+                : $"stop all servers. When you restart them with --store {store}, add --files {recorded} so that "
+                    + "they load the existing scores from that directory";
             throw new CommandException(
-                $"{mismatch} Restart this server with --store {current}. If you want to switch the system "
-                    + $"to the other store and keep its scores, {steps}."
+                $"{mismatch} Restart this server with --store {current}. If you want to switch the system to "
+                    + $"--store {store} and keep its scores, {steps}."
             );
         }
 
@@ -80,8 +83,8 @@ internal sealed class ScoreStoreSelectionGuard(ServerRegistry registry, string s
         if (await SubmitChangeWithRetryAsync(change, stop) != store)
         {
             throw new CommandException(
-                $"{mismatch} Restart this server with --store {current}. If you want to switch the system "
-                    + $"to the other store, first stop all servers. The server at {running} is still running."
+                $"{mismatch} Restart this server with --store {current}. If you want to switch the system to "
+                    + $"--store {store}, first stop all servers. The server at {running} is still running."
             );
         }
     }

@@ -21,7 +21,8 @@ internal static class ServerCliCommands
     public static CliCommand CreateUpCommand() =>
         CreateServerCommand(
             "up",
-            "Run the dispatcher, the front ends and the database as separate processes. Press Ctrl-C to stop.",
+            "Run all Olympics servers (the dispatcher, the front ends and the database) as separate "
+                + "processes. Press Ctrl-C to stop.",
             $"ordo {SystemCommand.Name} up --n_servers 4",
             async (options, parseResult, stop) =>
             {
@@ -62,7 +63,8 @@ internal static class ServerCliCommands
     public static CliCommand CreateDispatcherCommand() =>
         CreateServerCommand(
             "dispatcher",
-            "Run the dispatcher, which assigns clients to front ends and draws raffle winners.",
+            "Run the dispatcher, which assigns clients to front ends. It also draws the winners of a raffle, "
+                + "in which every 100th client request is an entry.",
             $"ordo {SystemCommand.Name} dispatcher",
             (options, parseResult, stop) =>
                 OlympicsServer.RunAsync(
@@ -107,13 +109,13 @@ internal static class ServerCliCommands
         );
         var host = OlympicsCliOptions.CreateHostOption(
             "--fes_ip",
-            "The IP address of this front end. The default is the value of --disp_ip.",
+            "The IP address of this front end. The default is the dispatcher's IP address (--disp_ip).",
             defaultValue: null
         );
         var command = CreateServerCommand(
             "frontend",
-            "Run a front end, which serves scores to clients and accepts score updates from 'ordo olympics "
-                + "cacofonix'.",
+            "Run a front end, which serves scores to clients and accepts score updates from the "
+                + "score-reporting client ('ordo olympics cacofonix').",
             $"ordo {SystemCommand.Name} frontend 1",
             (options, parseResult, stop) =>
             {

@@ -155,7 +155,8 @@ internal class MulticastGroup
                 break;
         }
 
-        // A view without live members can never be completed, so it is discarded together with its requests.
+        // A view is the group's membership between two joins. If all members of a view have failed, nobody can deliver
+        // its remaining requests, so discard the view.
         Views.RemoveAll(view => !view.Members.Any(IsLiveMember));
         Addresses.Keys.Except(LiveMembers.Values).ToList().ForEach(incarnation => Addresses.Remove(incarnation));
         return true;

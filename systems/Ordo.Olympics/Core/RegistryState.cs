@@ -109,7 +109,9 @@ internal class RegistryState
     /// </summary>
     public string? Store { get; set; }
 
-    /// <summary>The directory of the score files at the database's last start, or null if it had none.</summary>
+    /// <summary>
+    /// The directory of score files that the database server used at its last start, or null if it used no directory.
+    /// </summary>
     public string? ScoreDirectory { get; set; }
 
     /// <summary>The push subscriptions, by event name and then by client address.</summary>
@@ -128,7 +130,9 @@ internal class RegistryState
     public static IEnumerable<ServerEntry> SortInRingOrder(IEnumerable<ServerEntry> servers) =>
         servers.OrderBy(server => server.Tier).ThenBy(GetPort).ThenBy(server => server.Address, StringComparer.Ordinal);
 
-    /// <summary>Applies a command and returns its result, or null if it was rejected or has no result.</summary>
+    /// <summary>
+    /// Applies a command and returns its result, or null if the command was rejected or has no result.
+    /// </summary>
     public string? Apply(RegistryChange command)
     {
         switch (command)

@@ -9,10 +9,12 @@ namespace Ordo.Olympics.Core;
 /// this class adds the flush protocol of virtual synchrony (Birman and Joseph, "Reliable Communication in the Presence
 /// of Failures", 1987). The last requests of a failed member may have reached only some survivors. Each survivor
 /// therefore relays the undelivered requests that it has from failed members, and then sends
-/// <see cref="GroupMessage.FailedMemberFlushed"/>. Delivery pauses until every survivor has done so. Delivered requests need no
-/// relay, because every member has acknowledged them.
+/// <see cref="GroupMessage.FailedMemberFlushed"/>. Delivery pauses until every survivor has done so. Delivered requests
+/// need no relay, because every member has acknowledged them.
 /// </para>
-/// <para>Members never join a view. <see cref="GroupMulticast"/> closes the view and starts the next one instead.</para>
+/// <para>
+/// Members never join a view. <see cref="GroupMulticast"/> closes the view and starts the next one instead.
+/// </para>
 /// </remarks>
 /// <param name="members">The numbers of the front ends in the view.</param>
 /// <param name="self">The number of this front end.</param>
@@ -116,8 +118,8 @@ internal sealed class SingleViewMulticast(IReadOnlyCollection<int> members, int 
     }
 
     /// <summary>
-    /// Delivers all queued requests. Call it once another member has reported that it delivered every request of this
-    /// view.
+    /// Delivers all queued requests. Call this method once another member has reported that it delivered every request
+    /// of this view.
     /// </summary>
     /// <remarks>
     /// The reporting member needed this front end's acknowledgment of every request, so no request can be missing from

@@ -71,5 +71,8 @@ internal sealed class DatabaseClient(string database, string secret) : IScoreSto
     }
 
     private RequestFailedException CreateInvalidResponseError() =>
-        new($"The database at {database} sent an invalid response.");
+        new(
+            $"The database at {database} sent an invalid response. Check that the server at that address is an "
+                + "Olympics database."
+        );
 }

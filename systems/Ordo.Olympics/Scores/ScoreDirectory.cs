@@ -4,7 +4,10 @@ using Ordo.Storage;
 
 namespace Ordo.Olympics.Scores;
 
-/// <summary>The directory of the score files. One database at a time holds its lock, whichever store it uses.</summary>
+/// <summary>
+/// The directory of the score files. A lock ensures that only one database server uses the directory at a time,
+/// regardless of the <c>--store</c> option.
+/// </summary>
 internal sealed class ScoreDirectory(IDisk disk) : IDisposable
 {
     private const int MaxFileBytes = 4096;

@@ -5,7 +5,9 @@ using Ordo.CommandLine;
 
 namespace Ordo.Olympics.Scores;
 
-/// <summary>The JSON file of one event or team: its values, and the times of their last updates.</summary>
+/// <summary>
+/// The JSON file that stores the values of one event or team, and the time of each value's last update.
+/// </summary>
 internal sealed record ScoreFile(string RowName, IReadOnlyList<string> Columns, string FileName)
 {
     public static IReadOnlyList<ScoreFile> All { get; } =

@@ -117,9 +117,10 @@ internal sealed class ScoreFileSynchronizer
             if (hasClusterChanged || !await _scoreboardReplica.SubmitAsync(import, stop))
             {
                 throw new CommandException(
-                    $"The file {_directory.GetFilePath(file.FileName)} and the replicated store both have changes to "
-                        + $"{file.RowName}. Move the file away to keep the replicated values, "
-                        + "or use --store files to keep the file's values."
+                    $"The file {_directory.GetFilePath(file.FileName)} and the replicated store both have "
+                        + $"changes to '{file.RowName}', and the changes conflict. To keep the values in the "
+                        + "replicated store, move the file out of its directory and restart. To keep the file's "
+                        + "values, restart all servers with --store files."
                 );
             }
         }

@@ -43,7 +43,9 @@ internal sealed record ScoreChange(
     }
 }
 
-/// <summary>All scores and medals, the same on every server: a row for each event and each team.</summary>
+/// <summary>
+/// The scores and medals, with a row for each event and each team. Every server has the same scoreboard.
+/// </summary>
 internal sealed class Scoreboard : IReplicatedState<ScoreChange, bool>
 {
     private const int MaxRecentUpdates = 200;
@@ -54,7 +56,9 @@ internal sealed class Scoreboard : IReplicatedState<ScoreChange, bool>
     /// <summary>The latest change of a score or medal count from Cacofonix, the client that reports results.</summary>
     public ScoreChange? LastChange { get; set; }
 
-    /// <summary>The number of the last update in <see cref="RecentUpdates"/>. Updates are numbered consecutively.</summary>
+    /// <summary>
+    /// The number of the last update in <see cref="RecentUpdates"/>. Updates are numbered consecutively.
+    /// </summary>
     public long LastUpdateNumber { get; set; }
 
     /// <summary>The most recent score updates, oldest first.</summary>

@@ -11,10 +11,11 @@ namespace Ordo.Systems.Core;
 /// queue once every member has acknowledged it.
 /// </para>
 /// <para>
-/// No earlier message can arrive after that. A member that acknowledges a message has advanced its clock past the
-/// message's time, so whatever it multicasts later has a larger timestamp. Whatever it multicast before has already
-/// arrived, because channels are FIFO. For the same reason one acknowledgment covers all earlier messages of the same
-/// sender, and a message counts as its sender's own acknowledgment.
+/// Once every member has acknowledged a message, no message with a smaller timestamp can arrive. A member that
+/// acknowledges a message has advanced its clock past the message's time, so whatever it multicasts later has a larger
+/// timestamp. Whatever it multicast before has already arrived, because channels are FIFO. For the same reason one
+/// acknowledgment covers all earlier messages of the same sender, and a message counts as its sender's own
+/// acknowledgment.
 /// </para>
 /// <para>
 /// The caller must send the results of <see cref="StampAndEnqueueOwnMessage"/> and <see cref="ReceiveMessage"/> to
@@ -139,8 +140,8 @@ public sealed class TotallyOrderedMulticast<T>
     /// <summary>Returns this member's messages and acknowledgments that another member may not have received.</summary>
     /// <remarks>
     /// Send the messages first and then the acknowledgments. Delivered messages need no retransmission, because every
-    /// member has acknowledged them. The result depends on nothing that was sent earlier, so it is safe to receive it
-    /// as a whole at any later time, and any number of times.
+    /// member has acknowledged them. The result depends on nothing that was sent earlier, so the other member can
+    /// safely receive the whole result late or more than once.
     /// </remarks>
     public (IReadOnlyList<MulticastMessage<T>> Messages, IReadOnlyList<MulticastAck> Acks) GetRetransmissions()
     {

@@ -40,7 +40,8 @@ public sealed class KestrelHost : IAsyncDisposable
 
     /// <summary>Creates a host. No port is opened until <see cref="StartAsync"/> is called.</summary>
     /// <param name="maxConnections">
-    /// How many connections may be open. <see cref="InboundConnectionLimiter"/> describes which one is closed to admit another.
+    /// How many connections may be open. <see cref="InboundConnectionLimiter"/> describes which one is closed to
+    /// admit another.
     /// </param>
     /// <param name="closeTimeout">
     /// How long shutdown waits for calls in progress. The default is one second.
@@ -105,7 +106,10 @@ public sealed class KestrelHost : IAsyncDisposable
         }
         catch (SocketException)
         {
-            throw new ListenException($"Cannot listen on {address}, because the host name cannot be resolved.");
+            throw new ListenException(
+                $"Cannot listen on {address}, because the host name cannot be resolved. Check the name, or use "
+                    + "an IP address."
+            );
         }
     }
 

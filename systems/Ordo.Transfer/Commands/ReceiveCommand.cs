@@ -88,15 +88,17 @@ internal static class ReceiveCommand
         var fsync = new Option<bool>("--fsync") { Description = "Flush each file to disk before acknowledging it." };
         var stopAndWait = new Option<bool>("--classic")
         {
-            Description = "Use only the stop-and-wait protocol, even if the sender supports fast mode.",
+            Description =
+                "Use only the slower stop-and-wait protocol, even if the sender supports the default "
+                + "sliding-window protocol (fast mode).",
         };
         var keyFile = KeyFileOption.Create();
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "receive",
             "Receives files over UDP until you press Ctrl-C. The sender can be 'ordo transfer send' or "
-                + "another client that implements the same stop-and-wait protocol. A file appears in the "
-                + "destination directory only after its transfer is complete.",
+                + "another client that implements Ordo's stop-and-wait protocol (see --classic). A file appears in "
+                + "the destination directory only after its transfer is complete.",
             "ordo transfer receive 7600",
             "ordo transfer receive 7600 --host 0.0.0.0 --dir inbox --max-size 1000000000",
             "ordo transfer receive 7600 --dir inbox --json"
@@ -127,7 +129,8 @@ internal static class ReceiveCommand
                 if (key is not null && parseResult.GetValue(stopAndWait))
                 {
                     throw new CommandException(
-                        "The stop-and-wait protocol does not support encryption. Remove --classic or --key-file.",
+                        "--classic selects the stop-and-wait protocol, which does not support encryption. "
+                            + "Remove --classic or --key-file.",
                         CommandException.UsageExitCode
                     );
                 }

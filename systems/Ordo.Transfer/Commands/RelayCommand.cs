@@ -28,8 +28,8 @@ internal static class RelayCommand
         );
         var rate = CliOptions.IntegerOption(
             "--rate",
-            "The rate limit in bytes per second for each direction. Datagrams that would wait more than 100 ms "
-                + "are dropped. Default: no limit.",
+            "The rate limit in bytes per second for each direction. Datagrams over the limit are queued, or "
+                + "dropped if they would wait more than 100 ms. Default: no limit.",
             1_000,
             long.MaxValue
         );

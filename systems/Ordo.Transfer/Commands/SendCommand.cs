@@ -31,7 +31,9 @@ internal static class SendCommand
         };
         var stopAndWait = new Option<bool>("--classic")
         {
-            Description = "Use only the stop-and-wait protocol, even if the receiver supports fast mode.",
+            Description =
+                "Use only the slower stop-and-wait protocol, even if the receiver supports the default "
+                + "sliding-window protocol (fast mode).",
         };
         var keyFile = KeyFileOption.Create();
         var timeout = CliOptions.SecondsOption(
@@ -44,8 +46,8 @@ internal static class SendCommand
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "send",
-            "Sends files over UDP to 'ordo transfer receive', or to another server that implements the "
-                + "same stop-and-wait protocol. Exits with code 0 if every file was delivered.",
+            "Sends files over UDP to 'ordo transfer receive', or to another server that implements Ordo's "
+                + "stop-and-wait protocol (see --classic). Exits with code 0 if every file was delivered.",
             "ordo transfer send 127.0.0.1:7600 photo.jpg",
             "ordo transfer send 127.0.0.1:7600 photo.jpg holiday.jpg",
             "ordo transfer send 127.0.0.1:7600 photo.jpg --key-file secret.key",
@@ -69,7 +71,8 @@ internal static class SendCommand
             if (key is not null && parseResult.GetValue(stopAndWait))
             {
                 throw new CommandException(
-                    "The stop-and-wait protocol does not support encryption. Remove --classic or --key-file.",
+                    "--classic selects the stop-and-wait protocol, which does not support encryption. Remove "
+                        + "--classic or --key-file.",
                     CommandException.UsageExitCode
                 );
             }

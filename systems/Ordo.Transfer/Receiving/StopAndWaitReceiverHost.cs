@@ -107,8 +107,9 @@ internal sealed class StopAndWaitReceiverHost : IStopAndWaitReceiverEffects, IDi
             return false;
         }
 
-        // The reservation above only checked that the file fits, so release it. If it were kept, forged start messages
-        // could reserve the whole disk. Space is reserved later, as data arrives.
+        // Release the disk space that was reserved above, which only served to check that the file fits. If the
+        // reservation were kept, forged start messages could reserve the whole disk. Space is reserved later, as data
+        // arrives.
         _inbox.ReleaseDiskReservation(start.FileSize);
         if (
             (start.FileSize == 0 && MonotonicClock.Now < _nextEmptyFileAllowedAt)

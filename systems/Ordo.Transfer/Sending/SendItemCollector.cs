@@ -31,7 +31,8 @@ internal static class SendItemCollector
         if (!all && arguments.Count > 2)
         {
             throw new CommandException(
-                "Too many arguments for FILE [NAME]. Use --all to send several files.",
+                "Too many arguments for FILE [NAME], which means one file and, optionally, its name on the "
+                    + "receiver. Use --all to send several files.",
                 CommandException.UsageExitCode
             );
         }

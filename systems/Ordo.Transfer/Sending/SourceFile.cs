@@ -70,7 +70,8 @@ internal sealed class SourceFile : IDisposable
             if (file.Length == 0 && file.HasDataAt(0) && !file.HasGrown)
             {
                 throw new SourceFileException(
-                    $"Cannot determine the size of '{path}'. Copy the file, and send the copy."
+                    $"Cannot determine the size of '{path}'. It has content but reports a size of 0, as files "
+                        + "in /proc do. Copy the file, and send the copy."
                 );
             }
 

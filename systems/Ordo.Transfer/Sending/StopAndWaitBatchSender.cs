@@ -42,8 +42,9 @@ internal sealed class StopAndWaitBatchSender(
         )
         {
             throw new CommandException(
-                $"{duplicates.Count()} files are named '{duplicates.Key}', and the stop-and-wait protocol "
-                    + "does not support directories. Send the files separately under different names."
+                $"{duplicates.Count()} files are named '{duplicates.Key}'. Their names would collide on the "
+                    + "receiver, because the stop-and-wait protocol does not support directories. Send the files "
+                    + "separately under different names."
             );
         }
     }
@@ -91,7 +92,7 @@ internal sealed class StopAndWaitBatchSender(
         {
             throw new CommandException(
                 $"Failed to send '{item.LocalPath}'. The receiver at {address} reported a maximum datagram "
-                    + "size that leaves no room for file data."
+                    + "size that is too small to carry file data. Increase the receiver's buffer size."
             );
         }
 

@@ -76,7 +76,10 @@ internal static partial class AtomicRename
     }
 
     public static IOException CreateCrossDeviceException(string path) =>
-        new($"'{path}' is not on the same file system as --dir. Run a separate receiver for that file system.");
+        new(
+            $"'{path}' is not on the same file system as --dir, so received files cannot be moved there "
+                + "atomically. Run a separate receiver whose --dir is on the other file system."
+        );
 
     /// <summary>Checks whether the last system call failed because the destination exists.</summary>
     /// <exception cref="IOException">The destination is on another file system.</exception>

@@ -28,7 +28,8 @@ internal sealed class DiskSpaceTracker(InboxOptions options)
     {
         if (size > options.MaxFileSize)
         {
-            peerError = error = $"the file has {size} bytes, but the limit is {options.MaxFileSize}";
+            peerError = error =
+                $"the file has {size} bytes, but the receiver's --max-size limit is {options.MaxFileSize}";
             return false;
         }
 
@@ -49,8 +50,8 @@ internal sealed class DiskSpaceTracker(InboxOptions options)
             }
 
             error =
-                $"not enough disk space for {requiredBytes} bytes ({Math.Max(0, free - _reservedBytes)} are available, "
-                + $"and another {options.MinFreeSpace} must stay free)";
+                $"not enough disk space for {requiredBytes} bytes ({Math.Max(0, free - _reservedBytes)} bytes are "
+                + $"available, not counting the {options.MinFreeSpace} bytes that the receiver always leaves free)";
             peerError = $"not enough disk space for {requiredBytes} bytes";
             return false;
         }

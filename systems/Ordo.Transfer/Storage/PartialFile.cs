@@ -40,8 +40,8 @@ internal sealed class PartialFile : IDisposable
         // those steps. The handle may now refer to a completed file, which must not be modified.
         handle.Dispose();
         throw new IOException(
-            $"Cannot open the partly received file '{path}'. Another receiver that uses the same directory "
-                + "has just completed or deleted it."
+            $"Cannot open the partly received file '{path}'. Another receiver that uses the same directory has "
+                + "just completed or deleted it. Send the file again if it is missing."
         );
     }
 

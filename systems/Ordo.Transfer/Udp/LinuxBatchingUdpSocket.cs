@@ -306,8 +306,8 @@ internal sealed unsafe class LinuxBatchingUdpSocket : UdpSocket
     }
 
     /// <summary>
-    /// The buffers for one system call. The message headers point to these buffers, so they are kept in native memory,
-    /// which the garbage collector cannot move.
+    /// The buffers for one system call. The message headers point to these buffers, so the buffers are kept in native
+    /// memory, which the garbage collector cannot move.
     /// </summary>
     private sealed class MessageBatch
     {

@@ -11,9 +11,9 @@ internal static class GrpcClientCommand
         var server = CliOptions.AddressArgument("server", "The address of the server.");
         var command = new CliCommand(
             "grpc-client",
-            "Send commands from standard input to a gRPC text server: reverse <text>, split <text>, "
-                + "isprime <number> … or exit. The exit code is 1 if a command failed, "
-                + "unless you end the session with the 'exit' command.",
+            "Send commands from standard input to a gRPC text server. The commands are 'reverse <text>', "
+                + "'split <text>', 'isprime <number> …' and 'exit'. Entering 'exit' ends the client with exit code "
+                + "0. If the input ends without 'exit' and any command failed, the exit code is 1.",
             "ordo work grpc-client 127.0.0.1:7720",
             "echo 'isprime 2 10 5555 14567' | ordo work grpc-client 127.0.0.1:7720"
         )

@@ -41,7 +41,9 @@ internal static class GrpcServerCommand
         using var signals = new ShutdownSignals(() => stopped.TrySetResult());
         await using var stopRegistration = stop.Register(() => stopped.TrySetResult());
         await using var server = await GrpcServer.StartAsync(address, stop);
-        StandardError.WriteLine($"gRPC is served on {address}. Connect with 'ordo work grpc-client {address}'.");
+        StandardError.WriteLine(
+            $"The gRPC server listens on {address}. Connect with 'ordo work grpc-client {address}'."
+        );
         await stopped.Task;
         output.WriteLine("Shutting down");
         output.Flush();

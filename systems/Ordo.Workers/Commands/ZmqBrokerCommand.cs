@@ -27,8 +27,9 @@ internal static class ZmqBrokerCommand
         };
         var command = new CliCommand(
             "broker",
-            "Run a broker. It sends lines that start with isprime or gcd to the workers, "
-                + "and other lines to all clients. Press Ctrl-C to stop.",
+            "Run a broker that receives lines of text from clients. A line that starts with 'isprime' or "
+                + "'gcd' goes to the workers as a calculation request. Any other line goes to all clients as a chat "
+                + "message. Press Ctrl-C to stop.",
             "ordo work zmq broker 5000 5001 5002 5003",
             "ordo work zmq broker 5000 5001 5002 5003 --host 0.0.0.0 --echo-all"
         )

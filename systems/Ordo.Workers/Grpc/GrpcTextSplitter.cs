@@ -12,8 +12,8 @@ internal static class GrpcTextSplitter
     /// </exception>
     public static string[] Split(string text, string delimiter)
     {
-        // Count the parts before allocating them. A text that consists of delimiters would need many times its own size
-        // in memory.
+        // Count the parts before allocating them. If a text consists only of delimiters, its parts need far more memory
+        // than the text itself.
         if (delimiter.Length > 0 && text.AsSpan().Count(delimiter) >= GrpcServiceLimits.MaxSplitParts)
         {
             var message =

@@ -259,7 +259,7 @@ internal sealed class PrimeServer : IDisposable
         }
         catch (SocketException)
         {
-            // The client has already disconnected, which also wakes the worker, so the error can be ignored.
+            // The client has already disconnected. The disconnect wakes the worker too, so the error can be ignored.
         }
     }
 }

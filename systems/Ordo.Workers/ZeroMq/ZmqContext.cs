@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace Ordo.Workers.ZeroMq;
 
 /// <summary>
-/// A libzmq context, which owns the I/O threads. It terminates once it and all its sockets are disposed.
+/// A libzmq context, which owns the I/O threads. The threads stop after the context and all its sockets are disposed.
 /// </summary>
 internal sealed class ZmqContext : SafeHandle
 {

@@ -127,8 +127,8 @@ public sealed class OrdoLauncherScriptTests : IDisposable
     [Fact]
     public async Task Keeps_only_the_last_two_builds_and_builds_in_use()
     {
-        // A build counts as in use only while a process has it mapped into memory, so the test needs a real binary. It
-        // uses cat, which keeps running until its input is closed.
+        // A build counts as in use only while a process has one of the build's files mapped into memory, so the test
+        // needs a real binary. The test uses cat, which keeps running until its input is closed.
         File.Copy("/bin/cat", _sandbox.GetFullPath(FakeProgramSourcePath), overwrite: true);
         var running = _sandbox.StartScript();
         await running.StandardInput.WriteAsync("alive\n");

@@ -84,7 +84,9 @@ internal sealed class ScriptSandbox : IDisposable
     public Task<ScriptResult> RunScriptAsync(params string[] arguments) =>
         CloseInputAndWaitForResultAsync(StartScript(arguments));
 
-    /// <summary>Closes the standard input of a process, waits for it to exit, and returns its result.</summary>
+    /// <summary>
+    /// Closes the standard input of a process, waits for the process to exit, and returns its result.
+    /// </summary>
     public static async Task<ScriptResult> CloseInputAndWaitForResultAsync(Process process)
     {
         using (process)

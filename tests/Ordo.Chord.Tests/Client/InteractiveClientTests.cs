@@ -164,7 +164,8 @@ public sealed class InteractiveClientTests : IDisposable
         }.StartAsync();
         Assert.Equal(
             [
-                "> There is no Registry/Node on this address: the server did not report its type in time",
+                "> There is no Registry/Node on this address: the server did not report its type "
+                    + "(registry or node) in time",
                 "> Shutting down",
             ],
             await RunClientAsync($"connect {unresponsivePeer.Address}")
@@ -199,7 +200,8 @@ public sealed class InteractiveClientTests : IDisposable
         }.StartAsync();
         Assert.Equal(
             [
-                $"> There is no Registry/Node on this address: the server reported the unknown type '{type}'",
+                $"> There is no Registry/Node on this address: the server reported its type as '{type}', "
+                    + "which is neither a registry nor a node",
                 "> Shutting down",
             ],
             await RunClientAsync($"connect {fakePeer.Address}")

@@ -97,7 +97,7 @@ public sealed class LegacyProtocolForwarderTests
         await stopped!;
 
         Assert.Equal(OutcomeKind.Unknown, outcome.Kind);
-        Assert.Contains("old text may have been removed", outcome.Error, StringComparison.Ordinal);
+        Assert.Contains("old value may have been removed", outcome.Error, StringComparison.Ordinal);
     }
 
     [Fact]

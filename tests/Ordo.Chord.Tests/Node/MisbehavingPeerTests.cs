@@ -33,7 +33,11 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
         {
             var status = await StreamEnvelopesToFirstNodeAsync(header, []);
             Assert.Equal(
-                (StatusCode.FailedPrecondition, "the ring settings differ. The receiver uses 160/sha1/3"),
+                (
+                    StatusCode.FailedPrecondition,
+                    "the ring settings differ. The receiving node uses 160/sha1/3 "
+                        + "(ID bits/hash algorithm/copies of each key). Start all nodes with the same settings"
+                ),
                 (status.StatusCode, status.Detail)
             );
         }

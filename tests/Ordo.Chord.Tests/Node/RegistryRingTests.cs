@@ -229,7 +229,9 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
         string[] keys = ["Kazan", "some key", "alpha", "key1", "a", "", "b", "c"];
         await ring.SaveKeysAsync(keys, new Random(1));
         await registry.Client.DeregisterAsync(24, CancellationToken);
-        var expectedMessage = $"registered again as node 16, because {registry.Address} no longer listed node 24";
+        var expectedMessage =
+            $"registered again as node 16, because the registry at {registry.Address} "
+            + "no longer listed this node under its previous ID 24";
         await RingWait.UntilAsync(() => ring[0].ErrorLines.Contains(expectedMessage), "No new ID was reported.");
         await ring.WaitUntilStableAsync();
         await RingWait.UntilAsync(() => ring.AreAllKeysReadableAsync(keys), () => "Keys are unreadable.");

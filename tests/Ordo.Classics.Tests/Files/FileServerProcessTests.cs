@@ -335,7 +335,7 @@ public sealed class FileServerProcessTests : IAsyncDisposable
 
         Directory.CreateDirectory(_tempFolder["ordo-data/files/server-1"]);
         File.WriteAllText(_tempFolder["ordo-data/files/server-1/member"], "");
-        Assert.Contains("topic-based version", await RunServerExpectingErrorAsync(1));
+        Assert.Contains("incompatible format", await RunServerExpectingErrorAsync(1));
     }
 
     [Fact]
@@ -411,7 +411,7 @@ public sealed class FileServerProcessTests : IAsyncDisposable
                 input: "read a\n"
             );
             Assert.Equal(1, client.ExitCode);
-            Assert.Contains("Check that it is a client port", Assert.Single(client.ErrorLines));
+            Assert.Contains("connected to the server's client port", Assert.Single(client.ErrorLines));
         }
     }
 
@@ -422,7 +422,7 @@ public sealed class FileServerProcessTests : IAsyncDisposable
         ).AssertFailedWithOneErrorLine(2, "always runs each server in its own process");
 
     [Theory]
-    [InlineData("has no server '7', only 0, 1, 2", "7", "servers.config")]
+    [InlineData("has no server '7'. Use one of these server numbers: 0, 1, 2", "7", "servers.config")]
     [InlineData("no configuration file missing.config. Correct the path, or create", "0", "missing.config")]
     [InlineData("no history file missing.history. Correct the path, or omit", "0", "servers.config", "missing.history")]
     [InlineData("line 1 is 'rubbish'; expected: <command> <epoch> <counter>", "0", "servers.config", "wrong.history")]

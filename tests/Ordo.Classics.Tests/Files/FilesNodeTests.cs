@@ -175,8 +175,8 @@ public sealed class FilesNodeTests
         _cluster.KillServer(0, losesDisk: true);
         _cluster.KillServer(1, losesDisk: true);
 
-        // Drop the messages that would let server 2 take part in an election or announce itself as the leader. It can
-        // still respond when another server announces that it has won.
+        // Drop the messages that would let server 2 take part in an election or announce itself as the leader. Server 2
+        // can still respond when another server announces that it has won.
         _cluster.DropMessagePredicate = (from, to, message) =>
             (from == 2 && message is CoordinatorMessage) || (to == 2 && message is ElectionRequest);
         _cluster.StartServersAndSettle(0, 1);
@@ -193,7 +193,7 @@ public sealed class FilesNodeTests
         _cluster.KillServer(0, losesDisk: true);
         _cluster.KillServer(1, losesDisk: true);
 
-        // Server 1 is down, so the others cannot know that it has lost its data too.
+        // Server 1 is down, so the other servers cannot know that server 1 has lost its data too.
         _cluster.StartServersAndSettle(0);
         Assert.True(HasPrinted("Server 0 is new or has lost its data"));
         Assert.False(HasPrinted("manual recovery"));

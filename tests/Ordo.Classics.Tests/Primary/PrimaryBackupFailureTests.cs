@@ -76,7 +76,7 @@ public sealed class PrimaryBackupFailureTests : IAsyncDisposable
         // Server 1 has multicast the request, failed to reach server 3, and skipped the ID that it had reserved.
         await WaitForLogMessageAsync(
             servers[1],
-            "skipped ID 2, which an interrupted epoch may have issued on another server"
+            "skipped ID 2, which another server may have issued before a failure interrupted the multicast"
         );
         await WaitForLogMessageAsync(
             servers[1],

@@ -77,10 +77,10 @@ public sealed class SequencerDataDirectoryTests : IDisposable
     {
         Directory.CreateDirectory(_tempFolder["server-1"]);
         File.WriteAllText(_tempFolder["server-1/member"], "");
-        AssertRejected("topic-based version", () =>
+        AssertRejected("incompatible format", () =>
             DataDirectory.SynchronizeServerStates(OrderingProtocol.Primary, serverCount: 3)
         );
-        AssertRejected("topic-based version", () =>
+        AssertRejected("incompatible format", () =>
             DataDirectory.OpenServerJournal(1, OrderingProtocol.Primary, serverCount: 3, out _)
         );
     }

@@ -99,7 +99,7 @@ public sealed class OrdoAndPythonRaftClusterTests
         );
 
         // To win the next election, server 1 needs the Python server's vote. Before it votes, the Python server
-        // compares the term of server 1's last entry (the no-op) with the term that it stored for that entry.
+        // compares the term of server 1's last entry (the no-op) with the term in its own copy of that entry.
         servers.StartServer(1);
         await AssertReplicatedAsync(servers, "first");
         await servers.KillServerAsync(0);

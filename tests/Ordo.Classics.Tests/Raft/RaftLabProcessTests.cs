@@ -52,7 +52,8 @@ public sealed class RaftLabProcessTests
         Assert.Equal("None", await SendCommandAndReadResponseAsync(client, "getval key1"));
         await Eventually.TrueAsync("B has the value", async () =>
         {
-            await client.WriteInputLineAsync("setval key1 100"); // This prints nothing if it succeeds, and "False" otherwise.
+            // This prints nothing if it succeeds, and "False" otherwise.
+            await client.WriteInputLineAsync("setval key1 100");
             var line = await SendCommandAndReadResponseAsync(client, "getval key1");
             var value = line == "False" ? await ReadResponseAsync(client) : line;
             return value == "100";

@@ -22,7 +22,8 @@ public sealed class SequencerConfigTests
         "7000",
         "4",
         "4 servers need the ports from 7000 to 7003. "
-            + "The range must not exceed 65535 or include the sequencer's port 7003."
+            + "The range must not exceed 65535 or include the sequencer's port 7003. "
+            + "Change start_port in the configuration file, or use fewer servers."
     )]
     public void Invalid_file_is_reported_in_one_line(string port, string startPort, string? servers, string message)
     {

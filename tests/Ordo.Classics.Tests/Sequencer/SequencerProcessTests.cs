@@ -325,7 +325,7 @@ public sealed partial class SequencerProcessTests : IDisposable
         (await RunSequencerToExitAsync()).AssertFailedWithOneErrorLine(
             1,
             $"Server {GetServerPort(0)} has delivered ID 1",
-            "would issue it again"
+            "issue a duplicate"
         );
 
         // The sequencer must also refuse to start if the server that delivered the ID is no longer configured. Renaming

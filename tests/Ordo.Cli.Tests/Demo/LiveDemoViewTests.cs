@@ -30,7 +30,7 @@ public sealed class LiveDemoViewTests
             line.Contains('3', StringComparison.Ordinal) && line.Contains("killed", StringComparison.Ordinal)
         );
         Assert.Contains(lines, line =>
-            line.StartsWith("IDs: 1   1234/s   highest: 7   since the last: ", StringComparison.Ordinal)
+            line.StartsWith("IDs: 1   1234/s   highest: 7   since last ID: ", StringComparison.Ordinal)
         );
     }
 

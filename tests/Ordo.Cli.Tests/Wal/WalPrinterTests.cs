@@ -21,15 +21,15 @@ public sealed class WalPrinterTests
     {
         Assert.Equal(
             """
-            segment wal-0000000000000001.log: member 2 of cluster 00000000-0000-0000-0000-0000000000c1, generation 1, first record 1, 9437184 bytes
-              record 1 at 64: term 3, vote none, incarnation 1, 0 entries after 0 (term 0), flushed before: record 0
-              record 2 at 112: term 3, vote 2, incarnation 1, 3 entries after 0 (term 0), flushed before: record 1
+            segment wal-0000000000000001.log: member 2 of cluster 00000000-0000-0000-0000-0000000000c1, segment number 1, first record 1, 9437184 bytes
+              record 1 at byte 64: term 3, voted for none, process start 1, 0 entries after index 0 (term 0), log already flushed through record 0
+              record 2 at byte 112: term 3, voted for 2, process start 1, 3 entries after index 0 (term 0), log already flushed through record 1
                 entry 1 term 3: no-op
                 entry 2 term 3: next-ids name=invoices count=5 key=order-1 origin=2/1/1 time=2026-11-21T00:00:00.000Z session=9/2/1
                 entry 3 term 3: create-sequence name=tickets start=100 step=10 keyRetentionMs=5000 origin=2/1/2 time=2026-11-21T00:00:00.000Z
-              record 3 at 224: tail marker after record 2
-              record 4 at 256: 3 bytes that this version of Ordo cannot decode
-            end in wal-0000000000000001.log at 296: record 5 comes next
+              record 3 at byte 224: tail marker (an empty record that confirms that record 2 was flushed)
+              record 4 at byte 256: 3 bytes that this version of Ordo cannot decode
+            the log ends in wal-0000000000000001.log at byte 296; the next record will be number 5
             """,
             PrintAsText(CreateDiskWithSampleLog())
         );
@@ -79,7 +79,8 @@ public sealed class WalPrinterTests
         var torn = CreateDiskWithSampleLog();
         torn.FlipBits("wal-0000000000000001.log", 256 + 32, 1);
         Assert.EndsWith(
-            "at 256: record 4 comes next; a torn record of 35 bytes follows, which the next start truncates",
+            "at byte 256; the next record will be number 4; "
+                + "the member will discard a partly written record of 35 bytes when it next starts",
             PrintAsText(torn),
             StringComparison.Ordinal
         );
@@ -87,7 +88,7 @@ public sealed class WalPrinterTests
         var damaged = CreateDiskWithSampleLog();
         damaged.FlipBits("wal-0000000000000001.log", 112 + 40, 1);
         Assert.EndsWith(
-            "corruption in wal-0000000000000001.log at 112",
+            "corruption in wal-0000000000000001.log at byte 112",
             PrintAsText(damaged),
             StringComparison.Ordinal
         );

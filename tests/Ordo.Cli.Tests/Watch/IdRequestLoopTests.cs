@@ -60,8 +60,8 @@ public sealed class IdRequestLoopTests : IDisposable
     }
 
     /// <summary>
-    /// Starts the loop of <c>ordo next --watch</c>, lets it receive ID 7, and cancels it while it waits for the next
-    /// ID.
+    /// Starts the loop of <c>ordo next --watch</c>, lets it receive ID 7, and cancels the loop during the wait for the
+    /// next ID.
     /// </summary>
     private async Task<Task> StartAndCancelWatchAsync(IdRequestStatistics statistics)
     {

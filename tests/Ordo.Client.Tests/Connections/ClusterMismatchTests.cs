@@ -115,7 +115,7 @@ public sealed class ClusterMismatchTests
         await using var foreignMember = await FakeMember.StartAsync(otherCluster, port: member.Port);
         var exception = await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => call);
         // The message shows that the call failed before its timeout.
-        Assert.StartsWith("No member of the cluster is left", exception.Message, StringComparison.Ordinal);
+        Assert.Contains("can no longer ask any member", exception.Message, StringComparison.Ordinal);
         Assert.Equal((1, 0), (cluster.GetIssuedIdCount("orders"), otherCluster.GetIssuedIdCount("orders")));
     }
 

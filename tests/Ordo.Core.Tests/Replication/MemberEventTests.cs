@@ -18,7 +18,7 @@ public sealed class MemberEventTests
         var member = cluster.FirstFollowerId;
         var callback = new OrderCheckingCallback(cluster.EventsByMember[member].Delivered);
 
-        // A read is submitted in every step, so that one runs in the step that applies the command.
+        // A read is submitted in every step, so that one of the reads runs in the same step that applies the command.
         cluster.EnqueueInput(
             member,
             new SubmitCommandInput(callback, Publish, null, Instant.DistantFuture, Principal.System)

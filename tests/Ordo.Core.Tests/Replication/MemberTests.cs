@@ -252,7 +252,7 @@ public sealed class MemberTests
         var cluster = StartClusterWithLeader();
         var (member, others) = (cluster.FirstFollowerId, GetOtherMemberIds(cluster.FirstFollowerId));
         var last = cluster[cluster.LeaderId].Raft.LastIndex;
-        AssertUnavailable($"member {others[0]} has not connected since this member started.");
+        AssertUnavailable($"member {others[0]} has not connected since this member started,");
         EnqueueHandshakesWithFeatureLevel(cluster, member, CounterModule.RequiredFeatureLevel, others[0]);
         EnqueueHandshakesWithFeatureLevel(cluster, member, FeatureLevel.Initial, others[1]);
         AssertUnavailable($"member {others[1]} does not support that level.");
@@ -270,7 +270,8 @@ public sealed class MemberTests
             cluster.RunUntil(() => failed.Failure is not null);
             Assert.Equal(FailureKind.Unavailable, failed.Failure!.Value.Kind);
             Assert.StartsWith(
-                $"This request requires feature level 2, but {reason}",
+                $"This request requires feature level 2 (a version of Ordo's command set) on every member, "
+                    + $"but {reason}",
                 failed.Failure!.Value.Reason,
                 StringComparison.Ordinal
             );

@@ -5,8 +5,8 @@ namespace Ordo.StateMachine.Tests;
 
 /// <summary>
 /// Generates random commands that often affect each other, because they share a few names, keys and sessions. To reach
-/// every branch of the state machine, it also generates retries, commands from before and after a member's restart, and
-/// times that jump forward and backward.
+/// every branch of the state machine, the workload also generates retries, commands from before and after a member's
+/// restart, and times that jump forward and backward.
 /// </summary>
 internal sealed class RandomCommandWorkload(ulong seed, bool topicsOnly = false)
 {

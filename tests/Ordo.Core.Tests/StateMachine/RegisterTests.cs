@@ -62,7 +62,8 @@ public sealed class RegisterTests
         Assert.Equal(NewYearsEve, IssueNumbers(NewYearsEve, "receipts").Ids.Template!.DocumentDate);
         Assert.Equal(NewYearsEve, IssueNumbers(NewYearsEve.AddDays(-3), "receipts").Ids.Template!.DocumentDate);
         Assert.Equal(NewYearsDay, IssueNumbers(NewYearsDay, "receipts").Ids.Template!.DocumentDate);
-        // Dates are ordered only within a period, so the number from 2027 does not affect this one.
+        // Dates must be in order only within one year, so the number issued for 2027 does not affect the next number
+        // for 2026.
         Assert.Equal("INV-2026-00003", FormatFirstIssuedNumber(IssueNumbers(NewYearsEve.AddDays(-3), "receipts")));
         Assert.Equal(NewYearsEve.AddDays(-3), IssueNumbers(NewYearsEve.AddDays(-3)).Ids.Template!.DocumentDate);
     }

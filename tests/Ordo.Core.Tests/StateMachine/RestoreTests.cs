@@ -70,7 +70,7 @@ public sealed class RestoreTests
         Assert.Equal((11, 102), (restored.NextIds("a").Ids.FirstId, restored.NextIds("b").Ids.FirstId));
 
         // A sequence that is missing from the backup must still refuse to issue IDs, because the lost cluster may have
-        // used it and its last ID is unknown.
+        // used that sequence. The last issued ID is therefore unknown.
         Assert.Equal(CommandStatus.FencedAfterRestore, restored.NextIds("c").Status);
         restored.Apply(new ReleaseFenceCommand(""));
         Assert.Equal(1, restored.NextIds("c").Ids.FirstId);

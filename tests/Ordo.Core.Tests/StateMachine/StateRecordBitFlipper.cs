@@ -92,8 +92,8 @@ internal static class StateRecordBitFlipper
     }
 
     /// <summary>
-    /// Finds the messages, consumers, skipped offsets and checkpoints of a topic. They are stored as plain bytes and
-    /// numbers, so the reflection walk cannot recognize them by type.
+    /// Finds the messages, consumers, skipped offsets and checkpoints of a topic. These items are stored as plain bytes
+    /// and numbers, so the reflection-based search cannot recognize them by type.
     /// </summary>
     private static IEnumerable<(Type, Action<int>)> FindFlippableRecordsInTopic(Topic topic)
     {

@@ -657,7 +657,9 @@ internal sealed class TopicDriver
 
     public TopicPage? ReadPage(long offset) => State.Topics.ReadPage("t", new TopicCursor(0, offset));
 
-    /// <summary>Formats each retained message as its offset and its text, followed by '!' if it is skipped.</summary>
+    /// <summary>
+    /// Formats each retained message as its offset and its text, followed by '!' if the message is marked as skipped.
+    /// </summary>
     public string FormatRetainedMessages(string topic = "t") =>
         string.Join(
             ' ',

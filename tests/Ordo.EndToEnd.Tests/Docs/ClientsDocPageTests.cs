@@ -89,7 +89,7 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
     public async Task Program_loses_and_duplicates_no_ID_when_the_leader_is_killed(string language)
     {
         var section = await BuildProgramAsync(language);
-        // The curl example starts a process per request, so it is much slower than the others.
+        // The curl example starts a process per request, so it is much slower than the other examples.
         var (idCount, idsBeforeKill) = language == "curl" ? (60, 20) : (50_000, 2_000);
         if (!await TryKillLeaderDuringRunAsync(section, idCount, idsBeforeKill))
         {
@@ -169,7 +169,8 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
 
-        // The client library fails while opening its session, so it knows that it has not requested an ID.
+        // The client library fails while opening its session, before it requests an ID. The library therefore knows
+        // that no ID was issued.
         await AssertAllProgramsFailAsync($"{silent.LocalEndpoint}", language =>
             language == ".NET" ? "Unavailable" : "OutcomeUnknown"
         );

@@ -13,7 +13,10 @@ internal sealed class PostgresServer : IAsyncDisposable
 
     private PostgresServer() { }
 
-    /// <summary>The binaries of the newest installed Debian package, or null if there is none.</summary>
+    /// <summary>
+    /// The directory with the binaries of the newest installed PostgreSQL version, or null if PostgreSQL is not
+    /// installed.
+    /// </summary>
     private static string? BinDirectory { get; } =
         Directory.Exists("/usr/lib/postgresql")
             ? Directory

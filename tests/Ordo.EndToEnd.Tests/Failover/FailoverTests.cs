@@ -107,8 +107,8 @@ public sealed class FailoverTests
         );
 
     /// <summary>
-    /// Creates a caller that uses no idempotency keys, so only the client session deduplicates its requests. It cancels
-    /// some calls and obtains their IDs from the exception's outcome.
+    /// Creates a caller that uses no idempotency keys, so only the client session deduplicates its requests. The caller
+    /// cancels some calls, and then gets their IDs from the outcome that the cancellation exception provides.
     /// </summary>
     private static LoadCaller CreateClientLibraryLoadCaller(IOrdoClient client, int number)
     {

@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace Ordo.EndToEnd.Tests.MultiHost;
 
 /// <summary>
-/// Simulates several hosts with Linux namespaces. They share this machine's programs, but each has its own systemd,
-/// files, processes and IP address, starting at 10.0.0.1.
+/// Simulates several hosts with Linux namespaces. The hosts share this machine's programs, but each has its own
+/// systemd, files, processes and IP address. The addresses start at 10.0.0.1.
 /// </summary>
 internal sealed class MultiHostTestbed : IAsyncDisposable
 {

@@ -3,8 +3,8 @@ using System.Text.RegularExpressions;
 namespace Ordo.EndToEnd.Tests.MultiHost;
 
 /// <summary>
-/// A page of docs/guides/runbooks, with the commands for each host and their expected output. HTML comments contain setup
-/// steps in the same syntax, such as <c>&lt;!-- ordo2# systemctl stop ordo --&gt;</c>.
+/// A page of docs/guides/runbooks, with the commands for each host and their expected output. HTML comments contain
+/// setup steps in the same syntax, such as <c>&lt;!-- ordo2# systemctl stop ordo --&gt;</c>.
 /// </summary>
 internal sealed partial class Runbook(string name)
 {

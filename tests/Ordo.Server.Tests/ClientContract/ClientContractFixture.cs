@@ -7,7 +7,7 @@ using Ordo.Server.Tests.Embedded;
 
 namespace Ordo.Server.Tests.ClientContract;
 
-/// <summary>One real member, and a client of it for each transport.</summary>
+/// <summary>Runs one real member, and provides a client for each transport (network and in-process).</summary>
 /// <remarks>
 /// Every test in this folder runs against both transports and expects the same behavior. Tests that share a fixture
 /// include the transport in the names that they use.

@@ -80,7 +80,8 @@ public sealed class FailureContractTests : IAsyncLifetime
     [ClassData(typeof(AllTransports))]
     public async Task Calls_are_unavailable_after_the_member_has_stopped(Transport transport)
     {
-        // Only the network client waits for its timeout, because it cannot know that the member will not return.
+        // Give the network client a short timeout. It cannot know that the member has stopped permanently, so it
+        // retries until the timeout expires.
         await using var impatient = _clients.CreateNetworkClient(TimeSpan.FromMilliseconds(100));
         var client = transport == Transport.Network ? impatient : _clients.GetClient(transport);
         var orders = client.GetSequence("orders");

@@ -255,7 +255,8 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         var directory = Path.Combine(_embeddedHostHarness.GetContentRoot(), "ordo-data", "member-1");
         Assert.Equal(
             [
-                $"{directory} was empty, so a new cluster begins and every sequence counts from its start. If that is not intended, stop the member and set Ordo:data to the previous directory.",
+                $"{directory} was empty, so a new cluster begins and every sequence starts from its first number. "
+                    + "If that is not intended, stop the member and set Ordo:data to the previous directory.",
             ],
             await RunHostAndGetWarningsAsync()
         );
@@ -276,7 +277,8 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
             )
         );
         Assert.EndsWith(
-            "is the directory of member 1, not of member 2. Start it with Ordo:member 1, or give another Ordo:data.",
+            "is the directory of member 1, not of member 2. "
+                + "Start the process with Ordo:member 1, or set Ordo:data to another directory.",
             mismatchError.Message,
             StringComparison.Ordinal
         );

@@ -100,7 +100,7 @@ public sealed class GrpcFailureTests
                 .ResponseAsync
         );
         Assert.Equal((StatusCode.DeadlineExceeded, "outcome-unknown"), GetStatusAndReason(timedOut));
-        Assert.Contains("same key", timedOut.Status.Detail, StringComparison.Ordinal);
+        Assert.Contains("same idempotency key", timedOut.Status.Detail, StringComparison.Ordinal);
         Assert.Equal(
             (StatusCode.DeadlineExceeded, "outcome-unknown"),
             GetStatusAndReason(

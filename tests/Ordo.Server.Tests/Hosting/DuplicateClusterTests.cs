@@ -267,7 +267,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
     {
         var write = await GetMemberHost(id)
             .SubmitAsync(Principal.System, new NextIdsCommand("orders"), session: null, Eventually.DefaultTimeout);
-        Assert.Contains("bootstrapped beside the existing", write.Failure?.Reason, StringComparison.Ordinal);
+        Assert.Contains("bootstrapped although cluster", write.Failure?.Reason, StringComparison.Ordinal);
         Assert.NotNull((await GetMemberHost(id).ReadAsync(_ => true, local: true, Eventually.DefaultTimeout)).Failure);
     }
 

@@ -27,7 +27,8 @@ public sealed class HttpFailureTests
         var readiness = await api.GetAsync("/health/ready");
         Assert.Equal((HttpStatusCode.ServiceUnavailable, "not-ready"), (readiness.Status, readiness.ErrorCode));
         Assert.Equal(
-            "No quorum answered this member within 1500 ms, so it cannot serve requests. /v1/cluster shows which members it can reach.",
+            "No quorum answered this member within 1500 ms, so the member cannot serve requests. "
+                + "GET /v1/cluster shows which other members it can reach.",
             (string?)readiness.BodyJson["detail"]
         );
         Assert.Equal(HttpStatusCode.OK, (await api.GetAsync("/health/live")).Status);
@@ -95,7 +96,7 @@ public sealed class HttpFailureTests
             .CreateApiClient(leader)
             .PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k"));
         Assert.Equal((HttpStatusCode.GatewayTimeout, "outcome-unknown"), (timedOut.Status, timedOut.ErrorCode));
-        Assert.Contains("same key", (string?)timedOut.BodyJson["detail"], StringComparison.Ordinal);
+        Assert.Contains("same idempotency key", (string?)timedOut.BodyJson["detail"], StringComparison.Ordinal);
 
         await cluster.StartMemberAsync(follower);
         var retried = await RetryUntilOkAsync(() =>

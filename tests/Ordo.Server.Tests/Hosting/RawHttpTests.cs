@@ -70,7 +70,7 @@ public sealed class RawHttpTests
             + $"10001\r\n{new string(' ', 0x10001)}\r\n0\r\n\r\n";
         var response = await SendRawAndReadUntilClosedAsync(cluster.MemberConfigEntries[0].ApiPort, request);
         Assert.StartsWith("HTTP/1.1 413 ", response, StringComparison.Ordinal);
-        Assert.Contains("A body must be at most 65536 bytes.", response, StringComparison.Ordinal);
+        Assert.Contains("The request body must be at most 65536 bytes.", response, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -132,7 +132,7 @@ public sealed class RawHttpTests
     [Theory]
     [InlineData(
         "CONNECT localhost:80 HTTP/1.1\r\nHost: localhost:80\r\nConnection: close\r\n\r\n",
-        "CONNECT is not served without a path. See /openapi/v1.json for the available requests."
+        "The CONNECT request has no URL path. See /openapi/v1.json for the available requests."
     )]
     public async Task Request_without_a_path_gets_a_descriptive_error(string request, string detail)
     {

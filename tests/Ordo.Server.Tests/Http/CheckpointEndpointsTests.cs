@@ -37,7 +37,8 @@ public sealed class CheckpointEndpointsTests
 
         var outOfRange = await api.GetAsync("/v1/topics/state/messages?from=1");
         Assert.Equal(
-            "The topic 'state' no longer has these messages. Load the checkpoint at offset 3, and continue from offset 4.",
+            "The topic 'state' no longer has the messages at the requested offset. Load the checkpoint at offset "
+                + "3, and continue from offset 4.",
             (string?)outOfRange.BodyJson["detail"]
         );
     }

@@ -143,7 +143,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
         );
         var rejected = await api.SendAsync("POST", "/v1/topics/long/messages", new string('x', 1_000_001));
         Assert.Equal(
-            (HttpStatusCode.RequestEntityTooLarge, "A body must be at most 1000000 bytes."),
+            (HttpStatusCode.RequestEntityTooLarge, "The request body must be at most 1000000 bytes."),
             (rejected.Status, (string?)rejected.BodyJson["detail"])
         );
         Assert.Equal(
@@ -234,7 +234,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
             )
         );
         Assert.Equal(
-            "The topic 'short' no longer has these messages. Continue from offset 4.",
+            "The topic 'short' no longer has the messages at the requested offset. Continue from offset 4.",
             (string?)response.BodyJson["detail"]
         );
         // The rejected read did not store a consumer offset.

@@ -194,7 +194,8 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
             response,
             HttpStatusCode.UnprocessableEntity,
             "key-reused",
-            "This key was used for another request. Repeat that request as it was, or use a new key."
+            "This idempotency key was used for another request. To retry the earlier request, send it unchanged. "
+                + "For a new request, use a new key."
         );
     }
 
@@ -414,7 +415,7 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
             response,
             HttpStatusCode.RequestEntityTooLarge,
             "body-too-large",
-            "A body must be at most 65536 bytes."
+            "The request body must be at most 65536 bytes."
         );
     }
 

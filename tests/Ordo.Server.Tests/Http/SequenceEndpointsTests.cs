@@ -44,7 +44,8 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
         var response = await _api.PutAsync("/v1/sequences/there", """{"start":2,"step":4}""");
         Assert.Equal((HttpStatusCode.Conflict, "configuration-mismatch"), (response.Status, response.ErrorCode));
         Assert.Equal(
-            "The sequence 'there' exists with start 2, step 3 and a key retention of 604800000 ms.",
+            "The sequence 'there' exists with start 2, step 3 and a key retention of 604800000 ms. The request has "
+                + "different settings. Use the existing settings, or choose another name.",
             (string?)response.BodyJson["detail"]
         );
     }
@@ -163,7 +164,8 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
         var rejected = await _api.PostAsync("/v1/sequences/gone/next");
         Assert.Equal((HttpStatusCode.Conflict, "sequence-removed"), (rejected.Status, rejected.ErrorCode));
         Assert.Equal(
-            "The sequence 'gone' was removed. Create it again. To continue where it ended, use start 6 and the same step.",
+            "The sequence 'gone' was removed. Create it again. To continue its numbering, use start 6 and the same "
+                + "step (the increment between IDs) as before.",
             (string?)rejected.BodyJson["detail"]
         );
         Assert.Equal("sequence-not-found", (await _api.PostAsync("/v1/sequences/gone/next?create=false")).ErrorCode);

@@ -169,7 +169,8 @@ public sealed class ServerConfigurationTests : IDisposable
     [InlineData(
         "cluster:members:1:peerPort",
         "7410",
-        "cluster:members is 'a list with 127.0.0.1:7410 twice' (command line); allowed: each address and port once."
+        "cluster:members is 'a list with 127.0.0.1:7410 twice' (command line); allowed: a different combination of "
+            + "address and port for every endpoint."
     )]
     public void Invalid_value_error_names_the_key_source_and_allowed_values(string key, string value, string message)
     {

@@ -220,10 +220,10 @@ public sealed class MemberHostTests : IDisposable
         // The host learns the cluster's feature level in the first step of its event loop. This read waits until that
         // step has run.
         await host.ReadAsync(state => state.Position, local: false, LongRequestDeadline);
-        Assert.DoesNotContain("Update it.", host.Peers.HandleHandshake(handshake), StringComparison.Ordinal);
+        Assert.DoesNotContain("Update Ordo", host.Peers.HandleHandshake(handshake), StringComparison.Ordinal);
 
         var outdatedHandshake = handshake with { MaxFeatureLevel = FeatureLevel.Initial - 1 };
-        Assert.EndsWith("Update it.", host.Peers.HandleHandshake(outdatedHandshake), StringComparison.Ordinal);
+        Assert.Contains("Update Ordo", host.Peers.HandleHandshake(outdatedHandshake), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -557,7 +557,8 @@ public sealed class MemberHostTests : IDisposable
 
     /// <summary>
     /// Creates a handshake from member 2 to member 1. The handshake contains the last incarnation (process start) and
-    /// log record number that member 2 saw from member 1. Member 1 uses them to detect that its own data is outdated.
+    /// log record number that member 2 saw from member 1. Member 1 uses these values to detect that its own data is
+    /// outdated.
     /// </summary>
     private static Handshake CreatePeerHandshake(MemberHost host, IncarnationRecord lastKnownIncarnation)
     {

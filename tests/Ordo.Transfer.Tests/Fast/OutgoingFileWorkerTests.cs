@@ -62,7 +62,7 @@ public sealed class OutgoingFileWorkerTests : IDisposable
 
         Assert.Equal(RecordKind.EndSession, ReadRecord().Kind);
         Assert.Equal(
-            "the file changed during both attempts. Retry when it is no longer being modified.",
+            "the file changed during both attempts to send it. Retry when the file is no longer being modified.",
             _sendResults.GetError(0)
         );
     }

@@ -10,7 +10,8 @@ public sealed class SourceFileTests
         const string UnknownSizePath = "/proc/cpuinfo";
         Assert.SkipUnless(File.Exists(UnknownSizePath), "needs /proc");
         Assert.Equal(
-            $"Cannot determine the size of '{UnknownSizePath}'. Copy the file, and send the copy.",
+            $"Cannot determine the size of '{UnknownSizePath}'. It has content but reports a size of 0, as "
+                + "files in /proc do. Copy the file, and send the copy.",
             Assert.Throws<SourceFileException>(() => SourceFile.Open(UnknownSizePath)).Message
         );
     }

@@ -213,7 +213,7 @@ public sealed class InboxTests : IDisposable
         var inbox = OpenInbox(new InboxOptions(_tempFolder.Path) { MaxFileSize = 100 });
         Assert.True(inbox.TryReserveDiskSpace(100, out _));
         Assert.False(inbox.TryReserveDiskSpace(101, out var sizeError));
-        Assert.Equal("the file has 101 bytes, but the limit is 100", sizeError);
+        Assert.Equal("the file has 101 bytes, but the receiver's --max-size limit is 100", sizeError);
 
         var freeSpace = new DriveInfo(_tempFolder.Path).AvailableFreeSpace;
         var noMarginInbox = OpenInbox(new InboxOptions(_tempFolder.Path) { MinFreeSpace = 0 });

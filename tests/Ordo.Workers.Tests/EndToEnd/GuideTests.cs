@@ -55,7 +55,7 @@ public sealed partial class GuideTests : IAsyncLifetime
     {
         var server = TestChildProcess.StartShellCommand(Path.GetTempPath(), $"exec {line}");
         _serverProcesses.Add(server);
-        string[] readyMarkers = ["listens on", "is served on", "connected to the broker"];
+        string[] readyMarkers = ["listens on", "connected to the broker"];
         await server.WaitForErrorLineAsync(error =>
             readyMarkers.Any(marker => error.Contains(marker, StringComparison.Ordinal))
         );

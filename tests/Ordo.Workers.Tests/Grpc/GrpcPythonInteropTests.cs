@@ -18,7 +18,7 @@ public sealed class GrpcPythonInteropTests
     {
         var address = FreeAddress.Allocate();
         await using var server = WorkCommandRunner.Start("grpc", $"{address.Port}");
-        await server.WaitForErrorLineAsync(line => line.Contains("is served", StringComparison.Ordinal));
+        await server.WaitForErrorLineAsync(line => line.Contains("listens on", StringComparison.Ordinal));
         var results = await RunPythonPeerAsync("client", address);
         Assert.Equal(["dlröw olleh", "b𝄞a", ""], GetJsonStringArray(results, "reversed"));
         Assert.Equal("""[["a","b","","c"],[""],["",""]]""", GetCompactJson(results, "parts"));

@@ -143,7 +143,7 @@ public sealed class GrpcServerCommandTests
     {
         var address = FreeAddress.Allocate();
         var server = WorkCommandRunner.Start("grpc", $"{address.Port}");
-        await server.WaitForErrorLineAsync(line => line.Contains("is served", StringComparison.Ordinal));
+        await server.WaitForErrorLineAsync(line => line.Contains("listens on", StringComparison.Ordinal));
         return (server, address);
     }
 }

@@ -12,7 +12,8 @@ internal sealed class PrimeServerFixture : IAsyncDisposable
 {
     /// <summary>
     /// The maximum time to wait for the server to stop, which normally takes less than a second. The value allows for a
-    /// busy machine. It is shorter than the send timeout, so a server that waits for its clients still fails the test.
+    /// busy machine. The value is still shorter than the server's send timeout, so a server that waits for its clients
+    /// fails the test.
     /// </summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(20);
 

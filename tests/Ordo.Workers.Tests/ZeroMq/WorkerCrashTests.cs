@@ -33,7 +33,7 @@ public sealed class WorkerCrashTests
         await client.WaitForOutputLineAsync(line => line == "7 is prime");
     }
 
-    /// <summary>Starts a worker that never answers, and kills it once it has received the request.</summary>
+    /// <summary>Starts a worker that never answers, and kills the worker once it has received the request.</summary>
     private static async Task CrashWorkerWithRequestAsync(
         ZmqProcessHarness harness,
         TestChildProcess client,

@@ -15,8 +15,8 @@ internal sealed class EtcdCluster : IAsyncDisposable
     private const string ExecutableName = "etcd";
 
     /// <summary>
-    /// Starts etcd, prints its process ID, and kills it when standard input closes. This also stops etcd if the
-    /// benchmark crashes.
+    /// Starts etcd, prints its process ID, and kills etcd when standard input closes. A crash of the benchmark closes
+    /// that input, so etcd is never left running.
     /// </summary>
     private const string SupervisorShellScript = """
         trap '' INT TERM HUP # Only the benchmark process handles these signals.

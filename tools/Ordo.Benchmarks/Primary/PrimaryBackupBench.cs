@@ -155,8 +155,10 @@ internal static class PrimaryBackupBench
         }
     }
 
-    /// <summary>Returns the seconds from the kill until one surviving server has issued an ID.</summary>
-    /// <remarks>The other survivor has no client, so it notices the failure only by its timeout.</remarks>
+    /// <summary>Returns the seconds from killing the primary until one surviving server has issued an ID.</summary>
+    /// <remarks>
+    /// The other surviving server gets no client request, so it notices the failure only when its timeout expires.
+    /// </remarks>
     private static async Task<double> MeasureFailoverSecondsAsync(PrimaryBackupCluster cluster, CancellationToken stop)
     {
         var primary = cluster.PrimaryServerId;

@@ -99,7 +99,8 @@ internal static class MassDepartureScenario
     }
 
     /// <summary>
-    /// Adds a host and returns as soon as its nodes have joined. At that point, few other nodes know about them.
+    /// Adds a host and returns as soon as its nodes have joined. At that point, few other nodes know about the new
+    /// nodes.
     /// </summary>
     private static void AddHostAndWaitUntilJoined(ChordSimulationWorld world, int virtualNodes)
     {

@@ -86,8 +86,8 @@ internal sealed class ChordSimulationWorld
         _hostsByAddress.TryGetValue(address, out host);
 
     /// <summary>
-    /// Returns the nodes of all running hosts, whether or not they have joined. It scans every host, so avoid it on hot
-    /// paths.
+    /// Returns the nodes of all running hosts, whether or not they have joined. This scans every host, so avoid calling
+    /// it on hot paths.
     /// </summary>
     public List<SimulatedChordNode> GetLiveNodes()
     {

@@ -16,7 +16,8 @@ internal sealed class SimulatedRegistry(ChordSimulationWorld world)
     public SimulatedChordNode? NodeWithUnreachablePeers { get; set; }
 
     /// <summary>
-    /// Registers a node. As in production, its incoming messages wait until it has received its first table.
+    /// Registers a node. As in production, the node handles no messages until it has received the registry's table of
+    /// nodes.
     /// </summary>
     public void Register(SimulatedChordNode node, bool canReachPeers = true)
     {

@@ -13,7 +13,9 @@ internal sealed class DurabilityChecker
     // number that changes when the disk is replaced.
     private readonly Dictionary<MemberId, DurableLog> _durableLogs = [];
 
-    /// <summary>The durable contents of one disk: a snapshot and the terms of the entries after it.</summary>
+    /// <summary>
+    /// The durable contents of one disk: a snapshot and the terms of the entries that follow the snapshot.
+    /// </summary>
     private sealed class DurableLog
     {
         public LogIndex SnapshotIndex { get; set; }

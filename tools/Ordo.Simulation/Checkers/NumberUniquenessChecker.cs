@@ -4,8 +4,8 @@ namespace Ordo.Simulation;
 
 /// <summary>
 /// Checks that permanent sequences, which <see cref="CommandGenerator"/> never removes, do not repeat a number. The
-/// check spans the original cluster and all clusters restored from its backups. In addition, a closed register period
-/// must issue no numbers until it is reopened.
+/// check spans the original cluster and all clusters restored from its backups. In addition, a closed period (a year,
+/// month or day of document numbers) must issue no numbers until it is reopened.
 /// </summary>
 /// <remarks>
 /// The checker outlives each cluster. After a restore, the simulated operator looks up the last issued numbers here.

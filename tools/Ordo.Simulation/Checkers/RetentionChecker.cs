@@ -3,11 +3,11 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Checks that a topic does not delete messages too early. A topic with checkpoints may delete only messages that its
-/// second newest checkpoint covers. If there is just one checkpoint, that checkpoint sets the limit. A topic without
-/// checkpoints may delete messages only if a retention limit was set at some time.
+/// Checks that a topic does not delete messages too early. A topic with checkpoints may delete only messages that are
+/// already included in its second newest checkpoint. If there is just one checkpoint, that checkpoint sets the limit. A
+/// topic without checkpoints may delete messages only if a retention limit was set at some time.
 /// </summary>
-/// <remarks>A replica that loads a checkpoint therefore finds all messages after it.</remarks>
+/// <remarks>A replica that loads a checkpoint therefore finds all messages that follow the checkpoint.</remarks>
 internal sealed class RetentionChecker
 {
     private readonly HashSet<ulong> _topicIdsWithRetention = [];

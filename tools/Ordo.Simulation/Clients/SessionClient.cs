@@ -4,7 +4,7 @@ namespace Ordo.Simulation;
 
 /// <summary>
 /// Sends up to three concurrent requests in a client session, and retries each until it gets a result. It also creates
-/// and removes its own sequences, which the session must deduplicate too. It sometimes replaces its session.
+/// and removes its own sequences, which the session must deduplicate too. The client sometimes replaces its session.
 /// </summary>
 internal sealed class SessionClient(SimulationWorld world, int number) : SimulatedClient(world, number)
 {

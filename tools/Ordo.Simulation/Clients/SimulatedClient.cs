@@ -5,8 +5,8 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// A client that sends a request, waits for the outcome and pauses, until the run ends. It prefers one member but also
-/// uses the others.
+/// A client that sends a request, waits for the outcome and pauses, until the run ends. The client prefers one member
+/// but sometimes uses the other members.
 /// </summary>
 internal abstract class SimulatedClient
 {

@@ -56,8 +56,8 @@ internal abstract class TopicReaderClient(SimulationWorld world, int number, str
 
     private void HandlePage(TopicCursor from, TopicPage? page)
     {
-        // A lagging member can report that the cursor is beyond the end of the topic. This is not an error, because
-        // that member will receive the messages later, so discard the page.
+        // A lagging member can report that the cursor is beyond the end of the topic. That member will receive the
+        // missing messages later, so ignore the response instead of reporting an error.
         page = page is { CursorError: CursorError.BeyondEnd } ? null : page;
         if (page is { Kind: TopicPageKind.Messages })
         {

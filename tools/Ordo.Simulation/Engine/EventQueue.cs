@@ -28,7 +28,8 @@ public sealed class EventQueue
     public void ScheduleAfter(TimeSpan delay, Action action) => ScheduleAt(Now + delay, action);
 
     /// <summary>
-    /// Runs the next event that is due before a time. If there is none, advances to that time and returns false.
+    /// Runs the next event that is due before the given time. If no event is due, advances the clock to that time and
+    /// returns false.
     /// </summary>
     public bool RunNext(Instant before)
     {

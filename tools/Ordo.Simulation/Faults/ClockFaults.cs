@@ -77,7 +77,8 @@ internal static class ClockFaults
     }
 
     /// <summary>
-    /// Picks a wall clock error. A single member must trust its own clock, so its error is at most 20 minutes.
+    /// Picks how far a wall clock is off. A single-member cluster has no other clock to compare with, so its offset is
+    /// limited to 20 minutes.
     /// </summary>
     public static long PickWallClockOffset(SeededRandom random, bool isSingleMember)
     {

@@ -86,7 +86,7 @@ internal static class CrashFaults
     }
 
     /// <summary>
-    /// Crashes members shortly after they install a snapshot, while their log may still conflict with it.
+    /// Crashes members shortly after they install a snapshot, while their logs may still conflict with the snapshot.
     /// </summary>
     private static Action CrashAfterSnapshotInstall(FaultContext context)
     {

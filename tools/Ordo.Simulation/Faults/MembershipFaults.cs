@@ -10,7 +10,8 @@ namespace Ordo.Simulation;
 /// bit rot, which the cluster must repair without an operator.
 /// </summary>
 /// <remarks>
-/// These faults use their own random number generator, so they do not change the random choices of runs without them.
+/// These faults use their own random number generator, so they do not affect the other random choices that a seed
+/// produces.
 /// </remarks>
 internal sealed class MembershipFaults(SimulationWorld world)
 {
@@ -78,7 +79,8 @@ internal sealed class MembershipFaults(SimulationWorld world)
     }
 
     /// <summary>
-    /// Replaces a member and then starts it with its old disk. It must not participate with that disk.
+    /// Replaces a member and then starts it with its old disk. The member must not take part in the cluster with that
+    /// disk.
     /// </summary>
     private static void ReplaceThenRemountOldDisk(FaultContext context, SimulatedHost host)
     {
@@ -106,8 +108,8 @@ internal sealed class MembershipFaults(SimulationWorld world)
     }
 
     /// <summary>
-    /// Returns whether all peers reject connections from the given data directory. They do so shortly after they apply
-    /// the membership change that removes or replaces the member.
+    /// Returns whether all peers reject connections from the given data directory. The peers start rejecting them
+    /// shortly after they apply the membership change that removes or replaces the member.
     /// </summary>
     private static bool IsRemovedFromAllPeers(FaultContext context, SimulatedHost host, Guid directoryId) =>
         context.World.Hosts.All(other =>

@@ -122,9 +122,9 @@ internal static class ManualFaults
     }
 
     /// <summary>
-    /// Cuts a host's power. A disk that ignored flushes is rolled back to its last real flush. If the peers could not
-    /// detect that rollback, the disk keeps its data instead, because Ordo's guarantees do not cover an undetectable
-    /// rollback.
+    /// Cuts a host's power. A disk that only pretended to flush is rolled back to its last real flush. If the peers
+    /// could not detect that rollback, the disk keeps its data instead, because Ordo's guarantees do not cover an
+    /// undetectable rollback.
     /// </summary>
     private static void LosePower(SimulationWorld world, SimulatedHost host)
     {

@@ -364,8 +364,8 @@ internal sealed class CommandGenerator
     }
 
     // After a restore, sequences are blocked (fenced) until an operator releases them, for example by stating the last
-    // issued number. The methods below generate these release commands. For sequences that are never removed, they
-    // state only true values, so a repeated number indicates a bug in the cluster.
+    // issued number. The methods below generate these release commands. For sequences that are never removed, the
+    // commands always state correct numbers, so a repeated number indicates a bug in the cluster.
 
     private ReleaseFenceCommand GenerateSequenceRestoreFenceRelease()
     {

@@ -38,7 +38,9 @@ internal sealed class ClusterObserver(SimulationWorld world)
     /// <summary>Raised when a snapshot from the leader is durable, before the member is notified.</summary>
     public Action<MemberProcess>? SnapshotInstalled { get; set; }
 
-    /// <summary>Raised when a message is sent, with its arrival time or null if it is lost.</summary>
+    /// <summary>
+    /// Raised when a message is sent. The event reports the arrival time, or null if the message will be lost.
+    /// </summary>
     public Action<NetworkLink, PeerMessage, Instant?>? PeerMessageSent { get; set; }
 
     /// <summary>Raised when a client knows how its command ended.</summary>

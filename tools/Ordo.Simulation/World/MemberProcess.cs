@@ -62,7 +62,9 @@ internal sealed class MemberProcess
     /// <summary>The member, once the life cycle has started it.</summary>
     public Member? Member { get; private set; }
 
-    /// <summary>Whether the process has received SIGTERM. A paused process receives it after it resumes.</summary>
+    /// <summary>
+    /// Whether the process has received SIGTERM. A paused process receives the signal only after resuming.
+    /// </summary>
     public bool IsShutdownRequested => _onShutDown is not null;
 
     /// <summary>Whether the member takes no more steps, although the process may still exist.</summary>

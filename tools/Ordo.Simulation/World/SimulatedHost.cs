@@ -4,7 +4,10 @@ using Ordo.Storage;
 
 namespace Ordo.Simulation;
 
-/// <summary>One computer with a disk and clocks. It starts the member's processes and outlives them.</summary>
+/// <summary>
+/// One computer with a disk and clocks. The host starts the member's process, and keeps the disk and clocks across
+/// restarts of that process.
+/// </summary>
 internal sealed class SimulatedHost
 {
     private readonly SimulationWorld _world;

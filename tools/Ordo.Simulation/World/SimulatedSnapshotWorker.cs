@@ -4,7 +4,7 @@ using Ordo.Replication;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Does the jobs of the product's <see cref="SnapshotJobFactory"/> in simulated time, one after the other.
+/// Runs the snapshot jobs of the real <see cref="SnapshotJobFactory"/> in simulated time, one after the other.
 /// </summary>
 internal sealed class SimulatedSnapshotWorker
 {

@@ -7,7 +7,8 @@ using Ordo.Storage;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// The settings that a seed chooses before its run starts: cluster size, member options, network, disks and load.
+/// The settings that are derived from the random seed before a run starts: cluster size, member options, network, disks
+/// and load.
 /// </summary>
 internal sealed record SimulationProfile
 {

@@ -39,7 +39,7 @@ internal sealed partial class SimulationWorld
     public List<InMemoryBackup> Backups { get; } = [];
 
     /// <summary>
-    /// Raised for every command that takes effect, here or in a cluster that is restored from this one.
+    /// Raised for every command that takes effect, in this cluster or in any cluster restored from its backups.
     /// </summary>
     public Action<CommandExecution>? CommandApplied { get; set; }
 

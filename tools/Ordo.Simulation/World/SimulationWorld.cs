@@ -110,8 +110,8 @@ internal sealed partial class SimulationWorld
     public SimulatedHost GetHost(MemberId member) => Hosts[member.Value - 1];
 
     /// <summary>
-    /// Creates an independent random stream, so that extra draws in one component do not affect the others. The name is
-    /// part of the stream's seed.
+    /// Creates an independent random stream, so that extra draws in one component do not affect other components. The
+    /// name is part of the stream's seed.
     /// </summary>
     public SeededRandom CreateNamedRandom(string streamName) => CreateNamedRandom(_seed, streamName);
 
@@ -314,8 +314,8 @@ internal sealed partial class SimulationWorld
     /// <summary>Keeps running while clients get no results and a member is still receiving a snapshot.</summary>
     /// <remarks>
     /// A member cannot acknowledge entries until it has the whole snapshot. The transfer can take many seconds if
-    /// chunks are small and the network reorders them. The hung disk is not repaired during this wait. If the transfer
-    /// stalls or times out, clients still get no results, and the caller's liveness check fails.
+    /// chunks are small and the network reorders them. The disk that the caller has stalled is not repaired during this
+    /// wait. If the transfer stalls or times out, clients still get no results, and the caller's liveness check fails.
     /// </remarks>
     private void WaitWhileSnapshotTransferBlocksQuorum()
     {

@@ -17,7 +17,9 @@ internal sealed record CollectionShape
 {
     public required Type ItemType { get; init; }
 
-    /// <summary>The types of the values that <see cref="CreateEmptyCollection"/> needs: comparers, or an array's lengths.</summary>
+    /// <summary>
+    /// The types of the values that <see cref="CreateEmptyCollection"/> needs: comparers, or an array's lengths.
+    /// </summary>
     public Type[] ConstructorArgumentTypes { get; init; } = [];
 
     /// <summary>

@@ -7,7 +7,8 @@ internal sealed partial class FieldSerializer
     /// <summary>Reads one object graph, in the order in which it was written.</summary>
     private sealed class ObjectGraphReader(FieldSerializer serializer)
     {
-        // A level of the graph takes up to two levels of JSON: an object, and the array of its items.
+        // Double the depth limit, because each nested object can need two levels of JSON: the object and the array of
+        // its items.
         private static readonly JsonDocumentOptions DocumentOptions = new() { MaxDepth = (2 * MaxDepth) + 4 };
 
         private readonly Dictionary<int, object> _objectsById = [];
@@ -58,7 +59,10 @@ internal sealed partial class FieldSerializer
             if (json.TryGetProperty(StaticInstancePropertyName, out var name))
             {
                 return serializer._staticInstancesByName.GetValueOrDefault(name.GetString()!)
-                    ?? throw CreateDeserializationException(owner, $"the static field {name} does not exist");
+                    ?? throw CreateDeserializationException(
+                        owner,
+                        $"the checkpoint refers to the static field {name}, which does not exist"
+                    );
             }
 
             var shape = ReadTypeShape(json, declaredType, owner);
@@ -91,8 +95,7 @@ internal sealed partial class FieldSerializer
                     {
                         throw CreateDeserializationException(
                             owner,
-                            "the checkpoint contains more different types than the limit of "
-                                + $"{MaxTypesPerCheckpoint}"
+                            $"the checkpoint exceeds the limit of {MaxTypesPerCheckpoint} different types"
                         );
                     }
 

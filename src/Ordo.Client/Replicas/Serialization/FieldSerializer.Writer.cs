@@ -61,7 +61,7 @@ internal sealed partial class FieldSerializer
             }
 
             var shape = TypeShape.ForType(value.GetType());
-            if ((depth > MaxDepth ? "it is nested too deeply" : shape.UnsupportedReason) is { } reason)
+            if ((depth > MaxDepth ? "the value is nested too deeply" : shape.UnsupportedReason) is { } reason)
             {
                 throw CreateUnsupportedException(owner, shape, reason);
             }
@@ -82,9 +82,9 @@ internal sealed partial class FieldSerializer
                         ?? throw CreateUnsupportedException(
                             owner,
                             shape,
-                            "a restore could not find this type by its name. Either the name is too "
-                                + "complex, or no field in the state is declared with a type from the same "
-                                + "assembly"
+                            "the checkpoint could not be loaded later, because the serializer cannot find this type "
+                                + "by its name. Either the name is too complex, or no field in the state is "
+                                + "declared with a type from the same assembly"
                         );
                     json.WriteString(TypePropertyName, name);
                 }
@@ -123,8 +123,8 @@ internal sealed partial class FieldSerializer
                     throw CreateUnsupportedException(
                         owner,
                         shape,
-                        $"the value is the object in the static field {name}, and a checkpoint cannot "
-                            + "restore a static object that may change"
+                        $"the state shares a mutable object with the static field {name}, and a checkpoint cannot "
+                            + "restore the contents of a static field"
                     );
                 }
             }

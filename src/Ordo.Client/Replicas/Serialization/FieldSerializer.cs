@@ -186,7 +186,6 @@ internal sealed partial class FieldSerializer
 
     private string FormatUnsupportedTypeError(StateField? owner, Type type, string reason) =>
         $"{owner?.ToString() ?? TypeShape.FormatTypeName(_rootType)} cannot be saved because of its type "
-        + $"{TypeShape.FormatTypeName(type)}: {reason}. "
-        + "Change the type, mark the field [NonSerialized] if it is not state, "
-        + "or supply an IReplicaSerializer.";
+        + $"{TypeShape.FormatTypeName(type)}: {reason}. Change the type, mark the field [NonSerialized] if it does "
+        + "not need to be saved, or supply an IReplicaSerializer.";
 }

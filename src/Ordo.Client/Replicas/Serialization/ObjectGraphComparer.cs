@@ -211,7 +211,11 @@ internal sealed class ObjectGraphComparer
         CompareItems(ToList(collection.GetItems(original)), items, copy, collection, owner);
         if (collection.ContainsItem is { } contains && !items.TrueForAll(item => contains(copy, item)))
         {
-            RecordFirstDifference(owner, "contains keys that a lookup in that collection no longer finds");
+            RecordFirstDifference(
+                owner,
+                "contains keys that can no longer be looked up (check the keys' Equals and GetHashCode methods and "
+                    + "the collection's comparer)"
+            );
         }
     }
 

@@ -7,7 +7,9 @@ using System.Text.Json.Serialization;
 
 namespace Ordo.Client;
 
-/// <summary>Describes where the instances of a type keep their state: in a scalar, in items, or in fields.</summary>
+/// <summary>
+/// Describes whether a type is serialized as a single value, as a collection of items, or field by field.
+/// </summary>
 internal sealed class TypeShape
 {
     public const BindingFlags DeclaredMemberFlags =
@@ -123,7 +125,7 @@ internal sealed class TypeShape
         _parameterlessConstructor?.Invoke(null) ?? RuntimeHelpers.GetUninitializedObject(Type);
 
     /// <summary>Adds the fields that one class of the hierarchy declares.</summary>
-    /// <returns>Why they cannot be saved, or null.</returns>
+    /// <returns>The reason why the fields cannot be saved, or null if they can.</returns>
     private string? AddAndValidateDeclaredFields(Type declaringType)
     {
         var allFields = declaringType.GetFields(DeclaredMemberFlags | BindingFlags.Instance);
@@ -162,7 +164,7 @@ internal sealed class TypeShape
             && _parameterlessConstructor is null
             && !Type.IsValueType
             && !Type.IsAbstract
-            ? "it needs a parameterless constructor that initializes its [NonSerialized] fields"
+            ? "the type needs a parameterless constructor that initializes its [NonSerialized] fields"
             : null;
     }
 }

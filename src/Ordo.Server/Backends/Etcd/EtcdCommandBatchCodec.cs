@@ -3,7 +3,8 @@ using Ordo.Primitives;
 namespace Ordo.Server.Backends.Etcd;
 
 /// <summary>
-/// Encodes the value of a log key, which holds a cluster time and commands. See "Keys in etcd" in docs/internals/formats.md.
+/// Encodes the value of a log key, which holds a cluster time and commands. See "Keys in etcd" in
+/// docs/internals/formats.md.
 /// </summary>
 /// <remarks>
 /// Consecutive commands often differ in only a few bytes, so they are delta-encoded. Small values matter because etcd

@@ -264,8 +264,8 @@ internal sealed class EtcdDriver : ILogBackendDriver
                 : _logCaughtUpSignal;
             _health.Set(
                 EtcdProblem.NotCaughtUp,
-                "This member needs entries that have been trimmed from etcd. It is waiting for a snapshot from another "
-                    + "member, which must be running."
+                "This member needs entries that have been trimmed from etcd to save space. It is waiting for a "
+                    + "snapshot from another member instead. Make sure that another member is running."
             );
             OnHistoryVerified();
             await _snapshotTransfer.RequestAndInstallSnapshotAsync(_stopSource.Token);
@@ -300,8 +300,9 @@ internal sealed class EtcdDriver : ILogBackendDriver
     }
 
     /// <summary>
-    /// After etcd was rolled back, delivers any surviving batches that are newer than the member's snapshot. The member
-    /// saves a new snapshot before it stops, so a cluster that is rebuilt from its data includes these batches.
+    /// Runs after etcd has lost data. Passes the member any batches that are still in etcd and are newer than the
+    /// member's snapshot. The member saves a new snapshot before it stops, so a cluster that is rebuilt from its data
+    /// includes these batches.
     /// </summary>
     private async Task SalvageLogAfterDataLossAsync()
     {
@@ -354,7 +355,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
             }
         }
 
-        SendNextBatch(); // A member sends its next batch only after its previous batch has been delivered.
+        SendNextBatch(); // A member sends its next batch only after reading its previous batch back from etcd.
     }
 
     /// <summary>
@@ -551,8 +552,8 @@ internal sealed class EtcdDriver : ILogBackendDriver
                 + "Configure etcd to allow requests of 1.5 MiB, which is its default (--max-request-bytes).",
             var detail when rpcError.StatusCode == StatusCode.Unimplemented =>
                 $"Expected {_connection.DisplayName}, but the server does not offer the etcd API: "
-                    + $"{detail.TrimEnd('.')}. "
-                    + "Use the client ports of etcd (etcd:servers).",
+                    + $"{detail.TrimEnd('.')}. Set etcd:servers to addresses with the client ports of etcd (2379 by "
+                    + "default).",
             var detail => $"etcd rejected a request: {detail}. If etcd requires authentication, configure this member "
                 + $"with an etcd user that may read and write keys with the prefix '{_keyStore.KeyPrefix}' "
                 + "(the etcd:user setting).",

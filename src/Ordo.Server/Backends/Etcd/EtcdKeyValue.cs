@@ -76,7 +76,7 @@ internal sealed record EtcdKeyValue(
 
     public MemberInvariantException CreateInvalidValueException() =>
         new(
-            $"The etcd key '{RelativeKey}' below the cluster's prefix was not written by this version of Ordo. "
+            $"The etcd key '{RelativeKey}' under the cluster's key prefix was not written by this version of Ordo. "
                 + "Delete the key, or use a prefix that no other application writes to (etcd:prefix)."
         );
 

@@ -40,9 +40,9 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
         );
 
     /// <remarks>
-    /// Commands are rejected while the local disk is full, although they are stored in etcd. The member needs its disk
-    /// to save snapshots, without which the log cannot be trimmed. It also records its last batch on disk in order to
-    /// detect a rollback of etcd.
+    /// The member rejects commands while its own disk is full, even though the log is stored in etcd. The member needs
+    /// its disk to save snapshots, without which the log cannot be trimmed. It also records its last batch on disk in
+    /// order to detect a rollback of etcd.
     /// </remarks>
     public LogBackendHealth Health =>
         _hasFreeDiskSpace ? _etcdHealth : _etcdHealth with { CommandRejection = Member.DiskFullMessage };

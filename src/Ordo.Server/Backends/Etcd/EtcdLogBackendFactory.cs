@@ -16,8 +16,8 @@ internal sealed class EtcdLogBackendFactory(string clusterName) : ILogBackendFac
     public string? LeaderTransferRejection => "A cluster on etcd has no leader, so there is no leadership to transfer.";
 
     public string DescribeBarrierTimeout(TimeSpan timeout) =>
-        $"etcd did not answer this member within {timeout.TotalMilliseconds} ms, so it cannot serve requests. "
-        + "Check that a quorum of the etcd servers is running.";
+        $"etcd did not answer this member within {timeout.TotalMilliseconds} ms, so the member cannot serve "
+        + "requests. Check that a quorum of the etcd servers is running.";
 
     /// <summary>
     /// Creates the fixed cluster configuration. All members are learners, because etcd orders the log and no member

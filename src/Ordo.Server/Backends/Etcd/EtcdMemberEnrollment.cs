@@ -55,8 +55,8 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
             if (lastBatch is not null)
             {
                 throw new MemberInvariantException(
-                    $"This member has run before, but it is not enrolled below '{keys.KeyPrefix}' in etcd. "
-                        + "Check that etcd:servers and etcd:prefix have not changed."
+                    "This member has run before, but etcd has no record of it under the key prefix "
+                        + $"'{keys.KeyPrefix}'. Check that etcd:servers and etcd:prefix have not changed."
                 );
             }
 
@@ -68,8 +68,8 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
             {
                 if (!bootstrap)
                 {
-                    return $"There is no cluster below '{keys.KeyPrefix}' in etcd, so this member is waiting. "
-                        + "Check etcd:prefix. To create a new cluster, start one member with --bootstrap.";
+                    return $"There is no cluster under the key prefix '{keys.KeyPrefix}' in etcd, so this member is "
+                        + "waiting. Check etcd:prefix. To create a new cluster, start one member with --bootstrap.";
                 }
 
                 if (await EtcdPeerProbe.FindObstacleToBootstrapAsync(context) is { } reason)
@@ -112,18 +112,19 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
         if (result[DirectoryIdKey]!.ValueAsText != DirectoryId)
         {
             throw new MemberInvariantException(
-                $"Member {_ownHandshake.From} is enrolled below '{keys.KeyPrefix}' in etcd with a different data "
-                    + "directory. Give each cluster a prefix of its own (etcd:prefix). "
-                    + "If the original directory is lost, use a member ID that has never been used."
+                $"Member {_ownHandshake.From} is registered under the key prefix '{keys.KeyPrefix}' in etcd with a "
+                    + "different data directory. Another cluster may be using the same prefix. Give each cluster a "
+                    + "prefix of its own (etcd:prefix). If the original directory is lost, use a member ID that "
+                    + "has never been used."
             );
         }
 
         if (result[IncarnationKey]?.ValueAsNumber > _incarnation)
         {
             throw new MemberInvariantException(
-                $"This is an older copy of the directory of member {_ownHandshake.From}, because etcd has recorded a "
-                    + "later start. Restore the newest directory. "
-                    + "If it is lost, use an empty directory and a member ID that has never been used."
+                $"This is an older copy of the directory of member {_ownHandshake.From}. According to etcd, the "
+                    + "member has been started again since this copy was made. Put the newest directory back. If "
+                    + "it is lost, use an empty directory and a member ID that has never been used."
             );
         }
 
@@ -209,8 +210,8 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
         }
         catch (RpcException failure) when (EtcdConnection.IsNoSpaceError(failure))
         {
-            // etcd is full, so the other members cannot be warned. They cannot add to the rolled-back log for now,
-            // because a full etcd rejects their commands too.
+            // etcd is full, so this member cannot write the key that warns the others about etcd's data loss. They
+            // cannot append to the incomplete log for now, because a full etcd rejects their commands too.
         }
 
         return CreateDataLossException("this member");
@@ -233,9 +234,9 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
         if (version != FormatVersion && result.GetKeyValuesWithPrefix("members/").Any())
         {
             throw new MemberInvariantException(
-                $"The keys below '{keys.KeyPrefix}' in etcd have format {version}, which another version of "
-                    + $"Ordo wrote. This version reads only format {FormatVersion} and has changed nothing. Run the "
-                    + "version that wrote the keys, or use another prefix (etcd:prefix)."
+                $"The keys under the key prefix '{keys.KeyPrefix}' in etcd have format {version}, which another "
+                    + $"version of Ordo wrote. This version reads only format {FormatVersion} and has changed "
+                    + "nothing. Run the version that wrote the keys, or use another prefix (etcd:prefix)."
             );
         }
 
@@ -247,9 +248,10 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
 
     private MemberInvariantException CreateDataLossException(string memberName) =>
         new(
-            $"etcd has lost commands that {memberName} had received. Either it was restored from an older snapshot, "
-                + $"or keys below '{keys.KeyPrefix}' were deleted. This member has saved the state that it could "
-                + "recover. To rebuild the cluster from that state, see docs/guides/etcd.md."
+            $"etcd has lost commands that {memberName} had received. Either etcd was restored from an older "
+                + $"snapshot, or keys under the key prefix '{keys.KeyPrefix}' were deleted. This member has saved "
+                + "the state that it could recover. To rebuild the cluster from that state, see "
+                + "docs/guides/etcd.md."
         );
 
     /// <summary>
@@ -270,9 +272,9 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
         )
         {
             throw new MemberInvariantException(
-                $"The cluster below '{keys.KeyPrefix}' in etcd has a different name. "
-                    + "Give each cluster a prefix of its own (etcd:prefix), "
-                    + "and use the same cluster:name on all of its members."
+                $"The cluster under the key prefix '{keys.KeyPrefix}' in etcd has a different name than the one in "
+                    + "this member's settings. Give each cluster a prefix of its own (etcd:prefix), and use the "
+                    + "same cluster:name on all of its members."
             );
         }
 
@@ -284,8 +286,8 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
         )
         {
             throw new MemberInvariantException(
-                $"Member {mismatched.From} is enrolled below '{keys.KeyPrefix}' in etcd with the address "
-                    + $"{mismatched.PeerAddress}, but the local member list has "
+                $"Member {mismatched.From} is registered under the key prefix '{keys.KeyPrefix}' in etcd with the "
+                    + $"address {mismatched.PeerAddress}, but the local member list has "
                     + $"{FindPeerAddress(mismatched) ?? "no such member"}. "
                     + "Give each cluster a prefix of its own (etcd:prefix), "
                     + "and use the same member list on all of its members."

@@ -5,9 +5,9 @@ using Ordo.Server.Runtime;
 namespace Ordo.Server.Backends.Etcd;
 
 /// <summary>
-/// Keeps a member with a mistyped prefix from bootstrapping a second cluster beside its running peers.
+/// Keeps a member with a mistyped etcd key prefix from bootstrapping a second cluster beside its running peers.
 /// </summary>
-/// <remarks>Members on etcd have no connections to each other, so they are contacted only for this check.</remarks>
+/// <remarks>With the etcd backend, this check is the only time that a member connects to its peers.</remarks>
 internal static class EtcdPeerProbe
 {
     /// <summary>

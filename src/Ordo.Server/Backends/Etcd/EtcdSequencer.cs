@@ -171,8 +171,8 @@ internal sealed class EtcdSequencer
     }
 
     /// <summary>
-    /// Returns the next batch to put, if there is one. No other batch follows until this one has been both stored and
-    /// delivered.
+    /// Returns the next batch to put, if there is one. No other batch follows until etcd has stored this batch and the
+    /// member has read it back.
     /// </summary>
     public (string Name, ReadOnlyMemory<byte> Value)? DequeueBatchToPut(Instant now)
     {
@@ -338,12 +338,12 @@ internal sealed class EtcdSequencer
             ).IsAfter(new EtcdBatchId(_selfId, _incarnation, _firstUncommittedCommandNumber))
         )
         {
-            // The batch has this member's ID, but this process did not send it. The sender was started later or is a
-            // clone of this process. If this process continued, its callers would receive the results of the sender's
-            // commands.
+            // The batch has this member's ID, but this process did not send it. Another process is running as the same
+            // member. This process must stop, or its callers would receive the results of the other process's commands.
             throw new MemberInvariantException(
-                $"Another process writes to etcd as member {_selfId}, so one of the two data directories is a copy. "
-                    + "Stop one of them, and restart the other."
+                $"Another process writes to etcd as member {_selfId}, which is this member's ID. One of the two "
+                    + "processes is using a copy of the other's data directory. Stop one of the processes, and "
+                    + "restart the other."
             );
         }
 

@@ -103,7 +103,10 @@ internal sealed class JsonBody<T>(T value) : IEndpointParameterMetadataProvider
             property.Name,
             IsRequired: !property.IsOptional(),
             ValueRule.For(property.PropertyType, property.AttributeProvider)
-                ?? throw new NotSupportedException($"There is no value rule for {typeof(T).Name}.{property.Name}.")
+                ?? throw new NotSupportedException(
+                    $"The JSON field {typeof(T).Name}.{property.Name} has a type that cannot be validated. Add "
+                        + "a rule for its type to ValueRule.For."
+                )
         );
 
     private sealed record Member(string Name, bool IsRequired, ValueRule Rule);

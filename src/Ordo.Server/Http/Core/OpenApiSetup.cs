@@ -98,7 +98,7 @@ internal static class OpenApiSetup
             {
                 Type = SecuritySchemeType.Http,
                 Scheme = "bearer",
-                Description = "The token that 'ordo access grant' has printed.",
+                Description = "A user's bearer token, as printed by 'ordo access grant'.",
             },
             [CertificateScheme] = new OpenApiSecurityScheme
             {
@@ -150,7 +150,8 @@ internal static class OpenApiSetup
         foreach (var name in parameters.OfType<OpenApiParameter>().Where(parameter => parameter.Name == "name"))
         {
             name.Description =
-                "The name. It has 1 to 200 characters, which can be letters, digits, '.', '_', ':' or '-'.";
+                "The name of the sequence, topic or other resource. Use 1 to 200 letters, digits, '.', '_', ':' "
+                + "or '-'.";
         }
 
         if (route.AcceptsReadLevel)
@@ -178,8 +179,8 @@ internal static class OpenApiSetup
             parameters.Add(
                 SessionHeader(
                     SessionHeaders.SessionId,
-                    "The ID of the client session. The cluster uses it to detect a duplicate request, so "
-                        + "that a retry is not executed twice."
+                    "The ID of a client session, from POST /v1/sessions. The cluster uses this ID and the "
+                        + "request number to recognize a retry, so that the request is executed only once."
                 )
             );
             parameters.Add(

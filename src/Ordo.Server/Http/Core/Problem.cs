@@ -15,15 +15,22 @@ internal sealed class Problem : ProblemDetails
     [Description("A machine-readable code that identifies the error.")]
     public required string Code { get; init; }
 
-    [Description("With offset-out-of-range: the offset of the newest checkpoint, or 0 if there is none.")]
+    [Description(
+        "The offset of the topic's newest checkpoint, or 0 if there is none. Present only if `code` is "
+            + "offset-out-of-range."
+    )]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? Checkpoint { get; init; }
 
-    [Description("With offset-out-of-range: the offset at which reading can continue.")]
+    [Description(
+        "The offset at which you can continue reading the topic. Present only if `code` is offset-out-of-range."
+    )]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? Next { get; init; }
 
-    [Description("With offset-out-of-range: the cursor at which reading can continue.")]
+    [Description(
+        "The position to pass as `from` to continue reading the topic. Present only if `code` is offset-out-of-range."
+    )]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Cursor { get; init; }
 }

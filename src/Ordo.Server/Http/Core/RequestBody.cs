@@ -194,7 +194,7 @@ internal static class RequestBody
     }
 
     private static BindingException TooLarge(int maxBytes) =>
-        new(new OperationError(OrdoErrorCode.BodyTooLarge, $"A body must be at most {maxBytes} bytes."));
+        new(new OperationError(OrdoErrorCode.BodyTooLarge, $"The request body must be at most {maxBytes} bytes."));
 
     private static BindingException UnsupportedMediaType(string message) =>
         new(new OperationError(OrdoErrorCode.UnsupportedMediaType, message));

@@ -113,8 +113,9 @@ internal sealed class RestCall(HttpContext context, RestRoute route, OperationCa
                 yield break;
             }
 
-            // Request later pages as local reads, which skip the quorum check if the cluster has no users. They cannot
-            // be older than the first page, because all pages come from this member and its state only moves forward.
+            // Request later pages as local reads, which skip the quorum check if the cluster has no users. These pages
+            // cannot show an older state than the first page, because all pages come from this member and its state
+            // only moves forward.
             request = new ListRequest { After = getName(items[^1]), Level = ReadLevel.Local };
         }
     }
@@ -249,7 +250,8 @@ internal sealed class RestCall(HttpContext context, RestRoute route, OperationCa
         if (!route.Operations.Contains(operation))
         {
             throw new UnreachableException(
-                $"The route of {Request.Path} does not declare that it calls {operation.Path}."
+                $"The handler of {Request.Path} called the operation {operation.Path}, which its route does "
+                    + "not declare. Add the operation to Calls(...) where the route is mapped."
             );
         }
     }

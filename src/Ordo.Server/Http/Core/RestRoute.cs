@@ -70,7 +70,9 @@ internal sealed class RestRoute
 
     public bool AcceptsSession { get; }
 
-    /// <summary>Whether the route takes <c>?read=</c>, which it does if its operation has a read level.</summary>
+    /// <summary>
+    /// Whether the route accepts the <c>?read=</c> parameter, which selects a linearizable or a local read.
+    /// </summary>
     public bool AcceptsReadLevel { get; }
 
     public bool IgnoresQuery { get; }

@@ -53,7 +53,7 @@ internal static class UnmatchedRouteMiddleware
     private static string FormatProblemDetail(HttpRequest request, HttpResponse response, bool isMethodNotAllowed) =>
         (request.Path.HasValue, isMethodNotAllowed) switch
         {
-            (false, _) => $"{request.Method} is not served without a path. {OpenApiHint}", // CONNECT.
+            (false, _) => $"The {request.Method} request has no URL path. {OpenApiHint}", // CONNECT.
             (_, true) => $"{request.Path} does not support {request.Method}. Use {response.Headers.Allow}.",
             _ => $"There is nothing at {request.Path}. {OpenApiHint}",
         };

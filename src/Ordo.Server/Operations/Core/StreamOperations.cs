@@ -20,8 +20,9 @@ internal sealed class ServerStreamOperation<TRequest, TReply>(
     public required Func<TRequest, string> Target { get; init; }
 
     /// <summary>
-    /// Produces the replies. Its first read must be <see cref="OperationCall.ReadAsync"/>, which authorizes the caller.
-    /// It is not resumed after it yields an error.
+    /// The function that produces the replies. It must use <see cref="OperationCall.ReadAsync"/> for its first read of
+    /// the state, because that method authorizes the caller. The stream ends at the first error that the function
+    /// yields.
     /// </summary>
     public required Func<
         TRequest,

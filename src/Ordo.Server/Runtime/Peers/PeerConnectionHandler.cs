@@ -79,7 +79,11 @@ internal sealed partial class PeerConnectionHandler(
         }
 
         toClose.ForEach(connection =>
-            connection.Abort(new ConnectionAbortedException("The peer is no longer a member or does not use TLS."))
+            connection.Abort(
+                new ConnectionAbortedException(
+                    "The peer was removed from the cluster, or its " + "connection lacks the required TLS."
+                )
+            )
         );
     }
 

@@ -4,12 +4,16 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>A request that changes the state, and therefore goes through the log. Modules define the commands.</summary>
+/// <summary>
+/// A request that changes the state, and therefore goes through the log. Modules define the commands.
+/// </summary>
 public abstract record Command
 {
     private protected Command() { }
 
-    /// <summary>The name of the resource that the command is about, or empty if it is about the whole cluster.</summary>
+    /// <summary>
+    /// The name of the resource that the command is about, or empty if it is about the whole cluster.
+    /// </summary>
     public virtual string TargetName => "";
 
     /// <summary>

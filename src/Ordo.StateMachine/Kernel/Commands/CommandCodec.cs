@@ -7,7 +7,9 @@ namespace Ordo.StateMachine;
 /// <summary>Encodes and decodes commands for log entries and peer messages. See docs/internals/formats.md.</summary>
 public static class CommandCodec
 {
-    /// <summary>The maximum size of an encoded command. Batches, log records and peer frames are sized for it.</summary>
+    /// <summary>
+    /// The maximum size of an encoded command. Batches, log records and peer frames are sized for it.
+    /// </summary>
     public const int MaxCommandBytes = 1 << 20;
 
     /// <summary>
@@ -18,7 +20,9 @@ public static class CommandCodec
 
     /// <summary>Appends one encoded command.</summary>
     /// <param name="timeMs">The cluster time, in Unix milliseconds, or 0 to let the leader fill in the time.</param>
-    /// <param name="wallClockMs">The member's wall clock, in Unix milliseconds. It is clamped to the valid range.</param>
+    /// <param name="wallClockMs">
+    /// The member's wall clock, in Unix milliseconds. It is clamped to the valid range.
+    /// </param>
     /// <param name="principal">The sender of the command.</param>
     /// <exception cref="ArgumentException">
     /// The command is invalid or too large. Callers check <see cref="Command.Validate"/> before they submit it.
@@ -73,7 +77,9 @@ public static class CommandCodec
     /// A leader must not append a command that fails this check, because every member stops when it applies a malformed
     /// command.
     /// </remarks>
-    /// <param name="notifiesAllMembers">Whether every member should learn at once that the command is committed.</param>
+    /// <param name="notifiesAllMembers">
+    /// Whether every member should learn at once that the command is committed.
+    /// </param>
     public static bool IsValidCommandFromOrigin(
         Origin origin,
         ReadOnlySpan<byte> bytes,

@@ -19,7 +19,10 @@ internal readonly record struct CommandContext(ulong LogPosition, long ClusterTi
     /// <summary>The list that receives the events, or null to discard them.</summary>
     public List<StateEvent>? Events { private get; init; }
 
-    /// <summary>The owner of the records that the command creates, or 0 if they have none.</summary>
+    /// <summary>
+    /// The ID of the user whose quota is charged for the records that the command creates, or 0 if the command has no
+    /// user.
+    /// </summary>
     public ulong OwnerUserId => User?.Id ?? 0;
 
     /// <summary>Returns whether the command may create or reconfigure the resource with this name.</summary>

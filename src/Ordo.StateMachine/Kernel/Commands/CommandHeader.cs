@@ -24,7 +24,8 @@ internal readonly record struct CommandHeader(
     {
         if (!Origin.IsValid)
         {
-            return "The member ID, incarnation and command number in a command's origin must be at least 1.";
+            return "The command's origin is invalid. The proposing member's ID, its incarnation (which identifies "
+                + "one start of its process) and the command number must each be at least 1.";
         }
 
         return

@@ -36,9 +36,9 @@ internal sealed class ResultCodec
             return;
         }
 
-        // Every result is encoded here so that it can be hashed. This check therefore detects an unregistered payload
-        // type on its first use. Without the check, the mistake would show only when a session replays the result or a
-        // snapshot is loaded.
+        // Check that a module has registered the payload type. Every result passes through this method to be hashed, so
+        // a missing registration is detected on first use. Without the check, the mistake would show only when a
+        // session replays the result or a snapshot is loaded.
         var definition = payload.GetDefinition();
         if (_definitionsByKind[definition.Kind] != definition)
         {

@@ -125,8 +125,8 @@ internal sealed class CoreModule : StateModule
         if (level > _maxFeatureLevel)
         {
             throw new SnapshotFormatException(
-                $"The snapshot has feature level {level}, but this version of Ordo supports only level "
-                    + $"{_maxFeatureLevel}. Use a newer version."
+                $"The snapshot has feature level {level} (the version of the command set), but this version of Ordo "
+                    + $"supports only level {_maxFeatureLevel}. Use a newer version."
             );
         }
 

@@ -30,12 +30,15 @@ internal sealed class KeyExpiryQueue
     {
         if (Count == 0)
         {
-            throw new UnreachableException("The key expiry queue is empty.");
+            throw new UnreachableException(
+                "Cannot get the next idempotency key to expire, because the queue is " + "empty."
+            );
         }
 
         if (_headIndex == _headChunk.Records.Length)
         {
-            _headChunk = _headChunk.Next ?? throw new UnreachableException("The key expiry queue is missing a chunk.");
+            _headChunk = _headChunk.Next
+                ?? throw new UnreachableException("The expiry queue holds fewer " + "idempotency keys than its count.");
             _headIndex = 0;
         }
 

@@ -45,7 +45,9 @@ internal sealed class ModuleRegistry
         module.Register(this);
     }
 
-    /// <summary>Registers a command. The kernel validates and authorizes it before it calls the handler.</summary>
+    /// <summary>
+    /// Registers a command. <see cref="OrdoState"/> validates and authorizes it before it calls the handler.
+    /// </summary>
     public void AddCommand<TCommand>(
         CommandDefinition<TCommand> definition,
         Func<TCommand, CommandContext, CommandResult> execute

@@ -4,7 +4,9 @@ using System.Linq;
 
 namespace Ordo.StateMachine;
 
-/// <summary>Describes which feature modules a state consists of. It is immutable, and many states can share it.</summary>
+/// <summary>
+/// Describes which feature modules a state consists of. It is immutable, and many states can share it.
+/// </summary>
 /// <remarks>
 /// Production code uses <see cref="OrdoModules.Default"/>. Tests and the simulator extend that set with another module.
 /// </remarks>

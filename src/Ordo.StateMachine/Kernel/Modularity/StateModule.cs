@@ -32,7 +32,9 @@ internal abstract class StateModule
     public virtual void RemoveExpired(CommandContext context) { }
 
     /// <summary>Finds the result of one of the module's commands by its idempotency key, and changes nothing.</summary>
-    /// <returns>The result as the first execution returned it, or null if the key has no result for this request.</returns>
+    /// <returns>
+    /// The result as the first execution returned it, or null if the key has no result for this request.
+    /// </returns>
     public virtual CommandResult? FindResultByIdempotencyKey(Command command, long clusterTimeMs) => null;
 
     /// <summary>
@@ -43,7 +45,9 @@ internal abstract class StateModule
     public virtual CommandResult ReviseStoredResult(string targetName, in CommandResult result) => result;
 
     /// <summary>Turns the state of a backup into the initial state of a new cluster.</summary>
-    /// <remarks>The old cluster may have applied more commands after the backup, and clients may have seen them.</remarks>
+    /// <remarks>
+    /// The old cluster may have applied more commands after the backup, and clients may have seen them.
+    /// </remarks>
     /// <param name="context">
     /// The position at which the new cluster starts, the cluster time of the backup, and the time of the restore.
     /// </param>
@@ -64,10 +68,14 @@ internal abstract class StateModule
     /// Returns whether a snapshot record of one kind may follow a record of another kind. For the first record of the
     /// section, <paramref name="previousKind"/> is 0.
     /// </summary>
-    /// <remarks>The content hash does not depend on the order of records, so the module has to check the order.</remarks>
+    /// <remarks>
+    /// The content hash does not depend on the order of records, so the module has to check the order.
+    /// </remarks>
     public virtual bool CanRecordFollow(byte previousKind, byte kind) => kind >= previousKind;
 
-    /// <summary>Loads one record of the module's section. Returns false if it is invalid or of an unknown kind.</summary>
+    /// <summary>
+    /// Loads one record of the module's section. Returns false if it is invalid or of an unknown kind.
+    /// </summary>
     /// <param name="kind">The first byte of the record. Each module defines its own kinds, from 1 to 254.</param>
     /// <param name="fields">The rest of the record. The module must read all of it.</param>
     /// <param name="record">The whole record.</param>

@@ -11,11 +11,13 @@ public readonly record struct QuotaUsage(long RecordCount, long MemoryBytes)
         new(RecordCount - other.RecordCount, MemoryBytes - other.MemoryBytes);
 }
 
-/// <summary>Estimates how much memory the records of the kernel use on a 64-bit runtime.</summary>
+/// <summary>
+/// Estimates how much memory the state machine's core records, such as client sessions, use on a 64-bit runtime.
+/// </summary>
 /// <remarks>
 /// Each module has a similar class for its own records. The estimates decide whether a command is rejected, so they
 /// must be equal on all members. They depend only on data that snapshots store. Changing an estimate requires a new
-/// feature level. <c>QuotaTests</c> compares the estimates with measured memory use.
+/// feature level (version of the command set). <c>QuotaTests</c> compares the estimates with measured memory use.
 /// </remarks>
 internal static class MemoryFootprint
 {

@@ -5,7 +5,9 @@ namespace Ordo.StateMachine;
 
 /// <summary>How much memory the replicated state may use. Every member holds the whole state in memory.</summary>
 /// <param name="MaxTotalTopicBytes">The bytes that the messages and checkpoints of all topics may use together.</param>
-/// <param name="MaxNonTopicStateBytes">The bytes that everything else may use: sequences, keys, registers and so on.</param>
+/// <param name="MaxNonTopicStateBytes">
+/// The bytes that everything else may use: sequences, keys, registers and so on.
+/// </param>
 public readonly record struct Quotas(long MaxTotalTopicBytes, long MaxNonTopicStateBytes) : IStateRecord
 {
     private const long MiB = 1024 * 1024;
@@ -34,8 +36,8 @@ public readonly record struct Quotas(long MaxTotalTopicBytes, long MaxNonTopicSt
     {
         var stateBytes = Math.Max((memoryBytes - BaselineMemoryBytes) / MemoryToStateSizeRatio, 8 * MiB);
 
-        // Half of stateBytes is reserved for topics. The topic quota is only 40 percent, because checkpoints may exceed
-        // the quota by a quarter, which brings the total to 50 percent.
+        // Topics may use 50 percent of stateBytes. Replica checkpoints may exceed the topic quota by a quarter, so the
+        // quota is set to 40 percent (40 × 1.25 = 50).
         return new Quotas(
             Math.Min(maxTopicBytes, stateBytes / 5 * 2),
             Math.Min(Default.MaxNonTopicStateBytes, stateBytes / 2)

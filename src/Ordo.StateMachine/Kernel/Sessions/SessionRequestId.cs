@@ -21,9 +21,8 @@ public readonly record struct SessionRequestId(ulong SessionId, ulong RequestNum
     public string? Validate() =>
         SessionId > 0 && LowestPendingRequestNumber > 0 && RequestNumber >= LowestPendingRequestNumber
             ? null
-            : "The session ID and the lowest awaited number must both be at least 1. The lowest awaited "
-                + "number identifies the client's oldest request that has no response yet, so the request "
-                + "number must not be less than it.";
+            : "The session ID and the lowest awaited number (the number of the client's oldest unanswered request) "
+                + "must both be at least 1. The request number must be at least the lowest awaited number.";
 
     internal void WriteTo(ByteWriter writer)
     {

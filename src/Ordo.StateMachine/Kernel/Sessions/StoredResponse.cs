@@ -35,7 +35,8 @@ internal readonly struct StoredResponse
     }
 
     /// <summary>
-    /// Returns the stored result if the digest matches <see cref="RequestDigest"/>, or a rejection if it does not.
+    /// Returns the stored result if a retry has the same digest as the original request (<see cref="RequestDigest"/>).
+    /// Otherwise, the client has reused the request number for a different request, and the method returns a rejection.
     /// </summary>
     public CommandResult ReadResultIfDigestMatches(ulong digest, ResultCodec codec) =>
         digest == RequestDigest ? ReadResult(codec) : CommandResult.FromStatus(CommandStatus.RequestNumberReused);

@@ -10,7 +10,9 @@ namespace Ordo.StateMachine;
 /// </remarks>
 public sealed class StateSnapshotLoader
 {
-    /// <summary>The maximum size of a record, which allows for the data of one command and a few other fields.</summary>
+    /// <summary>
+    /// The maximum size of a record, which allows for the data of one command and a few other fields.
+    /// </summary>
     private const int MaxRecordBytes = CommandCodec.MaxCommandBytes + 1024;
 
     private readonly OrdoState _state;
@@ -27,7 +29,9 @@ public sealed class StateSnapshotLoader
 
     /// <summary>Loads the next bytes of the snapshot.</summary>
     /// <exception cref="StateCorruptException">The snapshot is corrupt.</exception>
-    /// <exception cref="SnapshotFormatException">The snapshot has a format or section that is not supported.</exception>
+    /// <exception cref="SnapshotFormatException">
+    /// The snapshot has a format or section that is not supported.
+    /// </exception>
     public void LoadChunk(ReadOnlySpan<byte> chunk)
     {
         if (!_hasReadFormatVersion && chunk.Length > 0)

@@ -236,7 +236,7 @@ public sealed class NumberFormat
         return missingField is null
             ? null
             : $"A sequence whose numbers restart each {_periodRule.KindText} needs {missingField} in its "
-                + "format. Otherwise, it would issue the same document number again in a later period.";
+                + "format. Otherwise, it would issue the same document number again after the numbers restart.";
     }
 
     private bool HasField(FormatField field) =>

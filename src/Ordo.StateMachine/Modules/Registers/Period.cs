@@ -28,7 +28,9 @@ internal sealed class Period(PeriodRow row)
             IdempotencyKeyTable.ComputeHashSeed(row.RegisterName)
         );
 
-    /// <summary>Returns how the numbers of a date are printed. The most recent result is cached.</summary>
+    /// <summary>
+    /// Returns the template that formats the document numbers of a date. The most recent result is cached.
+    /// </summary>
     /// <remarks>
     /// The cache differs between members, because reads also fill it and snapshots do not include it. All members must
     /// still get the same result, so a cached template is used only if both the date and the format match.

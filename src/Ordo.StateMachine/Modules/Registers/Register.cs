@@ -338,7 +338,10 @@ internal sealed class Register(
         return false;
     }
 
-    /// <summary>Finds a number by its formatted text, or by its ID if only one period has issued that ID.</summary>
+    /// <summary>
+    /// Finds an issued number by its formatted text, such as R-2026-00042. A plain ID such as 42 also works, provided
+    /// that only one period (year, month or day) has issued that ID.
+    /// </summary>
     public CommandStatus FindIssuedNumber(string number, out Period? period, out long id)
     {
         period = null;

@@ -56,7 +56,8 @@ public sealed record CreateRegisterCommand(
         ?? (
             StartIdsByPeriodName is null ? null
             : StartIdsByPeriodName.Count > MaxPeriodStartIdCount
-                ? $"A start value can be specified for at most {MaxPeriodStartIdCount} periods."
+                ? $"A start value can be specified for at most {MaxPeriodStartIdCount} periods "
+                    + "(the years, months or days in which the numbering restarts)."
             : StartIdsByPeriodName.Select(ValidatePeriodStartId).FirstOrDefault(static error => error is not null)
         );
 
@@ -223,7 +224,8 @@ public sealed record ClosePeriodCommand(string RegisterName, string PeriodName, 
         ?? (
             PeriodName is { Length: > 0 and <= NumberFormat.MaxPatternLength }
                 ? null
-                : "The period name is missing or too long. Specify a period such as 2026."
+                : "The period name is missing or too long. Specify the year, month or day that the numbers "
+                    + "belong to, such as 2026."
         );
 
     internal override CommandDefinition GetDefinition() => Definition;
@@ -253,7 +255,8 @@ public sealed record ArchiveNumbersCommand(string RegisterName, string PeriodNam
         ?? (
             PeriodName is { Length: <= NumberFormat.MaxPatternLength }
                 ? null
-                : "The period name is too long. Specify a period such as 2026."
+                : "The period name is too long. Specify the year, month or day that the numbers belong to, "
+                    + "such as 2026."
         );
 
     internal override CommandDefinition GetDefinition() => Definition;

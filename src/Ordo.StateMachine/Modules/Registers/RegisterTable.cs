@@ -92,8 +92,8 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         var period = register.FindPeriod(periodStart);
         if (period is { Row.ClosedAtMs: > 0 and var closedAtMs })
         {
-            // Report the closed period even if it is also blocked after a restore, because unblocking it would not make
-            // the request succeed.
+            // A period can be both closed and blocked by a restore. Report that it is closed, because the request would
+            // still fail after an operator unblocked the period.
             return CommandResult.FromStatus(CommandStatus.PeriodClosed, new ClosedPeriod(closedAtMs));
         }
 

@@ -54,7 +54,8 @@ public sealed record ReleaseFenceCommand(string SequenceName, long LastUsedId = 
         (SequenceName.Length == 0 ? null : SequenceRules.ValidateName(SequenceName))
         ?? (
             AllowNewNamesOrPeriods && (LastUsedId != 0 || SkipIdCount != 0 || LastUsedNumbers.Count > 0)
-                ? "The field 'allowNew' cannot be combined with 'above' or 'advance'. Send separate requests."
+                ? "The field 'allowNew' (unblock what is missing from the restored backup) cannot be combined "
+                    + "with 'above' (the last used ID) or 'advance' (how many IDs to skip). Send separate requests."
                 : null
         )
         ?? (
@@ -66,13 +67,19 @@ public sealed record ReleaseFenceCommand(string SequenceName, long LastUsedId = 
                 || SkipIdCount != 0
                 || LastUsedNumbers.Count > 0
             )
-                ? "The field 'neverUsed' requires a sequence name, and cannot be combined with any other field."
+                ? "The field 'neverUsed' confirms that one sequence has never issued a number. "
+                    + "It requires a sequence name, and cannot be combined with any other field."
                 : null
         )
-        ?? (LastUsedId < 0 || SkipIdCount < 0 ? "The values of 'above' and 'advance' must be 0 or more." : null)
+        ?? (
+            LastUsedId < 0 || SkipIdCount < 0
+                ? "The values of 'above' (the last used ID) and 'advance' (how many IDs to skip) must be 0 or more."
+                : null
+        )
         ?? (
             LastUsedId > 0 && (SkipIdCount > 0 || SequenceName.Length == 0)
-                ? "The field 'above' requires a sequence name, and cannot be combined with 'advance'."
+                ? "The field 'above' (the last used ID) requires a sequence name, and cannot be combined with "
+                    + "'advance' (how many IDs to skip)."
                 : null
         )
         ?? (
@@ -86,7 +93,8 @@ public sealed record ReleaseFenceCommand(string SequenceName, long LastUsedId = 
                     number is not { Length: > 0 and <= 2 * NumberFormat.MaxPatternLength }
                 )
             )
-                ? "Formatted numbers apply to one sequence, and cannot be combined with other fields. Specify at most "
+                ? "A request that lists the last used document numbers after a restore must name one sequence, "
+                    + "and must set no other field. Specify at most "
                     + $"{MaxLastUsedNumberCount} numbers of 1 to {2 * NumberFormat.MaxPatternLength} characters."
                 : null
         );

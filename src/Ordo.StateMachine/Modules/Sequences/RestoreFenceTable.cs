@@ -14,8 +14,9 @@ namespace Ordo.StateMachine;
 /// every sequence and period in the backup.
 /// </para>
 /// <para>
-/// A released entry is stored only if it overrides an active fence on a more general level. The table is empty in a
-/// cluster that was never restored, and becomes empty again when all fences are released.
+/// A release normally deletes the entry. If a more general fence is still active, the entry is instead kept and marked
+/// as released, so that it overrides that fence. The table is empty in a cluster that was never restored, and becomes
+/// empty again when all fences are released.
 /// </para>
 /// </remarks>
 internal sealed class RestoreFenceTable(IncrementalStateHash contentHash)
@@ -92,9 +93,9 @@ internal sealed class RestoreFenceTable(IncrementalStateHash contentHash)
     {
         if (FindEffectiveFence(name) is { IsActive: true } nameFence)
         {
-            // The register issued numbers before the restore, and may have done so in other periods too. Give the
-            // register a fence of its own. Its other periods then stay blocked when an operator removes the default
-            // fence for new sequence names.
+            // This sequence was in use before the restore, so it may have issued numbers in other periods too. Block
+            // the sequence by its name. Its other periods then stay blocked even if an operator unblocks all names that
+            // are missing from the backup.
             AddOrReplaceFence(nameFence with { SequenceName = name });
         }
 

@@ -17,9 +17,9 @@ public readonly record struct SequenceState(
     internal ulong OwnerUserId { get; init; }
 
     /// <summary>
-    /// The time of the restored backup in Unix milliseconds, or 0 for a normally created sequence. If a sequence is
-    /// missing from the backup, an operator can recreate it by stating its last ID. This property marks such a
-    /// sequence. Removing the sequence would lose the stated ID, so the removal blocks the name again.
+    /// Marks a sequence that was missing from a restored backup, and that an operator recreated by stating its last
+    /// used ID. The value is the time of the backup in Unix milliseconds, or 0 for any other sequence. Removing a
+    /// marked sequence discards the stated ID, so its name is then blocked from issuing IDs again.
     /// </summary>
     internal long RefenceOnRemovalBackupTimeMs { get; init; }
 

@@ -223,9 +223,9 @@ internal sealed partial class SequenceTable
             return CommandResult.FromStatus(CommandStatus.SequenceExhausted);
         }
 
-        // The backup may list the sequence as removed. A stated last ID beyond the end of that sequence proves that it
-        // was recreated after the backup. With any lower ID, the sequence stays removed. Its name also stays blocked,
-        // because there is no sequence in which to store the stated ID.
+        // The backup may list the sequence as removed. If the operator states a last used ID that the removed sequence
+        // never reached, the sequence must have been recreated after the backup. Otherwise, it stays removed. Its name
+        // also stays blocked, because there is no sequence in which to store the stated ID.
         if (
             release.LastUsedId > 0
             && _tombstones.TryFind(name, out var tombstone)

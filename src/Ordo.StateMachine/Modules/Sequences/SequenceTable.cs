@@ -131,8 +131,8 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
             && _tombstones.TryFind(Encoding.ASCII.GetString(name), out var tombstone)
         )
         {
-            // Report the removal even if the name is also blocked after a restore. The operator must recreate the
-            // sequence before unblocking it with its last used ID.
+            // A sequence can be both removed and blocked by a restore. Report that it was removed. The operator must
+            // recreate the sequence before unblocking it with its last used ID.
             rejection = CommandResult.FromStatus(CommandStatus.SequenceRemoved, new RemovedSequence(tombstone.NextId));
         }
         else if (

@@ -108,7 +108,9 @@ public sealed record PublishCommand(
     }
 }
 
-/// <summary>Creates a topic or confirms that it exists. With <paramref name="IsUpdate"/>, changes its retention.</summary>
+/// <summary>
+/// Creates a topic or confirms that it exists. With <paramref name="IsUpdate"/>, changes its retention.
+/// </summary>
 /// <remarks>
 /// The write permission is enough to confirm an existing topic, or to create a topic with
 /// <see cref="TopicRetention.RequireCheckpoint"/>. Creating any other topic or changing the retention requires the
@@ -312,7 +314,8 @@ public sealed record CheckpointPartCommand(string TopicName, ulong UploadId, int
         ?? (
             PartIndex >= 0 && Data.Length <= TopicRules.MaxCheckpointPartBytes
                 ? null
-                : $"A part of a checkpoint must be at most {TopicRules.MaxCheckpointPartBytes} bytes."
+                : $"A checkpoint is uploaded in parts. Each part must have an index of 0 or more, and a size of "
+                    + $"at most {TopicRules.MaxCheckpointPartBytes} bytes."
         );
 
     internal override CommandDefinition GetDefinition() => Definition;
@@ -328,7 +331,9 @@ public sealed record CheckpointPartCommand(string TopicName, ulong UploadId, int
 /// <summary>
 /// Turns the uploaded parts into a checkpoint, which is an application's state after all messages up to an offset.
 /// </summary>
-/// <param name="TopicId">The ID of the topic that the state was built from, or 0 for whichever topic has the name.</param>
+/// <param name="TopicId">
+/// The ID of the topic that the state was built from, or 0 for whichever topic has the name.
+/// </param>
 public sealed record SealCheckpointCommand(
     string TopicName,
     ulong UploadId,
@@ -350,7 +355,7 @@ public sealed record SealCheckpointCommand(
 
     public override string? Validate() =>
         TopicRules.ValidateName(TopicName)
-        ?? (PartCount >= 1 ? null : "A checkpoint must have at least one part.")
+        ?? (PartCount >= 1 ? null : "A checkpoint is uploaded in parts. The part count must be at least 1.")
         ?? TopicRules.ValidateOffset(LastCoveredOffset);
 
     internal override CommandDefinition GetDefinition() => Definition;

@@ -54,6 +54,7 @@ public readonly record struct TopicRetention(
     public string? Validate() =>
         MaxMessages >= 0 && MaxBytes >= 0 && MaxAgeMs is >= 0 and <= CommandCodec.MaxUnixTimeMs
             ? null
-            : "The retention limits for messages, bytes and age must be 0 or more, and the age must be at most "
+            : "A topic's retention limits (message count, total bytes and message age) must be 0 or more. "
+                + "The age limit must be at most "
                 + $"{CommandCodec.MaxUnixTimeMs} milliseconds. Use 0 for no limit.";
 }

@@ -232,10 +232,10 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
 
     private CommandResult Create(string name, TopicRetention retention, CommandContext context)
     {
-        // Creating a topic normally requires the admin permission, because retention deletes messages. Replicas use
-        // topics with RequireCheckpoint, which keep each message until a checkpoint covers it. The write permission is
-        // enough to create those. A writer can already create topics by publishing and can save checkpoints, so this
-        // grants nothing new.
+        // Creating a topic normally requires the admin permission, because its retention settings can delete messages.
+        // The write permission is enough for a topic with RequireCheckpoint, which replicas use. Such a topic deletes a
+        // message only after a checkpoint includes its effect. The exception is safe, because a writer can already save
+        // checkpoints and create topics by publishing.
         if (!retention.RequireCheckpoint && !context.HasAdminPermissionOn(name))
         {
             return CommandResult.Forbidden;
@@ -318,7 +318,9 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         return CommandResult.Ok();
     }
 
-    /// <summary>Creates a consumer, moves its cursor, or removes it if the offset is 0.</summary>
+    /// <summary>
+    /// Stores a consumer's offset, and creates the consumer if necessary. An offset of 0 removes the consumer.
+    /// </summary>
     private CommandResult SetConsumerOffset(SetConsumerOffsetCommand request, CommandContext context)
     {
         if (!TryFindTopic(request.TopicName, request.TopicId, out var topic, out var notFound))

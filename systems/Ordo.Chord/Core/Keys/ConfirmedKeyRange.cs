@@ -6,9 +6,9 @@ namespace Ordo.Chord.Core.Keys;
 /// <remarks>
 /// A node's range can grow in two ways. In the first, the predecessor leaves and hands over its range. In the second,
 /// the node adopts a more distant predecessor and assumes that the nodes in between have failed. That assumption is
-/// good enough for routing, but those nodes may still be running. Their IDs stay unconfirmed until they hand the IDs
-/// over or until <see cref="ConfirmationDelay"/> has passed. A leaving node uses this class to decide whether it is the
-/// last node of the ring.
+/// good enough for routing, but those nodes may still be running. The added part of the range stays unconfirmed until
+/// those nodes hand it over or until <see cref="ConfirmationDelay"/> has passed. A leaving node uses this class to
+/// decide whether it is the last node of the ring.
 /// </remarks>
 internal sealed class ConfirmedKeyRange(NodeContext context)
 {

@@ -2,7 +2,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.Core.Keys;
 
-/// <summary>The ranges that this node replicates for other nodes. Each expires unless its owner renews it.</summary>
+/// <summary>The ranges that this node replicates for other nodes. A range expires unless its owner renews it.</summary>
 internal sealed class HeldReplicaRanges(NodeContext context)
 {
     private readonly Dictionary<NodeRef, (RingId From, Instant ExpiresAt)> _rangesByOwner = [];

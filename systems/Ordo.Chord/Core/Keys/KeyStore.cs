@@ -21,8 +21,8 @@ internal sealed class KeyStore(TimeSpan tombstoneRetention)
     public long SizeInBytes { get; private set; }
 
     /// <summary>
-    /// The highest version counter of any purged tombstone. New keys start above it, so that they supersede tombstones
-    /// that other nodes still hold.
+    /// The highest version counter of any purged tombstone. The versions of new keys start above this value, so that
+    /// they supersede tombstones that other nodes still hold.
     /// </summary>
     public ulong MaxPurgedVersionCounter { get; private set; }
 
@@ -68,7 +68,9 @@ internal sealed class KeyStore(TimeSpan tombstoneRetention)
         }
     }
 
-    /// <summary>Prepares an entry for sending by setting its current age if it is a tombstone.</summary>
+    /// <summary>
+    /// Prepares an entry for sending. A tombstone gets its current age, and other entries are returned unchanged.
+    /// </summary>
     public StoreEntry WithTombstoneAge(StoreEntry entry, Instant now) =>
         _tombstoneCreationTimes.TryGetValue(entry.Name, out var removedAt) && entry.IsTombstone
             ? entry with

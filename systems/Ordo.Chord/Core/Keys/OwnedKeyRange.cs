@@ -14,7 +14,8 @@ internal sealed class OwnedKeyRange(NodeContext context)
     private Instant _leaseExpiresAt = Instant.DistantPast;
 
     /// <summary>
-    /// The exclusive start of the range. It is the predecessor's ID, or this node's ID if it owns the whole ring.
+    /// The exclusive start of the range. It is the predecessor's ID, or this node's ID if this node owns the whole
+    /// ring.
     /// </summary>
     public RingId Start { get; private set; } = context.Self.Id;
 

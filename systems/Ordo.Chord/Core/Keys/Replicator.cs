@@ -155,8 +155,8 @@ internal sealed class Replicator(
     }
 
     /// <summary>
-    /// Stores entries from another node. This request has three uses. An owner replicates its entries to this node, a
-    /// node sends leftover entries that this node owns, or a leaving node hands over its entries.
+    /// Stores entries from another node. The sender is an owner that replicates its entries, a node that has leftover
+    /// copies of this node's keys, or a leaving node that hands over its entries.
     /// </summary>
     public void HandleStoreRequest(NodeRef from, StoreEntriesRequest request)
     {
@@ -236,8 +236,8 @@ internal sealed class Replicator(
     /// those entries.
     /// </summary>
     /// <remarks>
-    /// The result is false while this node is leaving. It may already have transferred its entries to its successor, so
-    /// entries that arrive now could be lost.
+    /// The result is false while this node is leaving. A leaving node may already have transferred its entries to its
+    /// successor, so entries that arrive now could be lost.
     /// </remarks>
     private bool IsOwnedRangeFullyReplicated() =>
         membership.State == NodeState.Member
@@ -329,7 +329,8 @@ internal sealed class Replicator(
         if (!membership.IsOnRing || table.Successors.Count == 0 || _earliestStrayEntryMoveAt == Instant.DistantFuture)
         {
             // This node has just started or is not connected to a ring, so other nodes have not yet told it which
-            // ranges to replicate. Postpone the move, because valid replicas would be mistaken for stray entries.
+            // ranges to replicate. Do not move entries to their owners yet, because this node cannot tell which copies
+            // it must keep.
             (_lastTimeWithoutStrayEntries, _earliestStrayEntryMoveAt) = (
                 context.Now,
                 context.Now + _heldReplicaRanges.TimeToLive

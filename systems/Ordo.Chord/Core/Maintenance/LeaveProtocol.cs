@@ -18,10 +18,10 @@ namespace Ordo.Chord.Core.Maintenance;
 /// it may hold the only copy of a key that it does not own.
 /// </item>
 /// <item>
-/// A leaving node rejects incoming offers while its own offer may have been accepted. If it accepts an offer before
-/// that point, it repeats its transfer to include the new entries. Its own handover thus always comes after the
-/// handovers that it received, so keys cannot be passed around in a circle. A node whose offer is rejected retries
-/// after a random delay. The delay breaks the tie when all nodes leave at once.
+/// A leaving node rejects incoming offers once it has sent its own offer, for as long as that offer may have been
+/// accepted. If the node accepts an incoming offer earlier, it repeats its transfer to include the new entries. Its own
+/// handover thus always comes after the handovers that it received, so keys cannot be passed around in a circle. A node
+/// whose offer is rejected retries after a random delay. The delay breaks the tie when all nodes leave at once.
 /// </item>
 /// <item>
 /// A leaving node first waits for any node that is joining inside its range. The joining node may be the only node that
@@ -139,7 +139,7 @@ internal sealed class LeaveProtocol(
         }
     }
 
-    /// <summary>Remembers a host that this node can turn to if it loses all its successors while leaving.</summary>
+    /// <summary>Remembers a host as a fallback, in case this node loses all its successors while leaving.</summary>
     private void AddKnownAddress(string address)
     {
         if (address != context.Self.Address && !membership.LegacyAddresses.Contains(address))

@@ -32,9 +32,9 @@ internal enum NodeState
 internal sealed class Membership(NodeContext context, RoutingTable table, OwnedKeyRange range)
 {
     /// <summary>
-    /// Limits how many stabilization rounds a node withholds its predecessor's lease. A node withholds that lease after
-    /// its own lease has expired. Without this limit, a ring in which every lease has expired could never recover,
-    /// because no node would grant the first new lease.
+    /// Limits how many stabilization rounds a node refuses to renew its predecessor's lease (the permission to serve
+    /// keys). A node refuses when its own lease has expired. Without this limit, a ring in which every lease has
+    /// expired could never recover, because no node would grant the first new lease.
     /// </summary>
     private const int MaxStabilizeRoundsWithoutLease = 4;
 
@@ -73,7 +73,9 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
     /// <summary>Addresses that may lead to parts of the ring that this node has lost contact with.</summary>
     public RecentAddresses ReconnectAddresses { get; } = new(MaxReconnectAddresses);
 
-    /// <summary>Whether this node has offered its range to a successor, which may already be serving it.</summary>
+    /// <summary>
+    /// Whether this node has offered its range to a successor, which may already be serving that range.
+    /// </summary>
     public bool IsHandingOver { get; set; }
 
     /// <summary>The node that has accepted this node's range, or null.</summary>
@@ -138,8 +140,8 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
 
         // The successor's range may begin with unconfirmed IDs, which an unreachable node may still own. After the
         // range is split, one of the two nodes must still have unconfirmed IDs. If this node's ID lies in the confirmed
-        // part, this node inherits all unconfirmed IDs. If it lies in the unconfirmed part, the successor keeps some of
-        // them, so this node can treat its own range as confirmed.
+        // part, this node inherits all unconfirmed IDs. If this node's ID lies in the unconfirmed part, the successor
+        // keeps some unconfirmed IDs, so this node can treat its own range as confirmed.
         var isInConfirmedPart = context.Self.Id.IsInRange(neighbors.ConfirmedStart, successor.Id);
         range.ConfirmedRange.ResetStart(isInConfirmedPart ? neighbors.ConfirmedStart : neighbors.RangeStart);
     }
@@ -181,7 +183,7 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
 
         if (predecessor is not null && predecessor != context.Self && !_recentlyRemovedNodes.Contains(predecessor))
         {
-            // The registry knows every node, so no node lies between the predecessor and this one.
+            // The registry knows every node, so no node lies between the predecessor and this node.
             SetPredecessor(predecessor);
             range.ConfirmedRange.ResetStart(predecessor.Id);
             UsePredecessorIfNoSuccessor();
@@ -241,8 +243,9 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
     {
         _stabilizeRoundsWithoutLease = range.HasLease ? 0 : _stabilizeRoundsWithoutLease + 1;
 
-        // After a while, a member assumes that unreachable nodes in its range have failed. A leaving node must not
-        // assume so, because it could conclude that it is the last node and exit without handing over its keys.
+        // After a while, a node normally assumes that unreachable nodes in its range have failed. A leaving node must
+        // not make that assumption, because it could conclude that it is the last node and exit without handing over
+        // its keys.
         if (State == NodeState.Member)
         {
             range.ConfirmedRange.ConfirmFullRangeIfStable();
@@ -257,8 +260,8 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
     /// </summary>
     public bool CanGrantLeaseTo(NodeRef candidate)
     {
-        // If this node's own lease has expired, its successor may have taken over its range and may be granting leases
-        // in its place.
+        // If this node's own lease has expired, the successor may have taken over this node's range. The successor may
+        // then already be granting leases to this node's predecessor.
         var mayBeReplaced =
             !context.Options.UsesRegistry
             && !range.HasLease
@@ -290,7 +293,9 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
         }
     }
 
-    /// <summary>Removes a node that did not respond. If it is alive, stabilization adds it again.</summary>
+    /// <summary>
+    /// Removes a node that did not respond. If the node is in fact alive, stabilization adds it again.
+    /// </summary>
     /// <remarks>A predecessor stays the predecessor until its lease has expired.</remarks>
     public void OnPeerUnresponsive(NodeRef other)
     {
@@ -348,8 +353,8 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
             range.MoveStart(isOnlyOtherNode ? context.Self.Id : request.RangeStart);
         }
 
-        // Record the handover even if the range did not grow above. This node may have extended its range earlier
-        // because it presumed the leaving node dead, and the handover proves that those IDs have no other owner.
+        // Record the handover even if the code above did not extend the range. This node may have presumed the leaving
+        // node dead and taken over its IDs earlier. The handover now proves that those IDs have no other owner.
         range.ConfirmedRange.OnRangeReceivedFromLeavingNode(leavingNode.Id, request.ConfirmedStart);
     }
 

@@ -72,7 +72,7 @@ internal sealed record NotifyRequest(ulong RequestId, RingId ClaimedRangeStart, 
 /// <param name="Predecessor">The responder's predecessor, or null if the request should be repeated later.</param>
 internal sealed record NotifyResponse(ulong RequestId, NodeRef? Predecessor) : RingResponse(RequestId);
 
-/// <summary>Notifies a node that its successor has changed, so that it stabilizes at once.</summary>
+/// <summary>Notifies a node that its successor has changed, so that the node stabilizes at once.</summary>
 internal sealed record SuccessorChangedMessage : RingMessage;
 
 /// <summary>

@@ -290,8 +290,9 @@ internal sealed class OperationRouter(
                 : FindNextHop(operation, out _) is not null
         )
         {
-            // Remove this node from the path, because Route adds it again. Mark the operation as a retry, because the
-            // node that started the operation may have resent it while this copy was waiting.
+            // Remove this node from the operation's list of visited nodes, because Route adds it again. Mark the
+            // operation as a retry, because the node that started the operation may have resent it while this copy was
+            // waiting.
             Route(operation with { VisitedNodes = [.. GetPathWithoutLastHop(operation)], IsRetry = true });
         }
         else

@@ -227,8 +227,8 @@ internal sealed class BullyElection(FilesNodeContext context, ZabHistory history
             return;
         }
 
-        // Reject a winner whose history is older than this server's history. It can have won only because it missed a
-        // higher_id response.
+        // Reject a winner whose history is older than this server's history. Such a server can have won only because it
+        // missed a higher_id response.
         if (claimant.HistoryPosition < history.Position)
         {
             Send(claimant.ServerNumber, new HigherRankResponse(OwnRank));
@@ -254,8 +254,9 @@ internal sealed class BullyElection(FilesNodeContext context, ZabHistory history
     private void DeclareVictory()
     {
         context.Print(
-            $"This server won the election: {_lowerRankResponseCount} servers answered that they rank below "
-                + "it (lower_id), and none reported a higher rank (higher_id)"
+            $"This server won the election: {_lowerRankResponseCount} servers reported a lower rank (lower_id), and "
+                + "none reported a higher rank (higher_id). Servers are ranked by how recent their transaction "
+                + "history is, then by server number"
         );
         AcceptCoordinator(new CoordinatorMessage(OwnRank, IsLeaderEstablished: false, context.LeaderToken));
         foreach (var peer in context.PeerNumbers)

@@ -50,7 +50,9 @@ internal sealed class FilesNode : INode<Message>
     private InMemoryFileSystem _fileSystem = new();
     private int _appliedTransactionCount;
 
-    /// <summary>The <see cref="ZabHistory.ImportedHistoryDiscardCount"/> of the history that the files were built from.</summary>
+    /// <summary>
+    /// The <see cref="ZabHistory.ImportedHistoryDiscardCount"/> of the history that the files were built from.
+    /// </summary>
     private int? _appliedHistoryResetCount;
     private long _nextRequestOrSessionId;
 

@@ -12,7 +12,7 @@ internal sealed class FilesNodeContext(int self, IReadOnlyList<int> servers, lon
 {
     public int OwnServerNumber => self;
 
-    /// <summary>The number that a follower must present to this server when it leads.</summary>
+    /// <summary>The secret token that a follower must present when this server is the leader.</summary>
     /// <remarks>
     /// Anyone can connect to the leader port and claim to be a server. If the leader counted such an impostor, it could
     /// start an epoch that no real quorum has accepted. The leader sends the token only to the election ports in the

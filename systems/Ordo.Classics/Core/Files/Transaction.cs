@@ -1,6 +1,9 @@
 namespace Ordo.Classics.Core.Files;
 
-/// <summary>A transaction ID. Each leader has an epoch of its own, in which it counts transactions from 0.</summary>
+/// <summary>
+/// A transaction ID. Each leader has its own epoch (like a Raft term), and numbers the transactions of that epoch from
+/// 0.
+/// </summary>
 internal readonly record struct Zxid(long Epoch, long Counter)
 {
     public static bool operator >(Zxid left, Zxid right) =>
@@ -14,7 +17,9 @@ internal readonly record struct Zxid(long Epoch, long Counter)
 /// <summary>A change with its position in the total order.</summary>
 /// <param name="Zxid">The position.</param>
 /// <param name="Command">The change.</param>
-/// <param name="OriginServerNumber">The server that the client is connected to, or <see cref="ReplayedOriginSentinel"/>.</param>
+/// <param name="OriginServerNumber">
+/// The server that the client is connected to, or <see cref="ReplayedOriginSentinel"/>.
+/// </param>
 /// <param name="RequestId">Lets that server recognize its request, even among identical commands.</param>
 internal sealed record Transaction(Zxid Zxid, FileCommand Command, int OriginServerNumber, long RequestId)
 {

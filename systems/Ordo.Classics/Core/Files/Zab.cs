@@ -18,7 +18,8 @@ namespace Ordo.Classics.Core.Files;
 // The paper assumes that disks are never lost. This implementation allows disk loss, so a server with an empty disk
 // does not count toward the quorum of an existing cluster. A quorum of empty servers bootstraps a new cluster only if
 // it finds no server with a history. If a server with a history was unreachable at that time, two histories exist
-// afterward. Neither replaces the other, because a follower never discards transactions that it committed in a cluster.
+// afterward. Neither history replaces the other, because a follower never discards transactions that it committed in a
+// cluster.
 //
 // Both roles rely on two guarantees of their host. Messages within a session arrive in order and without gaps, and a
 // message leaves the server only after the records of its step are durable.
@@ -202,7 +203,8 @@ internal sealed class ZabLeader
         if (!_context.EpochJumpLimiter.TryRaiseToAllow(info.AcceptedEpoch, _ownHistory.HighestEpoch, _context.Now))
         {
             _context.Print(
-                $"LEADER: Ignoring server {server} for now, because its epoch is too far ahead of this server's epoch"
+                $"LEADER: Ignoring server {server} for now, because its epoch (Zab's term number) is implausibly "
+                    + $"far ahead of this server's epoch. The allowed difference grows as server {server} retries"
             );
             return;
         }
@@ -250,7 +252,8 @@ internal sealed class ZabLeader
             if (_phase == Phase.AwaitingQuorum && IsNewCluster && _followerSessions.Count == _context.QuorumSize)
             {
                 _context.Print(
-                    "LEADER: Waiting before starting a new cluster, in case one of these servers has a history: "
+                    "LEADER: Waiting before starting a new cluster, because the following servers have not "
+                        + "connected yet and may hold existing data: "
                         + string.Join(", ", DisconnectedPeers)
                 );
             }
@@ -342,8 +345,8 @@ internal sealed class ZabLeader
     private void RejectFollower(FollowerSession session)
     {
         _context.Print(
-            $"LEADER: ERROR: Server {session.ServerNumber} has committed a different history. "
-                + $"{ZabHistory.ConflictRecoveryHint}"
+            $"LEADER: ERROR: Server {session.ServerNumber} has committed a different history of transactions than "
+                + $"this leader. {ZabHistory.ConflictRecoveryHint}"
         );
         _context.Send(session.ServerNumber, new HistoryConflict());
         _followerSessions.Remove(session.ServerNumber);
@@ -351,7 +354,10 @@ internal sealed class ZabLeader
 
     // Phase 2: synchronization. A follower that joins during the broadcast phase is synchronized individually.
 
-    /// <summary>Starts the replay, unless the follower has a conflict or may have lost its disk.</summary>
+    /// <summary>
+    /// Starts sending the leader's history to a follower (the replay), unless the follower has a conflicting history or
+    /// may have lost its disk.
+    /// </summary>
     /// <remarks>
     /// A follower with an empty disk may have accepted another leader's later epoch before it lost its data. If that
     /// follower acknowledged this leader's proposals, both leaders could commit at once. This leader therefore delays
@@ -660,7 +666,8 @@ internal sealed class ZabFollower(
                 SendToLeader(new EpochAck());
                 break;
 
-            // Phase 2: synchronization. Readers see the old files until the whole replay is adopted.
+            // Phase 2: synchronization. Readers see the old files until this follower has received and adopted the
+            // leader's whole history.
             case (Phase.Discovery, HistoryReplay replay) when CanTruncateTo(replay.KeptPrefixLength):
                 history.BeginReplay(replay.KeptPrefixLength);
                 _phase = Phase.Replay;

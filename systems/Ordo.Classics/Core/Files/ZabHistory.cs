@@ -2,7 +2,9 @@ using Ordo.Primitives;
 
 namespace Ordo.Classics.Core.Files;
 
-/// <summary>The durable state of a Zab follower: its two epochs and the transactions that it has logged.</summary>
+/// <summary>
+/// The durable state of a Zab follower: its accepted epoch, its current epoch and the transactions that it has logged.
+/// </summary>
 /// <remarks>
 /// Every change is encoded as a journal record and then applied from that record, so recovery runs the same code as
 /// normal operation.
@@ -75,7 +77,9 @@ internal sealed class ZabHistory
     /// <summary>The number of times that a leader's history has replaced an imported history.</summary>
     public int ImportedHistoryDiscardCount { get; private set; }
 
-    /// <summary>How recent the history is: the current epoch, and the number of transactions logged in it.</summary>
+    /// <summary>
+    /// How recent the history is: the current epoch, and the number of transactions logged in that epoch.
+    /// </summary>
     /// <remarks>
     /// The Zab paper compares histories by their current epoch and then by their last zxid. This position gives the
     /// same order, because all servers in an epoch started that epoch with the same history. An imported history always
@@ -152,8 +156,8 @@ internal sealed class ZabHistory
     }
 
     /// <summary>
-    /// Switches to the replayed history and its epoch. One small record does that, so the switch is atomic however long
-    /// the replay was. A server that crashes earlier recovers its old history.
+    /// Switches to the history and epoch received from the leader. The switch is stored as one small journal record, so
+    /// it is atomic even for a long history. A server that crashes earlier recovers its old history.
     /// </summary>
     public void AdoptReplay(long epoch) => PersistAndApplyRecord(RecordKind.AdoptReplay, epoch);
 
@@ -189,7 +193,7 @@ internal sealed class ZabHistory
 
     /// <summary>
     /// Writes the zxid and the command of a transaction. The checksum covers only these fields, because a history file
-    /// contains no others.
+    /// contains no other fields.
     /// </summary>
     private void WriteTransactionContent(Transaction transaction)
     {
@@ -232,8 +236,8 @@ internal sealed class ZabHistory
                 break;
             default:
                 throw new InvalidOperationException(
-                    $"The journal contains a record of the type {record[0]}, which is unknown to this "
-                        + "version of Ordo."
+                    $"The journal contains a record of the type {record[0]}, which is unknown to this version of "
+                        + "Ordo. Run the version that wrote the data directory."
                 );
         }
     }

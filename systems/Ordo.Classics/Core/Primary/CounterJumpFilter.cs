@@ -80,9 +80,10 @@ internal sealed class CounterJumpFilter(INode<Message> node, int self, Persisted
         {
             _nextWarningAt = now + WarningInterval;
             effects.Print(
-                $"Server {self} dropped a message from server {from.Number}, because the counter value "
-                    + $"{number} in the message is "
-                    + $"too high. If server {from.Number} is really that far ahead, server {self} will catch up"
+                $"Server {self} dropped a message from server {from.Number}, because the message contains the "
+                    + $"implausibly high counter value {number} and may be forged. No action is needed if the "
+                    + $"value is real, because server {self} gradually raises its limit until it accepts the "
+                    + "resent message"
             );
         }
     }

@@ -119,7 +119,10 @@ internal abstract record FifoMessage(MulticastEpoch Epoch, long SequenceNumber) 
 internal sealed record MulticastRequest(MulticastEpoch Epoch, long SequenceNumber, long LogicalTime, long RequestId)
     : FifoMessage(Epoch, SequenceNumber);
 
-/// <summary>Acknowledges the request that <paramref name="RequestingServerNumber"/> multicast at <paramref name="RequestLogicalTime"/>.</summary>
+/// <summary>
+/// Acknowledges the request that <paramref name="RequestingServerNumber"/> multicast at
+/// <paramref name="RequestLogicalTime"/>.
+/// </summary>
 internal sealed record MulticastRequestAck(
     MulticastEpoch Epoch,
     long SequenceNumber,

@@ -10,10 +10,11 @@ namespace Ordo.Classics.Core.Primary;
 /// the same order everywhere, so every server can count them: the n-th delivered request gets the n-th ID.
 /// </para>
 /// <para>
-/// Lamport's algorithm assumes reliable FIFO channels and servers that never fail. This class runs it in epochs, during
-/// which these assumptions hold. A server that restarts, loses a connection, sees a gap in a sender's sequence numbers
-/// or makes no progress starts a new epoch. All servers then discard their queues and multicast their waiting requests
-/// again. An epoch delivers nothing until every server has joined it, so no ID is issued while a server is down.
+/// Lamport's algorithm assumes reliable FIFO channels and servers that never fail. This class runs the algorithm in
+/// epochs, which are numbered intervals without a failure. A server that restarts, loses a connection, sees a gap in a
+/// sender's sequence numbers or makes no progress starts a new epoch. All servers then discard their queues and
+/// multicast their waiting requests again. An epoch delivers nothing until every server has joined it, so no ID is
+/// issued while a server is down.
 /// </para>
 /// <para>
 /// A server cannot know which of its queued requests another server has already delivered. Before a server acknowledges
@@ -318,7 +319,8 @@ internal sealed class MulticastNode(IdServerNodeSettings settings, PersistedServ
         var first = _lastDeliveredId + 1;
         var ids = first == _epoch.BaseId ? $"ID {first}" : $"IDs {first} to {_epoch.BaseId}";
         effects.Print(
-            $"Server {OwnServerNumber} skipped {ids}, which an interrupted epoch may have issued on another server"
+            $"Server {OwnServerNumber} skipped {ids}, which another server may have issued before a failure "
+                + "interrupted the multicast"
         );
         _lastDeliveredId = _epoch.BaseId;
     }

@@ -78,9 +78,9 @@ internal sealed partial class PrimaryBackupNode
     }
 
     /// <summary>
-    /// Returns whether a peer counts as a copy of the state after this server has lost its data. Server 1 must not
-    /// count servers of the original project. They may have been the only other servers to receive an ID, and they
-    /// cannot report their last ID.
+    /// Returns whether this server can rely on a peer to recover lost data. Server 1 must not
+    /// rely on servers that run the original course project's code. They may have been the only other servers to
+    /// receive an ID, and they cannot report their last ID.
     /// </summary>
     private bool CanRestoreStateFrom(int server) =>
         OwnServerNumber != InitialPrimaryNumber || !_legacyServerNumbers.Contains(server);
@@ -103,9 +103,10 @@ internal sealed partial class PrimaryBackupNode
     {
         var request = update.RequestingServerNumber == OwnServerNumber ? _pendingRequests.All.FirstOrDefault() : null;
 
-        // Ignore an update that skips IDs, unless it directly follows the previous update. If this server accepted one
-        // stray high ID, it would reject the primary's real IDs as duplicates, because a legacy primary never skips
-        // ahead to match a backup. The ignored update may have been real, so forward the waiting request again.
+        // Ignore an update that skips IDs, unless it directly follows the previous update. This primary runs the
+        // original course project's code, which never skips ahead to match a backup. After accepting one stray high ID,
+        // this server would therefore reject the primary's real IDs as duplicates. The ignored update may have been
+        // real, so forward the waiting request again.
         var isUnconfirmedJump = update.Id > _lastIssuedId + 1 && update.Id != _lastIdFromLegacyPrimary + 1;
         _lastIdFromLegacyPrimary = update.Id;
         if (isUnconfirmedJump)
@@ -123,10 +124,10 @@ internal sealed partial class PrimaryBackupNode
             update.Id > _lastIssuedId
                 ? new IdIssuedResponse(update.Id)
                 : new UnavailableResponse(
-                    $"The primary issued ID {update.Id}, but server {OwnServerNumber} has already seen IDs "
-                        + $"up to {_lastIssuedId}, so it rejected the ID as a duplicate. The primary may have "
-                        + "restarted and lost its counter. If duplicate IDs are acceptable, stop the server that "
-                        + "rejected the ID, delete its data directory, and start it again."
+                    $"The primary issued ID {update.Id}, but server {OwnServerNumber} has already seen IDs up to "
+                        + $"{_lastIssuedId}, so it rejected the ID as a duplicate. The primary may have restarted "
+                        + $"and lost its counter. If duplicate IDs are acceptable, stop server {OwnServerNumber}, "
+                        + "delete its data directory, and start it again."
                 );
         RaiseLastIssuedId(update.Id, effects);
         if (request is not null)

@@ -6,8 +6,8 @@ namespace Ordo.Classics.Core.Primary;
 /// <remarks>
 /// <para>
 /// The broadcast follows Rushikesh Pharate, "Distributed Sequencer" (Indiana University, 2023). A backup forwards each
-/// client request to the primary (<see cref="InsertIntoQueueMessage"/>). The primary increments its value and updates every
-/// server (<see cref="UpdateIdMessage"/>), the requesting server last. That server then answers its client.
+/// client request to the primary (<see cref="InsertIntoQueueMessage"/>). The primary increments its value and updates
+/// every server (<see cref="UpdateIdMessage"/>), the requesting server last. That server then answers its client.
 /// </para>
 /// <para>
 /// Failover uses the numbered views of Liskov and Cowling, "Viewstamped Replication Revisited" (2012), and starts a
@@ -35,7 +35,7 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
     private readonly HashSet<int> _downServers = [];
 
     /// <summary>
-    /// The latest status of each peer. This server collects them while it recovers or searches for a primary.
+    /// The latest status of each peer. This server collects the statuses while it recovers or searches for a primary.
     /// </summary>
     private readonly Dictionary<int, StatusResponse> _peerStatuses = [];
 
@@ -131,9 +131,9 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
                 // accepted. It ignores the message, so that no quorum counts this server.
                 break;
             case var _ when _role == Role.Recovering:
-                // A recovering server trusts only status responses to show that the cluster has had a primary. If it
-                // adopted a view number from a forged message, the empty servers of a new cluster would conclude that
-                // they had lost their data, and would wait forever to recover it.
+                // A recovering server learns whether the cluster has ever had a primary only from status responses. If
+                // it adopted a view number from a forged message, the empty servers of a new cluster would conclude
+                // that they had lost their data, and would wait forever to recover it.
                 break;
             case InsertIntoQueueMessage insert when insert.View == _viewNumber:
                 EnqueueRequestAndRunBroadcasts(sender, insert.RequestId, now, effects);
@@ -377,8 +377,9 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
         var update = broadcast.Update;
         if (_legacyServerNumbers.Contains(update.RequestingServerNumber))
         {
-            // A server of the original project answers its client as soon as it gets an update, so it cannot be asked
-            // to store the update first. It is counted toward the quorum in advance.
+            // A server that runs the original course project's code answers its client as soon as it gets an update, so
+            // it cannot be asked to store the update first. The primary therefore counts that server toward the quorum
+            // before sending the update.
             broadcast.ServersThatStoredUpdate.Add(update.RequestingServerNumber);
         }
 
@@ -447,8 +448,9 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
         }
     }
 
-    // Failover, step 1: a server without a primary probes the others. It starts a view only if a quorum has no
-    // primary either. A server that restarts or is cut off therefore does not depose a working primary.
+    // Failover, step 1: a server without a primary asks the other servers for their status. It tries to become the
+    // primary only if a quorum of servers has no primary. A server that restarts or is cut off therefore does not
+    // depose a working primary.
 
     private void StartPrimarySearch(Instant now, Effects<Message> effects)
     {
@@ -646,10 +648,11 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
         {
             _hasPrintedRecoveryWaitMessage = true;
             effects.Print(
-                $"Server {OwnServerNumber} has no saved state, so it is waiting for all other servers to "
-                    + "respond. Unless the whole cluster is new, at least "
-                    + $"{IdServerNodeSettings.GetMinSizeToOverlapEveryQuorum(settings.ServerCount)} of them must "
-                    + "also still have their saved state before this server can continue"
+                $"Server {OwnServerNumber} has no saved state, so it is waiting for all other servers to respond. "
+                    + "It needs to learn the last issued ID from them. It can continue only if the whole cluster "
+                    + "is new, or if at least "
+                    + $"{IdServerNodeSettings.GetMinSizeToOverlapEveryQuorum(settings.ServerCount)} of the other "
+                    + "servers still have their saved state"
             );
         }
     }

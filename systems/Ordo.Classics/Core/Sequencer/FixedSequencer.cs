@@ -132,7 +132,7 @@ internal sealed class SequencerNode : INode<SequencerMessage>
             server.IsLive = false;
             effects.Print(
                 $"Server {server.Port} has not acknowledged an ID. The sequencer will now respond to clients "
-                    + "without waiting for this server."
+                    + $"without waiting for server {server.Port}, until that server catches up."
             );
         }
     }

@@ -101,9 +101,9 @@ internal sealed class ServerDeliveryProgress(int port, long lastAcknowledgedId, 
 
         var last = Math.Min(lastIssuedId, LastAcknowledgedId + window);
 
-        // A server that lost its state may still have the ID that was sent as a probe in its queue. Resend only the IDs
-        // below that ID for now. Once the server has them, it acknowledges the queued IDs too, so those need not be
-        // sent twice.
+        // After a failure, the sequencer resends the last acknowledged ID as a probe. A server that lost its state
+        // queues the probe until all lower IDs arrive, and then acknowledges it. Send only the lower IDs for now, so
+        // that the server does not receive a queued ID twice.
         if (LastAcknowledgedId < _unacknowledgedProbeId - 1)
         {
             last = Math.Min(last, _unacknowledgedProbeId - 1);
@@ -132,14 +132,18 @@ internal sealed class ServerDeliveryProgress(int port, long lastAcknowledgedId, 
         }
         else if (_state == State.ResendingFromFirstId)
         {
-            // The server acknowledged a low ID but not the probe, so it has lost IDs that it acknowledged earlier.
+            // The server acknowledged a low ID but not the probe (its last acknowledged ID, sent again). The server has
+            // therefore lost IDs that it acknowledged earlier.
             _unacknowledgedProbeId = LastAcknowledgedId;
             ResumeSendingAfter(id);
         }
     }
 
     /// <summary>Handles a connection that the server closed without an acknowledgment.</summary>
-    /// <remarks>Only the lowest outstanding ID matters, because its acknowledgment may cover the others.</remarks>
+    /// <remarks>
+    /// Only the lowest unacknowledged ID matters. The server may have queued the higher IDs, and may acknowledge them
+    /// together with the lowest ID.
+    /// </remarks>
     public void OnClosedWithoutAck(long id, Instant now, Effects<SequencerMessage> effects)
     {
         switch (_state)

@@ -35,7 +35,7 @@ internal sealed class StopAndWaitSession(long id, PeerEndPoint peer, StopAndWait
 
     /// <summary>
     /// The sequence number in the last acknowledgment for the client's previous file, or -1 if there is none. The
-    /// receiver needs it to repeat that acknowledgment after a loss.
+    /// receiver needs this number to repeat that acknowledgment after a loss.
     /// </summary>
     public long PreviousSessionFinalAckNumber { get; set; } = -1;
 

@@ -148,8 +148,8 @@ internal sealed class StreamSender
     public void SetBufferedEndOffset(long end) => _bufferedEndOffset = end;
 
     /// <summary>
-    /// Requests a packet even if no data is pending. Every packet tells the receiver how many of its replies have
-    /// arrived, so that the receiver can stop repeating them.
+    /// Requests a packet even if no data is pending. Every packet tells the receiver how many replies have reached the
+    /// sender, so that the receiver can stop repeating those replies.
     /// </summary>
     public void RequestPing() => _isPingPending = true;
 
@@ -429,7 +429,7 @@ internal sealed class StreamSender
 
     /// <summary>
     /// Declares all packets in flight lost. Only a limited range of packet numbers can be tracked at once. If that
-    /// range is full when a timeout occurs, the sender must clear it before it can send a probe.
+    /// range is full when a timeout occurs, the sender must stop tracking the old packets to make space for a probe.
     /// </summary>
     private void DeclareAllPacketsLost()
     {

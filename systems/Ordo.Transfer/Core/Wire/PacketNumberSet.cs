@@ -8,7 +8,7 @@ internal sealed class PacketNumberSet
     /// <summary>
     /// The window size in packets. With 1,472-byte datagrams, it allows 120 MB/s at an RTT of 100 ms.
     /// </summary>
-    /// <remarks>The bitmap needs 1 KiB, so it fits in an acknowledgment of the smallest datagram size.</remarks>
+    /// <remarks>The bitmap needs 1 KiB, so it fits in one acknowledgment even at the smallest datagram size.</remarks>
     public const int Capacity = 8192;
 
     public const int BitsPerWord = 64;

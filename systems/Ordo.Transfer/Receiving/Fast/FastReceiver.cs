@@ -132,7 +132,8 @@ internal sealed class FastReceiver : IDisposable
         if (_closingSessions.Count > 0)
         {
             _reporter.Warn(
-                $"Timed out waiting for the disk writes of {_closingSessions.Count} transfers. Shutting down anyway."
+                $"Timed out waiting for {_closingSessions.Count} transfers to finish writing to disk. The "
+                    + "receiver is shutting down anyway."
             );
         }
     }
@@ -239,8 +240,8 @@ internal sealed class FastReceiver : IDisposable
     }
 
     /// <summary>
-    /// Checks the session and memory limits before a session is established. The handshake checked them too, but it
-    /// reserved nothing.
+    /// Checks the session and memory limits before a session is established. The handshake checked the same limits but
+    /// reserved nothing, so other sessions may have used up the capacity since then.
     /// </summary>
     private bool HasCapacityFor(FastSessionParameters parameters) =>
         !IsSessionLimitReached && parameters.ReceiveWindow <= UnreservedWindowBytes;
@@ -305,8 +306,8 @@ internal sealed class FastReceiver : IDisposable
             _reporter.Warn(
                 "The sender at "
                     + $"{session.Parameters.SenderEndPoint.FormatAddress()}:{session.Parameters.SenderEndPoint.Port} "
-                    + "stopped responding, and its session timed out. Partly received files are kept if their "
-                    + "transfer can be resumed."
+                    + "stopped responding, and its session timed out. Partly received files whose full size is 1 "
+                    + "MiB or more are kept, so that the sender can resume them."
             );
         }
 

@@ -11,7 +11,7 @@ namespace Ordo.Transfer.Receiving.Fast;
 
 /// <summary>An established session, with its state machine, stream buffer and file worker thread.</summary>
 /// <remarks>
-/// The first data packet establishes the session. It proves that the sender received the handshake response.
+/// The first data packet establishes the session. That packet proves that the sender received the handshake response.
 /// </remarks>
 internal sealed class FastReceiverSession : IDisposable
 {

@@ -82,8 +82,9 @@ internal sealed class IncomingFileWorker
             IsFaulted = true;
             _reporter.Warn(
                 LineSanitizer.Sanitize(
-                    $"Closed the session of {PeerEndPointConversions.FormatAddress(_senderEndPoint)} "
-                        + $"after an unexpected {exception.GetType().Name}: {exception.Message}"
+                    "Closed the session of the sender at "
+                        + $"{PeerEndPointConversions.FormatAddress(_senderEndPoint)} after an unexpected "
+                        + $"{exception.GetType().Name}: {exception.Message}"
                 )
             );
         }

@@ -189,9 +189,9 @@ internal sealed class FastSendLoop
         if (_sessionLossesWithoutProgress > MaxSessionLossesWithoutProgress && _isSessionLost)
         {
             throw new CommandException(
-                $"The connection was lost in {_sessionLossesWithoutProgress} consecutive sessions with "
-                    + $"{_options.ReceiverDisplayName}, and none of them completed a file. Check the network and "
-                    + "the output of 'ordo transfer receive'."
+                $"The connection to {_options.ReceiverDisplayName} was lost {_sessionLossesWithoutProgress} "
+                    + "times in a row before a file could be completed. Check the network and the output of 'ordo "
+                    + "transfer receive'."
             );
         }
 

@@ -183,7 +183,7 @@ internal sealed class OutgoingFileWorker(
             {
                 results.MarkFileFailed(
                     offer.FileIndex,
-                    "the file changed during both attempts. Retry when it is no longer being modified."
+                    "the file changed during both attempts to send it. Retry when the file is no longer being modified."
                 );
                 return true;
             }

@@ -4,7 +4,7 @@ namespace Ordo.Workers.Core.Arithmetic;
 
 /// <summary>
 /// A deterministic Miller-Rabin primality test. Its bases are chosen so that every composite 64-bit number fails the
-/// test for at least one of them.
+/// test for at least one base.
 /// </summary>
 internal static class MillerRabin
 {

@@ -13,8 +13,8 @@ namespace Ordo.Workers.Core.Framing;
 internal sealed class TextFraming : IRequestFraming
 {
     /// <summary>
-    /// The time without data after which the buffered bytes count as a complete request. It is short, because it delays
-    /// every request that has no terminator.
+    /// The time without data after which the buffered bytes count as a complete request. The time is short, because the
+    /// wait delays every request that has no terminator.
     /// </summary>
     public static readonly TimeSpan EndOfRequestIdleTimeout = TimeSpan.FromMilliseconds(10);
 

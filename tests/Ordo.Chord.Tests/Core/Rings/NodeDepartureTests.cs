@@ -224,7 +224,8 @@ public sealed class NodeDepartureTests
         ring.SaveKeysAndRunUntilStable(existingNodes[0], 20);
         var joiner = ring.World.AddNode();
 
-        // The joining node enters the ring, but the network drops its messages from its first Notify request onward.
+        // The joining node enters the ring, but the network drops the node's first Notify request and all its later
+        // messages.
         ring.World.Network.OnMessageSent = envelope =>
         {
             if (envelope.From == joiner.Self && envelope.Message is NotifyRequest)

@@ -5,7 +5,7 @@ namespace Ordo.Raft.Tests.Checks;
 /// <summary>
 /// Checks State Machine Safety and Leader Completeness (Raft paper, figure 3). When a member commits an entry, a quorum
 /// must already have it on disk. Every member must commit the same entry at that index, and every later leader must
-/// have it.
+/// have that entry.
 /// </summary>
 internal sealed class CommitSafetyChecker : IStepObserver
 {
@@ -64,8 +64,8 @@ internal sealed class CommitSafetyChecker : IStepObserver
     {
         var term = machine.TermAt(index)
             ?? throw new InvalidOperationException($"Entry {index} was compacted before its commit could be checked.");
-        // Count the replicas among the voters that the committing member knows, because a Raft leader computes its
-        // quorum from the latest configuration in its own log.
+        // Count the copies of the entry only on the voters in the committing member's configuration, because a Raft
+        // leader computes its quorum from the latest configuration in its own log.
         var voters = machine.Membership.Voters.Select(id => cluster[id]).ToList();
         var replicaCount = voters.Count(m => m.Disk.HasEntryInLogOrSnapshot(index, term));
         Assert.True(

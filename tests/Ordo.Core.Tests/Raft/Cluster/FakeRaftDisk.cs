@@ -59,7 +59,8 @@ internal sealed class FakeRaftDisk
         CommitIndex = LogIndex.Max(CommitIndex, batch.CommitIndex);
         if (!BatchContinuesLog(batch))
         {
-            // An installed snapshot has replaced the log. The stored entries conflict with it or end before it.
+            // An installed snapshot has replaced the log. The stored entries conflict with the snapshot or end before
+            // the snapshot's index.
             Assert.True(
                 batch.PrevLogIndex <= SnapshotIndex,
                 $"The batch after index {batch.PrevLogIndex} continues neither the stored log nor the snapshot."

@@ -120,7 +120,7 @@ internal sealed class RaftTestCluster
     }
 
     /// <summary>
-    /// Saves a received snapshot, and installs it unless the member has already applied the entries that it covers.
+    /// Saves a received snapshot, and installs it unless the member has already applied the entries in the snapshot.
     /// </summary>
     public bool CompleteSnapshotInstall(RaftTestMember member)
     {

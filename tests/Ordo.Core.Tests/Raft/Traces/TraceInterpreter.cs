@@ -184,7 +184,7 @@ internal sealed class TraceInterpreter
     }
 
     /// <summary>
-    /// Advances a member's clock without running a step, so that it handles the next message before its timers.
+    /// Advances a member's clock without running a step, so that the member handles the next message before its timers.
     /// </summary>
     private void AdvanceClockWithoutTick(string[] args)
     {
