@@ -77,8 +77,9 @@ internal sealed class InvoiceService(ShopDatabase database, IOrdoClient ordo, Ti
     }
 
     /// <summary>
-    /// Voids an order's invoice number. A failed order may or may not have a number, so this first repeats the request
-    /// with the same idempotency key, which returns the existing number or issues one.
+    /// Voids an order's invoice number. The shop does not know whether a failed order got a number. This method
+    /// therefore first requests a number with the order's idempotency key. Ordo returns the existing number or issues a
+    /// new one.
     /// </summary>
     private async Task IssueAndVoidInvoiceNumberAsync(
         string orderId,
@@ -125,8 +126,8 @@ internal sealed class InvoiceService(ShopDatabase database, IOrdoClient ordo, Ti
 
     /// <summary>Runs work in a transaction, one writer at a time.</summary>
     /// <remarks>
-    /// SQLite blocks a thread for each waiting writer, which could starve the active writer of a thread when its number
-    /// arrives. Writers therefore wait asynchronously on a semaphore.
+    /// SQLite blocks a thread for each waiting writer. If all threads are blocked, the active writer cannot continue
+    /// when Ordo responds. Writers therefore wait asynchronously on a semaphore.
     /// </remarks>
     private async Task<T> RunInTransactionAsync<T>(
         Func<DocumentRepository, Task<T>> work,

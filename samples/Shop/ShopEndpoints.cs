@@ -38,8 +38,8 @@ internal static class ShopEndpoints
         Results.Problem("This order was canceled. Use a new order ID.", statusCode: StatusCodes.Status409Conflict);
 
     /// <summary>
-    /// Maps rejections to status 409 and other failures to status 503. Retrying is safe, because the transaction was
-    /// rolled back and the idempotency key returns any number that was already issued.
+    /// Maps rejections to status 409 and other failures to status 503. A retry is safe, because the transaction was
+    /// rolled back. If Ordo already issued a number, the retry gets the same number.
     /// </summary>
     private static async Task<IResult> HandleErrorsAsync(Func<Task<IResult>> handler)
     {

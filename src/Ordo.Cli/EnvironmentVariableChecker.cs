@@ -11,13 +11,15 @@ internal static class EnvironmentVariableChecker
 {
     private const string Prefix = "ORDO_";
 
-    /// <summary>The prefix of the section <c>Ordo</c> in the configuration of a .NET application.</summary>
+    /// <summary>.NET maps environment variables with this prefix to the configuration section <c>Ordo</c>.</summary>
     private const string DotNetConfigurationPrefix = "ORDO__";
 
     /// <summary>The maximum number of character edits for a name to count as a misspelling of a known name.</summary>
     private const int MaxEditDistance = 2;
 
-    /// <summary>The variables that commands read, as opposed to the settings of a member.</summary>
+    /// <summary>
+    /// The environment variables that configure CLI commands. Variables that configure a member are not listed here.
+    /// </summary>
     private static readonly string[] KnownCliVariableNames =
     [
         "ORDO_SERVER",

@@ -38,7 +38,9 @@ internal static class OrdoProgram
         ("completion", ShellCompletionCommand.Create),
     ];
 
-    /// <summary>Runs the built-in or extra command that the arguments name.</summary>
+    /// <summary>
+    /// Runs the command that the arguments name. The caller can supply commands in addition to the built-in ones.
+    /// </summary>
     public static int Run(string[] args, params (string Name, Func<CliCommand> Create)[] extraCommands)
     {
         StandardOutput.InstallAsConsoleOut();

@@ -3,10 +3,12 @@ namespace Ordo.Client;
 /// <summary>Validates arguments against the cluster's limits before a request is sent.</summary>
 internal static class ClientLimits
 {
-    /// <summary>The default page size of a member's list responses. A shorter page is the last one.</summary>
+    /// <summary>
+    /// How many items a member returns in each page of a list by default. A shorter page is the last one.
+    /// </summary>
     public const int ListPageSize = 1000;
 
-    /// <summary>The size of the parts in which a checkpoint is uploaded.</summary>
+    /// <summary>The client uploads a checkpoint in parts of this many bytes.</summary>
     public const int CheckpointPartBytes = 512 * 1024;
 
     private const int MaxFormattedNumbersPerRequest = 1000;

@@ -30,7 +30,10 @@ internal sealed record ClientSettings(
     /// <inheritdoc cref="OrdoClientOptions.UseSessions"/>
     public bool UseSessions { get; init; } = true;
 
-    /// <summary>How long the first connection waits for the other endpoints to report their cluster IDs.</summary>
+    /// <summary>
+    /// How long the client waits for the other endpoints to report their cluster IDs when it first connects. The client
+    /// uses the IDs to check that all endpoints belong to one cluster.
+    /// </summary>
     public TimeSpan ClusterIdCheckTimeout { get; init; } = TimeSpan.FromMilliseconds(250);
 
     /// <summary>How long disposal waits for sessions to close. Sessions that stay open expire after a day.</summary>

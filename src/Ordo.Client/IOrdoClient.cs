@@ -13,8 +13,7 @@ namespace Ordo.Client;
 public interface IOrdoClient : IAsyncDisposable
 {
     /// <summary>
-    /// Gets the operations that manage users, quotas, members and backups, and that let sequences issue IDs again after
-    /// a restore.
+    /// Gets the admin operations, which manage users, quotas, members, backups and recovery from a backup.
     /// </summary>
     OrdoAdmin Admin { get; }
 
@@ -73,7 +72,9 @@ public interface IOrdoClient : IAsyncDisposable
 
 /// <summary>A cluster as one of its members sees it.</summary>
 /// <param name="Id">The ID that the cluster received at bootstrap, or null before bootstrap.</param>
-/// <param name="LeaderId">The member ID of the leader, or null if none is known or the backend has none.</param>
+/// <param name="LeaderId">
+/// The member ID of the leader, or null if no leader is known or the log backend needs no leader.
+/// </param>
 /// <param name="Term">The current Raft term.</param>
 /// <param name="RespondingMemberId">The ID of the member that responded.</param>
 /// <param name="Members">All members, ordered by ID.</param>

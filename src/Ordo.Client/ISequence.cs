@@ -119,8 +119,8 @@ public partial interface ISequence
     /// <param name="start">The first ID, at least 0.</param>
     /// <param name="step">The difference between consecutive IDs, from 1 to 1,000,000,000.</param>
     /// <param name="keyRetention">
-    /// How long idempotency keys are kept, from 1 second to 30 days. If null, a new sequence uses 7 days, and the
-    /// retention of an existing sequence is not checked.
+    /// How long idempotency keys are kept, from 1 second to 30 days. Null means 7 days for a new sequence. If the
+    /// sequence already exists, null accepts its current retention.
     /// </param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
     /// <returns>The sequence.</returns>
@@ -196,7 +196,8 @@ public partial interface ISequence
 /// <param name="Start">The first ID.</param>
 /// <param name="Step">The difference between consecutive IDs.</param>
 /// <param name="LastId">
-/// The last issued ID, or <c>Start - Step</c> if there is none. For a register, it belongs to the newest period.
+/// The last issued ID, or <c>Start - Step</c> if there is none. If the numbering restarts in each period, this is the
+/// last ID of the newest period.
 /// </param>
 /// <param name="KeyRetention">How long idempotency keys are kept.</param>
 public sealed record SequenceInfo(string Name, long Start, long Step, long LastId, TimeSpan KeyRetention)
@@ -213,9 +214,9 @@ public sealed record SequenceInfo(string Name, long Start, long Step, long LastI
     public bool AlreadyExisted { get; init; }
 
     /// <summary>
-    /// If an earlier sequence with this name was removed, the ID that it would have issued next. A new sequence that
-    /// starts below this ID can repeat IDs. Only <c>CreateAsync</c> sets this property, and it is null if no sequence
-    /// was removed.
+    /// The ID at which a removed sequence of the same name would have continued. For example, it is 43 if that sequence
+    /// issued 1 to 42. Starting the new sequence lower can repeat IDs. Only <c>CreateAsync</c> sets this property. It
+    /// is null if no sequence was removed.
     /// </summary>
     public long? RemovedSequenceNextId { get; init; }
 }

@@ -13,7 +13,8 @@ namespace Ordo.Client;
 public readonly record struct IdRange(long First, long Last, long Step = 1) : IReadOnlyCollection<long>
 #pragma warning restore CA1710
 {
-    private const char FormattedNumberSeparator = '\n'; // A format cannot contain a line break.
+    // This separator is safe, because a formatted number cannot contain a line break.
+    private const char FormattedNumberSeparator = '\n';
 
     // The numbers and the date are stored as the strings that the server sent, and are parsed only on demand. Unlike a
     // list, a string is compared by value, so the record's generated equality works.
@@ -45,7 +46,9 @@ public readonly record struct IdRange(long First, long Last, long Step = 1) : IR
         init => _joinedFormattedNumbers = value.Count == 0 ? null : string.Join(FormattedNumberSeparator, value);
     }
 
-    /// <summary>Gets the date that the documents must carry, or null if the sequence has no format.</summary>
+    /// <summary>
+    /// Gets the date to print on the numbered documents, such as invoices, or null if the sequence has no format.
+    /// </summary>
     public DateOnly? DocumentDate
     {
         get =>

@@ -26,8 +26,8 @@ public sealed record NumberFormat(string Format, NumberPeriod Period = NumberPer
     public string YearStart { get; init; } = "01-01";
 
     /// <summary>
-    /// Gets whether document dates must not decrease within a period. If so, a request with an earlier date receives
-    /// the date of the previous number. The default is false.
+    /// Gets whether the numbers of a period must be in date order. For example, suppose that the last number is dated
+    /// May 5. If this setting is true, a request for May 3 then also gets the date May 5. The default is false.
     /// </summary>
     public bool IsChronological { get; init; }
 
@@ -35,14 +35,14 @@ public sealed record NumberFormat(string Format, NumberPeriod Period = NumberPer
     public long Start { get; init; } = 1;
 
     /// <summary>
-    /// Gets the first IDs of individual periods, by period name such as <c>2026</c>. Use it to continue the numbering
-    /// of another system in the middle of a period.
+    /// Gets a custom first ID for specific periods. For example, map <c>2026</c> to 501 if your previous system has
+    /// already issued 500 invoices in 2026.
     /// </summary>
     public IReadOnlyDictionary<string, long> PeriodStartIds { get; init; } = new Dictionary<string, long>();
 
     /// <summary>
-    /// Gets how long idempotency keys are kept, from 1 second to 30 days. If null, a new register uses 7 days, and the
-    /// retention of an existing register is not checked.
+    /// Gets how long idempotency keys are kept, from 1 second to 30 days. Null means 7 days for a new register. If the
+    /// register already exists, null accepts its current retention.
     /// </summary>
     public TimeSpan? KeyRetention { get; init; }
 }

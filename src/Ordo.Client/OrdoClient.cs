@@ -195,7 +195,8 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
     /// Closes the connection immediately. Prefer <see cref="DisposeAsync"/>, which also closes the sessions.
     /// </summary>
     /// <remarks>
-    /// Calls end as they do in <see cref="DisposeAsync"/>. The cluster expires the sessions after a day.
+    /// Pending and later calls throw the same exceptions as after <see cref="DisposeAsync"/>. The cluster expires the
+    /// sessions after a day.
     /// </remarks>
     public void Dispose()
     {

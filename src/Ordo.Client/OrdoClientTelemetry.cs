@@ -31,12 +31,12 @@ public static class OrdoClientTelemetry
     private static readonly Counter<long> OpenedConnectionCounter = Meter.CreateCounter<long>(
         "ordo.client.connections",
         "{connection}",
-        "The number of connections opened, by member."
+        "The number of connections that the client opened to each member."
     );
     private static readonly Counter<long> AbandonedIdCounter = Meter.CreateCounter<long>(
         "ordo.client.abandoned_ids",
         "{id}",
-        "The number of IDs received after their caller had canceled."
+        "The number of IDs that arrived after the application had canceled the request."
     );
 
     private static readonly Histogram<double> NextIdDurationHistogram = Meter.CreateHistogram<double>(
@@ -45,7 +45,9 @@ public static class OrdoClientTelemetry
         "The duration of requests for IDs, including retries."
     );
 
-    /// <summary>Whether a listener is attached. Without one, requests for IDs skip all measurement.</summary>
+    /// <summary>
+    /// Whether anything collects the client's metrics or traces. If not, requests for IDs skip all measurement.
+    /// </summary>
     internal static bool HasNextIdCallListeners =>
         NextIdDurationHistogram.Enabled
         || ReceivedIdCounter.Enabled
@@ -106,8 +108,8 @@ public static class OrdoClientTelemetry
         }
     }
 
-    // An application's listener can throw, which must not stop the send and receive loops that all callers share.
-    // Running it in an unobserved task reports the exception to TaskScheduler.UnobservedTaskException instead.
+    // Counter.Add calls the application's metrics listeners, which may throw. Such an exception must not stop the
+    // client's send and receive loops. The task catches it and reports it to TaskScheduler.UnobservedTaskException.
     private static void AddToCounterWithoutThrowing(
         Counter<long> counter,
         long count,

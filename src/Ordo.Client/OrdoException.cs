@@ -30,8 +30,8 @@ public sealed class OrdoRejectedException(OrdoErrorCode errorCode, string messag
 }
 
 /// <summary>
-/// The result of a command that was submitted to a replica is not available. Either the command was applied and its
-/// result is no longer stored, or an admin told the replicas to skip the command.
+/// The replica cannot return the result of a submitted command. Either the command was applied and its result is no
+/// longer stored, or an admin told the replicas to skip the command.
 /// </summary>
 /// <remarks>Do not submit the command with another key, which would apply it twice. Read the state instead.</remarks>
 /// <param name="offset">See <see cref="Offset"/>.</param>
@@ -43,8 +43,8 @@ public sealed class OrdoResultExpiredException(long offset, string message) : Or
 }
 
 /// <summary>
-/// A read cannot continue at its cursor. The messages were trimmed, the topic was recreated or restored, or the offset
-/// is beyond the end of the topic.
+/// The topic cannot be read from the requested position. The messages were trimmed, the topic was recreated or
+/// restored, or the offset is beyond the end of the topic.
 /// </summary>
 /// <remarks>A retry at the same cursor does not help. Continue from <see cref="ResumeCursor"/>.</remarks>
 /// <param name="checkpointOffset">See <see cref="CheckpointOffset"/>.</param>
@@ -72,8 +72,8 @@ public sealed class OrdoOffsetOutOfRangeException(
 /// The request was sent, but no result arrived. The request may have taken effect, or may take effect later.
 /// </summary>
 /// <remarks>
-/// A retry with the same idempotency key returns the result. Without a key, an ID may have been issued that no caller
-/// receives.
+/// A retry with the same idempotency key returns the result. Without a key, the cluster may have issued an ID that no
+/// caller ever receives.
 /// </remarks>
 /// <param name="message">The cause, and what to do.</param>
 /// <param name="innerException">The underlying failure, or null.</param>
@@ -93,7 +93,7 @@ public sealed class OrdoCanceledException(Task<IdRange> outcome, CancellationTok
         cancellationToken
     )
 {
-    /// <summary>Gets a task for the IDs or offsets that the request received. You do not have to observe it.</summary>
+    /// <summary>Gets a task for the IDs or offsets that the request received. You do not have to await it.</summary>
     /// <remarks>
     /// The task fails with <see cref="OrdoUnavailableException"/> or <see cref="OrdoRejectedException"/> if the request
     /// had no effect, and with <see cref="OrdoOutcomeUnknownException"/> if no result arrived.

@@ -17,7 +17,7 @@ internal sealed record RetryPolicy(Random Random)
     /// </summary>
     public int MaxRetries { get; init; } = int.MaxValue;
 
-    /// <summary>The minimum time that must remain before the call's deadline for the client to start a retry.</summary>
+    /// <summary>The client starts a retry only if at least this much time remains before the call's deadline.</summary>
     /// <remarks>
     /// If the deadline expires while an attempt awaits its reply, the client must report an unknown outcome. Skipping
     /// such a late attempt lets the client report the more useful "unavailable" error, which guarantees that nothing
@@ -39,10 +39,13 @@ internal sealed record RetryPolicy(Random Random)
     public bool AllowsRetry(int retryCount, TimeSpan remainingTime) =>
         retryCount < MaxRetries && remainingTime > MinTimeForAttempt;
 
-    /// <summary>Returns the delay before a retry that has no deadline.</summary>
+    /// <summary>Returns the delay before the next retry of a call without a deadline.</summary>
     public TimeSpan GetDelay(int retryCount) => ComputeBackoff(InitialDelay, MaxDelay, retryCount, Random);
 
-    /// <summary>Returns the delay before a retry that <see cref="AllowsRetry"/> has allowed.</summary>
+    /// <summary>
+    /// Returns the delay before the next retry. The delay leaves time for one attempt before the deadline. Call
+    /// <see cref="AllowsRetry"/> first.
+    /// </summary>
     public TimeSpan GetDelay(int retryCount, TimeSpan remainingTime) =>
         TimeSpan.FromTicks(Math.Min(GetDelay(retryCount).Ticks, (remainingTime - MinTimeForAttempt).Ticks));
 }

@@ -4,7 +4,9 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Client;
 
-/// <summary>Binds the name of a sequence to a client. It holds no state of the sequence.</summary>
+/// <summary>
+/// Implements <see cref="ISequence"/> for one sequence name. The sequence's state stays in the cluster.
+/// </summary>
 internal sealed partial class SequenceHandle(OrdoClient client, string name, bool mustExist) : ISequence
 {
     private volatile CachedIssueRequest? _cachedIssueRequest;

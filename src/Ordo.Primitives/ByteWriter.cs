@@ -13,7 +13,7 @@ public sealed class ByteWriter(int capacity = 256)
 
     public int Length { get; private set; }
 
-    // These views are valid only until the next write.
+    // WrittenSpan and WrittenMemory are valid only until the next write.
     public ReadOnlySpan<byte> WrittenSpan => _bytes.AsSpan(0, Length);
     public ReadOnlyMemory<byte> WrittenMemory => _bytes.AsMemory(0, Length);
 

@@ -45,7 +45,7 @@ public static class Hash64
         return tail;
     }
 
-    /// <summary>Combines the two halves of the 128-bit product.</summary>
+    /// <summary>Multiplies two numbers, and XORs the high and low halves of the 128-bit product.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong MultiplyAndFold(ulong a, ulong b)
     {

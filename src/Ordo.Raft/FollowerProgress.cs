@@ -6,7 +6,10 @@ namespace Ordo.Raft;
 /// <summary>How the leader replicates its log to one follower.</summary>
 internal enum ReplicationMode
 {
-    /// <summary>The leader sends one message at a time until it finds the index at which the logs match.</summary>
+    /// <summary>
+    /// The leader searches for the last index at which the two logs match. It sends one append message, called a probe,
+    /// and waits for the reply before it sends the next.
+    /// </summary>
     Probe,
 
     /// <summary>The leader sends messages without waiting for replies, up to the in-flight limit.</summary>
@@ -34,7 +37,9 @@ internal sealed class FollowerProgress(MemberId member)
     /// <summary>The next entry to send.</summary>
     public LogIndex NextIndex { get; private set; }
 
-    /// <summary>Whether a probe is waiting for its reply.</summary>
+    /// <summary>
+    /// Whether the leader awaits the reply to a probe. A probe is an append message that tests where the logs match.
+    /// </summary>
     public bool IsProbeInFlight { get; set; }
 
     /// <summary>The index of the last entry in the most recent probe.</summary>
@@ -44,13 +49,16 @@ internal sealed class FollowerProgress(MemberId member)
     public bool IsRecentlyActive { get; set; }
 
     /// <summary>
-    /// Whether the follower has replied in this quorum check period or the previous one. Each check resets
+    /// Whether the follower has replied since the second-to-last quorum check. Each check resets
     /// <see cref="IsRecentlyActive"/>. If only that flag counted, the leader would abandon a snapshot transfer right
     /// after every check.
     /// </summary>
     public bool WasActiveInLastTwoQuorumChecks => IsRecentlyActive || _wasActiveInPreviousQuorumCheck;
 
-    /// <summary>The latest heartbeat round that the follower has acknowledged.</summary>
+    /// <summary>
+    /// The latest heartbeat round that the follower has acknowledged. The leader numbers its heartbeat broadcasts, and
+    /// each broadcast is one round.
+    /// </summary>
     public long AckedHeartbeatRound { get; set; }
 
     /// <summary>
@@ -85,8 +93,8 @@ internal sealed class FollowerProgress(MemberId member)
     public bool IsSnapshotReadPending { get; set; }
 
     /// <summary>
-    /// Whether the leader waits for the follower to report progress after sending a single snapshot chunk. The leader
-    /// does so after chunks were lost or ignored.
+    /// Whether the leader waits for a reply after each snapshot chunk. The leader slows down like this when chunks were
+    /// lost or the follower ignored them.
     /// </summary>
     public bool IsSendingOneChunkAtATime { get; set; }
 
@@ -130,8 +138,9 @@ internal sealed class FollowerProgress(MemberId member)
     /// </summary>
     public void OnHeartbeatSent(long round)
     {
-        // Track a new round only after the follower has answered the tracked round. Reads can start rounds faster than
-        // a distant member replies. A leader that always tracked the newest round might never detect a loss.
+        // The leader tracks one heartbeat round at a time to detect lost messages. Keep that round until the follower
+        // has answered it. Reads can start rounds faster than a distant member replies. A leader that always tracked
+        // the newest round might never detect a loss.
         if (AckedHeartbeatRound >= LossDetectionHeartbeatRound)
         {
             LossDetectionHeartbeatRound = round;

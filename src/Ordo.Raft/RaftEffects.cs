@@ -5,8 +5,8 @@ using Ordo.Primitives;
 namespace Ordo.Raft;
 
 /// <summary>
-/// The actions that the caller must perform after a step. The object is reused, so its content is valid only until the
-/// next step.
+/// The actions that the caller must perform after <see cref="RaftMachine"/> has processed a batch of inputs. One such
+/// batch is a step. The next step overwrites this object.
 /// </summary>
 public sealed class RaftEffects
 {
@@ -20,8 +20,8 @@ public sealed class RaftEffects
     public List<RaftEntry> CommittedEntries { get; } = [];
 
     /// <summary>
-    /// The linearizable read requests (read barriers) that a quorum has confirmed. The reads of each barrier may
-    /// proceed once the entry at the given index is applied.
+    /// The read barriers that a quorum has confirmed. A read barrier asks which log index a linearizable read must wait
+    /// for. The caller may serve the read once it has applied the entry at that index.
     /// </summary>
     public List<(long BarrierId, LogIndex Index)> CompletedReadBarriers { get; } = [];
 
@@ -64,7 +64,9 @@ public sealed class RaftEffects
 /// If the stored entry at <paramref name="PrevLogIndex"/> does not have <paramref name="PrevLogTerm"/>, a snapshot was
 /// installed since the previous record. Recovery must then discard the earlier entries too.
 /// </remarks>
-/// <param name="PersistId">The consecutive batch number to pass to <see cref="RaftMachine.OnPersisted"/>.</param>
+/// <param name="PersistId">
+/// Identifies this batch. After the flush, pass it to <see cref="RaftMachine.OnPersisted"/>.
+/// </param>
 /// <param name="CommitIndex">
 /// The known commit index. No leader may replace the entries up to this index, even after this member restarts.
 /// </param>

@@ -74,8 +74,8 @@ public sealed class RaftLog
     }
 
     /// <summary>
-    /// Removes all entries after <paramref name="lastIndex"/>. If the removed entries are being flushed, the end of
-    /// that flush does not mark new entries at the same indexes as durable.
+    /// Removes all entries after <paramref name="lastIndex"/>. This is safe during a flush. Entries that replace the
+    /// removed ones count as durable only after their own flush.
     /// </summary>
     public void TruncateAfter(LogIndex lastIndex)
     {
@@ -97,8 +97,9 @@ public sealed class RaftLog
     }
 
     /// <summary>
-    /// Counts backward from <paramref name="from"/> to find how many entries fit within both limits. Returns the index
-    /// before the oldest of those entries. The log can be compacted up to that index.
+    /// Returns the index up to which the caller can compact the log. The result keeps the newest entries up to
+    /// <paramref name="from"/>. <paramref name="maxEntries"/> limits their count, and <paramref name="maxBytes"/>
+    /// limits their total size.
     /// </summary>
     public LogIndex FindCompactionIndex(LogIndex from, int maxEntries, long maxBytes)
     {

@@ -13,7 +13,8 @@ public sealed partial class RaftMachine
     private Instant _lastLeaderContact = Instant.DistantPast;
     private bool _isLeadershipTransferCampaign;
 
-    // After the leader's connection closes, the other voters campaign one after another until this period ends.
+    // When the leader disconnects, the other voters take turns to start an election. The next two fields hold the lost
+    // leader and the time at which the turns end.
     private MemberId _disconnectedLeaderId;
     private Instant _staggeredElectionPeriodEnd = Instant.DistantPast;
 
@@ -116,8 +117,8 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>
-    /// Breaks the tie when two members with equal logs hold a pre-vote at the same time. The member that comes first in
-    /// the staggered election order has priority.
+    /// Breaks the tie when two members with equal logs hold a pre-vote at the same time. Voters take turns to campaign
+    /// after the leader disconnects, and the member with the earlier turn wins the tie.
     /// </summary>
     private bool HasCampaignPriorityOver(MemberId other, PreVoteRequest request) =>
         Role == RaftRole.PreCandidate
@@ -251,8 +252,9 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>
-    /// Returns whether enough followers have flushed more entries than the leader for a leadership transfer to help. If
-    /// all members share one slow disk, no follower is ahead, and the leader stays.
+    /// Returns whether a leader with a slow disk should transfer leadership. A transfer helps only if enough followers
+    /// have flushed more entries than the leader. If all members share one slow disk, no follower is ahead, and the
+    /// leader stays.
     /// </summary>
     private bool AreFollowersAheadOfLeader()
     {

@@ -10,7 +10,7 @@ namespace Ordo.Raft;
 // membership and an uncommitted membership of an earlier leader could have quorums that do not overlap.
 public sealed partial class RaftMachine
 {
-    // The membership of the snapshot, followed by that of each later configuration entry.
+    // The memberships in log order. The first comes from the snapshot, and each configuration entry adds one.
     private readonly List<(LogIndex Since, Membership Members)> _membershipHistory = [];
     private VoterSet _voters = null!;
     private FollowerProgress[] _memberProgress = []; // Sorted by member ID. Includes this member.

@@ -13,7 +13,8 @@ public sealed partial class RaftMachine
     private const int MaxWaitingReadBarriers = 65_536;
 
     /// <summary>
-    /// The maximum number of barriers that wait for the leader's reply. At the limit, all fail and must be retried.
+    /// How many read barriers a follower may have pending at the leader. At this limit, the follower fails all of them,
+    /// and the caller must retry.
     /// </summary>
     private const int MaxForwardedReadBarriers = 1024;
 
@@ -79,7 +80,8 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>
-    /// Completes the current read round if a quorum has confirmed it, and starts the next one if reads are waiting.
+    /// Confirms the reads of the current heartbeat round once a quorum has replied. Starts another round if more reads
+    /// are waiting.
     /// </summary>
     /// <remarks>
     /// A read must wait for a heartbeat round that starts after the read arrived. Replies to earlier rounds do not

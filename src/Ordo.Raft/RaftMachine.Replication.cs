@@ -395,7 +395,7 @@ public sealed partial class RaftMachine
                 : reply.Round > progress.HeartbeatRoundAtLastProbeOrChunk;
         if (lost)
         {
-            ResendUnacknowledgedData(progress); // What was sent before that heartbeat has not arrived.
+            ResendUnacknowledgedData(progress); // Data sent before the acknowledged heartbeat was lost.
         }
     }
 

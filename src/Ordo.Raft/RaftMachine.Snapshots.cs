@@ -45,7 +45,8 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>
-    /// Accepts the metadata of the snapshot opened for <see cref="RaftEffects.ShouldOpenOutgoingSnapshot"/>.
+    /// Receives the metadata of the snapshot to send. The caller opens that snapshot when
+    /// <see cref="RaftEffects.ShouldOpenOutgoingSnapshot"/> is true.
     /// </summary>
     public void OnOutgoingSnapshotOpened(SnapshotPart snapshot)
     {

@@ -104,7 +104,7 @@ public sealed partial class RaftMachine
         ResetElectionTimer();
         if (_voters.Count == 1 && IsVoter)
         {
-            _electionDeadline = now; // The only voter does not need to wait for another leader.
+            _electionDeadline = now; // This member is the only voter, so it can elect itself at once.
         }
     }
 
@@ -125,7 +125,7 @@ public sealed partial class RaftMachine
     /// <summary>The last index that is durable on this member.</summary>
     public LogIndex FlushedIndex => _log.FlushedIndex;
 
-    /// <summary>The last entry that the log no longer holds in memory.</summary>
+    /// <summary>The index of the last entry that compaction has removed from memory.</summary>
     public LogIndex LastCompactedIndex => _log.LastCompactedIndex;
 
     /// <summary>Returns the term of an entry, or null if the index is compacted or past the end.</summary>
@@ -480,7 +480,7 @@ public sealed partial class RaftMachine
 
         if (_incomingSnapshotIndex <= _lastApplied)
         {
-            AbortIncomingSnapshot(); // The applied entries have made the snapshot unnecessary.
+            AbortIncomingSnapshot(); // This member has caught up from the log and needs no snapshot.
         }
     }
 }

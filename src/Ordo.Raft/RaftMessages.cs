@@ -38,14 +38,15 @@ public sealed record AppendRequest(
 public sealed record AppendAccepted(Term Term, LogIndex MatchIndex) : RaftMessage(Term);
 
 /// <summary>
-/// Reports that the consistency check at <paramref name="RejectedIndex"/> failed. No entry after
-/// <paramref name="HintIndex"/> can match (paper §5.3).
+/// Reports that the consistency check at <paramref name="RejectedIndex"/> failed. The follower's entries after
+/// <paramref name="HintIndex"/> cannot match the leader's log (paper §5.3).
 /// </summary>
 public sealed record AppendRejected(Term Term, LogIndex RejectedIndex, LogIndex HintIndex, Term HintTerm)
     : RaftMessage(Term);
 
 /// <summary>
-/// Shows that the leader is alive. Replies to a <paramref name="Round"/> also confirm reads (thesis §6.4).
+/// Shows that the leader is alive. <paramref name="Round"/> numbers the heartbeats of a term. Replies from a quorum let
+/// the leader serve the reads that arrived before that round (thesis §6.4).
 /// </summary>
 public sealed record Heartbeat(Term Term, LogIndex LeaderCommit, long Round) : RaftMessage(Term);
 

@@ -24,8 +24,8 @@ public sealed record RaftOptions
     public required TimeSpan HeartbeatInterval { get; init; }
 
     /// <summary>
-    /// The delay between the campaigns of successive voters after the leader's connection closes. Zero or less disables
-    /// these early elections.
+    /// When the leader disconnects, the voters start elections one by one, without waiting for the election timeout.
+    /// This value is the delay between two voters. Zero or less disables these early elections.
     /// </summary>
     /// <remarks>
     /// The voters take turns in ID order, starting after the leader's ID. The first voter waits only one eighth of this
@@ -96,8 +96,8 @@ public sealed record RaftOptions
     public int SnapshotChunkBytes { get; init; } = 64 * 1024;
 
     /// <summary>
-    /// The maximum size of the log retained for a follower that is receiving or installing a snapshot. The default
-    /// covers many seconds at full load.
+    /// How many bytes of log entries the leader keeps while a follower receives or installs a snapshot. The follower
+    /// needs those entries afterward. The default is 1 GiB.
     /// </summary>
     public long MaxLogBytesDuringSnapshotTransfer { get; init; } = 1024L * 1024 * 1024;
 

@@ -38,10 +38,16 @@ public sealed class VoterSet
     /// <summary>Returns the index of a voter, or -1 if the member is not a voter.</summary>
     public int IndexOf(MemberId member) => Array.IndexOf(_voterIds, member);
 
-    /// <summary>Returns the forward distance between two voters, wrapping around at the end of the list.</summary>
+    /// <summary>
+    /// Counts the steps from one voter to another in ID order, wrapping around at the end. With voters 1, 2 and 3, the
+    /// distance from 3 to 1 is one step.
+    /// </summary>
     public int GetRingDistance(MemberId from, MemberId to) => (IndexOf(to) - IndexOf(from) + Count) % Count;
 
-    /// <summary>Returns the highest value that a quorum has reached, given one value per voter.</summary>
+    /// <summary>
+    /// Takes one value per voter, and returns the highest value that a quorum has reached. For example, the match
+    /// indexes 5, 7 and 9 give 7.
+    /// </summary>
     public long ComputeQuorumIndex(ReadOnlySpan<long> values)
     {
         values.CopyTo(_sortBuffer);

@@ -10,7 +10,10 @@ public sealed record DirectoryIdentity(MemberId Member, Guid DirectoryId, Cluste
     /// <summary>Whether the member has ever started with this directory. If so, a log must exist.</summary>
     public bool HasEverStarted { get; init; }
 
-    /// <summary>The most recent starts, oldest first, each with the first log record that it wrote.</summary>
+    /// <summary>
+    /// The member's most recent process starts, oldest first. Each item identifies the first log record that the
+    /// process wrote.
+    /// </summary>
     public IReadOnlyList<IncarnationRecord> Incarnations { get; init; } = [];
 
     /// <summary>Whether a peer's handshake has shown that this directory is an outdated copy.</summary>
@@ -20,9 +23,9 @@ public sealed record DirectoryIdentity(MemberId Member, Guid DirectoryId, Cluste
     public ClusterOrigin ClusterOrigin { get; init; }
 
     /// <summary>
-    /// The ID of another, existing cluster that this member has discovered, or an empty ID. If the ID is set and this
-    /// directory has no cluster, the member never bootstraps one. If the ID is set and this directory has a cluster,
-    /// that cluster was created by mistake as a duplicate of the discovered cluster.
+    /// The ID of another, existing cluster that this member has discovered, or an empty ID. After such a discovery, the
+    /// member never bootstraps a cluster. If the member already belongs to a cluster, this ID marks the member's own
+    /// cluster as an accidental duplicate.
     /// </summary>
     public Guid DiscoveredClusterId { get; init; }
 
@@ -34,11 +37,14 @@ public sealed record DirectoryIdentity(MemberId Member, Guid DirectoryId, Cluste
 }
 
 /// <summary>The first message that each side sends on a peer connection.</summary>
-/// <param name="To">The intended receiver, or none if the sender only wants to identify the listener.</param>
+/// <param name="To">
+/// The intended receiver, or none if the sender only asks which member listens at this address.
+/// </param>
 /// <param name="MaxFeatureLevel">The highest feature level that the sender supports.</param>
 /// <param name="LastSeenReceiverIncarnation">
-/// The last process start (incarnation) and flushed log record that the receiver has reported to the sender. If the
-/// receiver's directory lacks them, that directory is an outdated copy. Null until the sender has read its log.
+/// What the sender remembers about the receiver: its latest process start and its last flushed log record. If the
+/// receiver's data directory lacks either one, that directory is an outdated copy. Null until the sender has read its
+/// log.
 /// </param>
 /// <param name="PeerAddress">The address at which other members reach the sender.</param>
 /// <param name="ApiAddress">The address at which clients reach the sender.</param>
@@ -160,8 +166,8 @@ public enum BootstrapState
 public sealed class BootstrapMachine
 {
     /// <summary>
-    /// The number of recent process starts that a data directory records. A peer may remember a start that is older
-    /// than all of these. Such a start cannot be checked, so it does not count as evidence of a rollback.
+    /// How many recent process starts a data directory records. A peer may remember a start that is older than all of
+    /// these. Such a start cannot be checked, so it does not count as evidence of a rollback.
     /// </summary>
     private const int MaxStoredIncarnations = 1000;
 
@@ -231,10 +237,15 @@ public sealed class BootstrapMachine
     /// <inheritdoc cref="BootstrapPolicy.IsWaitingForLeader"/>
     public bool IsWaitingForLeader => _bootstrapPolicy.IsWaitingForLeader;
 
-    /// <summary>The status of the member. The caller updates it before a handshake and before a start.</summary>
+    /// <summary>
+    /// The member's current status, such as whether it knows a leader. The caller must update it before each handshake
+    /// and before starting the member.
+    /// </summary>
     public LocalHandshakeContext HandshakeContext { get; set; }
 
-    /// <summary>The number of the last flushed log record, or 0 before <see cref="OnStorageOpened"/>.</summary>
+    /// <summary>
+    /// The sequence number of the last flushed log record, or 0 before <see cref="OnStorageOpened"/>.
+    /// </summary>
     public ulong FlushedRecordNumber { get; set; }
 
     private bool HasLeftCluster =>
@@ -306,7 +317,10 @@ public sealed class BootstrapMachine
     }
 
     /// <summary>Marks the directory as corrupt, so that the member asks to be replaced.</summary>
-    /// <returns>False if the other voters are not a quorum. An operator must then recover the cluster.</returns>
+    /// <returns>
+    /// False if the other voters are too few to form a quorum and replace this member. An operator must then recover
+    /// the cluster.
+    /// </returns>
     public bool TryMarkCorruptForReplacement()
     {
         var voters = Identity.Configuration!.Voters;
@@ -379,14 +393,14 @@ public sealed class BootstrapMachine
     /// <summary>Handles a peer's handshake. Returns the rejection, or null if the connection may be used.</summary>
     public HandshakeRejection? HandleHandshake(Handshake handshake)
     {
-        // Look for another cluster before checking the member numbers, because another cluster may list this address
-        // under any member number.
+        // First check whether the sender belongs to another cluster. Such a sender may know this address under a
+        // different member number, so the member number checks would reject it too early.
         DetectOtherCluster(handshake);
         if (State == BootstrapState.DuplicateCluster)
         {
             return new HandshakeRejection(
                 $"Member {Identity.Member} has stopped, because its cluster was bootstrapped while an older cluster "
-                    + "already existed. The two clusters could otherwise issue duplicate numbers.",
+                    + "already existed. If both clusters kept running, they could issue duplicate numbers.",
                 IsTransient: true
             );
         }
@@ -566,7 +580,9 @@ public sealed class BootstrapMachine
         return new Guid(id, bigEndian: true);
     }
 
-    /// <summary>Handles a handshake that reveals an existing cluster to which this directory does not belong.</summary>
+    /// <summary>
+    /// Checks whether the sender of a handshake belongs to another cluster, and records that discovery.
+    /// </summary>
     private void DetectOtherCluster(Handshake handshake)
     {
         var requiresTls = _requiresTls || Identity.Configuration is { RequiresPeerTls: true };
@@ -688,7 +704,7 @@ public sealed class BootstrapMachine
         if (entry.IsWaitingToJoin)
         {
             return new HandshakeRejection(
-                $"Member {handshake.From} is waiting for the leader to admit it.",
+                $"Member {handshake.From} is waiting for the leader to admit it to the cluster.",
                 IsTransient: true,
                 ShouldNotifyLeader: true
             );
@@ -719,8 +735,8 @@ public sealed class BootstrapMachine
             : handshake.SenderConfiguration is null ? CreateNotBootstrappedRejection(handshake.From)
             : entry.Id != handshake.From
                 ? new HandshakeRejection(
-                    $"Member {handshake.From} identified itself with an outdated version of its entry in "
-                        + "the cluster configuration. It must reconnect with the current version.",
+                    $"Member {handshake.From} connected with an outdated cluster configuration. It must reconnect "
+                        + "with the current configuration.",
                     IsTransient: true
                 )
             : null;

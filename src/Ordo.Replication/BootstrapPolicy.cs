@@ -29,7 +29,9 @@ internal sealed class BootstrapPolicy
     private readonly Dictionary<MemberId, Handshake> _readyPeerHandshakes = [];
     private readonly HashSet<MemberId> _unreachablePeers = [];
 
-    /// <summary>The peers to which this member has sent a handshake since its last dial to them failed.</summary>
+    /// <summary>
+    /// The peers that this member has sent a handshake to. A failed connection attempt removes the peer from the set.
+    /// </summary>
     private readonly HashSet<MemberId> _peersContactedSinceDialFailure = [];
     private readonly DirectoryIdentity? _namedClusterDirectoryIdentity;
 
@@ -96,7 +98,10 @@ internal sealed class BootstrapPolicy
         _readyPeerHandshakes.Values.Any(peer => peer is { SenderConfiguration: not null, IsLogEmpty: false })
         && !_readyPeerHandshakes.Values.Any(peer => peer.HasLeader);
 
-    /// <summary>Whether the sender of a handshake belongs to an existing cluster that rules out a bootstrap.</summary>
+    /// <summary>
+    /// Whether the sender belongs to an existing cluster that this empty directory is not part of. If so, this member
+    /// must not bootstrap.
+    /// </summary>
     /// <remarks>
     /// If a cluster has a configured name, a member with an empty directory may join after the bootstrap, but only if
     /// the member has never run in that cluster. If the cluster remembers or has replaced the member, the empty
@@ -142,7 +147,10 @@ internal sealed class BootstrapPolicy
         }
     }
 
-    /// <summary>Records a handshake that is addressed to this member and is not from an existing cluster.</summary>
+    /// <summary>
+    /// Records whether the sender of a handshake is ready to bootstrap. Pass only handshakes that are addressed to this
+    /// member and for which <see cref="IsFromExistingCluster"/> is false.
+    /// </summary>
     public void OnHandshake(Handshake handshake)
     {
         var peer = handshake.From.WithoutGeneration;
@@ -188,7 +196,7 @@ internal sealed class BootstrapPolicy
         _unreachablePeers.Add(peer);
         if (_namedClusterDirectoryIdentity is not null)
         {
-            _readyPeerHandshakes.Remove(peer); // No member waits for it to create the cluster.
+            _readyPeerHandshakes.Remove(peer); // Do not wait for an unreachable peer to create the cluster.
         }
     }
 

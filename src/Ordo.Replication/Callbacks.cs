@@ -28,9 +28,9 @@ public interface ICommandCallback
     /// <summary>The command has a result. This member's state already includes its effect.</summary>
     /// <param name="result">The result, which may be a rejection.</param>
     /// <param name="position">
-    /// The command's number in the order of all applied commands (see <see cref="IStateView.Position"/>). Sometimes the
-    /// member answers without applying the command, for example from a snapshot. The value is then the current position
-    /// of the member's state. All events up to this position have been delivered.
+    /// The command's position among all applied commands (see <see cref="IStateView.Position"/>). Sometimes the member
+    /// answers without applying the command, for example from a snapshot. The value is then the current position of the
+    /// member's state. All events up to this position have been delivered.
     /// </param>
     void OnCompleted(in CommandResult result, ulong position);
 

@@ -25,7 +25,7 @@ internal sealed class ClusterClock
 {
     /// <summary>
     /// How long a new leader waits for all voters to report their estimate of the cluster time. The wait ends early if
-    /// a quorum reports estimates that an earlier leader has confirmed.
+    /// a quorum has already synchronized its estimates with an earlier leader.
     /// </summary>
     private static readonly TimeSpan TimeReportTimeout = TimeSpan.FromMilliseconds(300);
     private const long CheckpointIntervalMs = 1000;
@@ -57,10 +57,13 @@ internal sealed class ClusterClock
                 : checkpoint.ClusterTimeMs + Math.Max(0, start.WallClockUnixMs - checkpoint.WallClockUnixMs);
     }
 
-    /// <summary>On the leader, the cluster time that a quorum has reached. It is 0 until it is determined.</summary>
+    /// <summary>
+    /// On the leader, the cluster time that the clocks of a quorum have reached, in milliseconds. It is 0 until the
+    /// leader has collected enough estimates.
+    /// </summary>
     public long QuorumTimeMs { get; private set; }
 
-    /// <summary>Discards all reports, because the leader or the term has changed.</summary>
+    /// <summary>Discards the members' time estimates, because the leader or the term has changed.</summary>
     public void OnLeaderChanged()
     {
         QuorumTimeMs = 0;
@@ -72,7 +75,10 @@ internal sealed class ClusterClock
     public ClusterTimeReport CreateTimeReportToSend(StepTime time, bool isLeader) =>
         isLeader ? new ClusterTimeReport(QuorumTimeMs, _isSyncedWithCurrentLeader) : CreateLocalReport(time);
 
-    /// <summary>Records a peer's report, and adopts the first confirmed time from the current leader.</summary>
+    /// <summary>
+    /// Records a peer's estimate of the cluster time. When a new leader first reports a confirmed time, this member
+    /// sets its own estimate to that time.
+    /// </summary>
     public void HandlePeerTimeReport(MemberId from, ClusterTimeReport report, bool isFromLeader, StepTime time)
     {
         _hasNewTimeReport = true;
@@ -139,8 +145,8 @@ internal sealed class ClusterClock
     }
 
     /// <summary>
-    /// Returns the checkpoint to store with the next log record. It advances at most once a second, and only after a
-    /// leader has confirmed the time.
+    /// Returns the cluster time and the wall-clock time to store with the next log record. This method refreshes the
+    /// pair at most once a second, and only after a leader has confirmed the cluster time.
     /// </summary>
     public ClusterTimeCheckpoint UpdateCheckpoint(StepTime time)
     {

@@ -59,7 +59,7 @@ public sealed record ClusterConfiguration(
     /// </summary>
     public IReadOnlyList<MemberId> Voters => [.. Members.Where(entry => entry.IsVoter).Select(entry => entry.Id)];
 
-    /// <summary>The members to which a member connects. Learners do not connect to each other.</summary>
+    /// <summary>Returns the peers that the given member connects to. Learners do not connect to each other.</summary>
     public IEnumerable<MemberEntry> GetPeersOf(MemberId member)
     {
         var isLearner = this[member.Value] is { ShouldBeVoter: false };
@@ -88,10 +88,10 @@ public sealed record ClusterConfiguration(
         }
     }
 
-    /// <summary>The entry with a member number, or null.</summary>
+    /// <summary>Returns the entry of the member with the given number, or null.</summary>
     public MemberEntry? this[int number] => Members.FirstOrDefault(entry => entry.Id.Value == number);
 
-    /// <summary>Returns the entry with a directory ID, or null.</summary>
+    /// <summary>Returns the entry of the member that uses the given data directory, or null.</summary>
     public MemberEntry? FindByDirectoryId(Guid directoryId) =>
         Members.FirstOrDefault(entry => entry.DirectoryId == directoryId);
 
@@ -124,7 +124,10 @@ public sealed record ClusterConfiguration(
             ]
         );
 
-    /// <summary>Returns the next version, in which the entry is added or replaces the one with its number.</summary>
+    /// <summary>
+    /// Returns the next version of the configuration, with the given entry added. The entry replaces any existing entry
+    /// with the same member number.
+    /// </summary>
     public ClusterConfiguration WithMember(MemberEntry entry) =>
         this with
         {
@@ -138,7 +141,7 @@ public sealed record ClusterConfiguration(
             Version = Version + 1,
         };
 
-    /// <summary>Returns the next version, in which a member is removed.</summary>
+    /// <summary>Returns the next version of the configuration, without the given member.</summary>
     public ClusterConfiguration WithoutMember(int number) =>
         this with
         {
@@ -146,7 +149,7 @@ public sealed record ClusterConfiguration(
             Version = Version + 1,
         };
 
-    // The generated method would compare the member lists by reference.
+    // The compiler-generated Equals would compare the member lists by reference.
     public bool Equals(ClusterConfiguration? other) =>
         other is not null
         && ClusterId == other.ClusterId

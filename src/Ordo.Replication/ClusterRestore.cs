@@ -17,14 +17,14 @@ public static class ClusterRestore
     /// </summary>
     /// <param name="state">The state of the backup. It is modified in place.</param>
     /// <param name="firstMember">The member that starts with the restored data.</param>
-    /// <param name="otherMembers">The numbers of the other members.</param>
+    /// <param name="otherMembers">The member numbers of the other members, such as 2 and 3.</param>
     /// <param name="isSecure">
     /// Whether peer connections must use TLS. Without TLS, anyone could pose as a member that has yet to join, and
     /// receive all data.
     /// </param>
     /// <param name="initialCommands">
-    /// Commands to apply before the cluster starts, for example to unblock sequences that the restore has blocked from
-    /// issuing IDs.
+    /// Commands to apply before the cluster starts. For example, a restore blocks sequences, because the old cluster
+    /// may have issued more IDs after the backup. These commands can unblock the sequences.
     /// </param>
     /// <param name="logBackend">The log backend of the new cluster, or null for the default.</param>
     /// <param name="newGuid">Creates the IDs of the cluster and the directory. Null for random IDs.</param>
@@ -127,7 +127,7 @@ public static class ClusterRestore
         return CreateDirectoryIdentity(firstMember, configuration, state, predecessorId);
     }
 
-    /// <summary>Returns the identity that <see cref="WriteDataDirectory"/> returns for the same arguments.</summary>
+    /// <summary>Creates the same directory identity as <see cref="WriteDataDirectory"/>, but writes nothing.</summary>
     public static DirectoryIdentity CreateDirectoryIdentity(
         MemberId firstMember,
         ClusterConfiguration configuration,

@@ -6,7 +6,8 @@ namespace Ordo.Replication;
 /// restored cluster continues an older history, so it uses the time of the last command in its backup instead.
 /// </param>
 /// <param name="WasCreatedByBootstrap">
-/// True if the cluster started empty, false if it was restored or has a static configuration.
+/// True if the members bootstrapped an empty cluster. False if the cluster was restored from a backup, or if its
+/// configuration comes from the settings alone, as with etcd.
 /// </param>
 /// <param name="RestoredFromClusterId">The ID of the cluster whose backup was restored, or an empty ID.</param>
 public readonly record struct ClusterOrigin(
@@ -22,7 +23,9 @@ public readonly record struct ClusterOrigin(
 /// <summary>The current status of the local member, which is needed to create and evaluate handshakes.</summary>
 /// <param name="NowUnixMs">The wall-clock time in Unix milliseconds.</param>
 /// <param name="HasLeader">Whether the member knows a leader, which implies that its cluster has a quorum.</param>
-/// <param name="Metadata">The stored progress of the member's peers, or null until the member has read its log.</param>
+/// <param name="Metadata">
+/// Holds the last process start and log record that each peer has reported. Null until this member has read its log.
+/// </param>
 /// <param name="IsLogEmpty">Whether the member has read its log and no leader has ever added an entry to it.</param>
 public readonly record struct LocalHandshakeContext(
     long NowUnixMs,
@@ -38,14 +41,15 @@ public readonly record struct LocalHandshakeContext(
 /// <remarks>
 /// A duplicate cluster stops permanently, so several conditions must hold. This cluster must be the newer of the two,
 /// must have been bootstrapped recently, and must have a leader. The older cluster must list this member's address or
-/// have the same name. If the older cluster has no leader, one of two further signs is required. The first sign is a
-/// sender whose member number this cluster lists but has never seen running. The second sign is handshakes from as many
-/// unlisted members as this cluster needs for a quorum.
+/// have the same name. If the older cluster has no leader, the detector needs more evidence. Suppose that this cluster
+/// lists members 1 to 3. A handshake from the older cluster's member 3 is evidence if member 3 has never run in this
+/// cluster. Handshakes from unlisted members, such as 4 and 5, are evidence if there are as many senders as this
+/// cluster needs for a quorum.
 /// </remarks>
 /// <param name="nameHash">This member's <see cref="Handshake.ClusterNameHash"/>.</param>
 internal sealed class DuplicateClusterDetector(Guid nameHash)
 {
-    /// <summary>The number of older clusters whose members are counted at the same time.</summary>
+    /// <summary>How many other clusters the detector can track at once.</summary>
     private const int MaxTrackedClusters = 64;
 
     /// <summary>
@@ -103,18 +107,18 @@ internal sealed class DuplicateClusterDetector(Guid nameHash)
         // bootstrapped this cluster, so this cluster can still be a duplicate.
         if (configuration[handshake.From.Value] is { } entry)
         {
-            // The peer's number is also in this cluster's configuration. That indicates a duplicate only if this
-            // cluster has never seen a member with that number. Only a named cluster can have such a member. If this
-            // cluster has seen the member, the peer's directory was mounted in place of that member's directory later.
+            // Both clusters list the peer's member number, for example 3. If member 3 has run in this cluster, someone
+            // has since mounted the wrong data directory on it, and this cluster is not a duplicate. If member 3 has
+            // never run here, it may have stayed in the older cluster. That requires a configured cluster name, because
+            // only a named cluster can bootstrap without all its members.
             var isUnseen =
                 configuration.IsNamedCluster
                 && entry.Id.Generation == 0
                 && status.Metadata?.GetPeerIncarnationRecord(entry.Id) is { Incarnation: 0 };
 
-            // The peer may have created a named cluster that never had a quorum, and so issued no numbers. That is no
-            // reason to stop. If the peer's cluster did have a quorum, some member was part of the quorums of both
-            // clusters. The peer's handshake shows that member that it ran in the older cluster. That member then stops
-            // this cluster.
+            // Do not stop for an older named cluster that never had a quorum, because it issued no numbers. If it did
+            // have a quorum, at least one member has run in both clusters, because quorums overlap. That member learns
+            // of its earlier run from the peer's handshake, and then stops this cluster.
             var mayHaveServed =
                 handshake.SenderConfiguration is not { IsNamedCluster: true, Version: 0 }
                 || handshake.LastSeenReceiverIncarnation is { Incarnation: > 0 };
@@ -132,7 +136,7 @@ internal sealed class DuplicateClusterDetector(Guid nameHash)
         {
             if (_foreignMemberNumbersByCluster.Count == MaxTrackedClusters)
             {
-                _foreignMemberNumbersByCluster.Clear(); // Running members dial again, and are then counted again.
+                _foreignMemberNumbersByCluster.Clear(); // Running members reconnect, which refills the table.
             }
 
             _foreignMemberNumbersByCluster[clusterId] = foreignMembers = [];

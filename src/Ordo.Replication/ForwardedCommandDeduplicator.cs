@@ -6,7 +6,7 @@ namespace Ordo.Replication;
 
 /// <summary>Ensures that a leader appends each member's commands once, in order and without gaps.</summary>
 /// <remarks>
-/// Commands are admitted once the leader has applied the first entry of its term, because its state then includes all
+/// The leader accepts commands only after it has applied the first entry of its term. Its state then includes all
 /// commands of earlier terms. The state machine also ignores duplicate and out-of-order commands. This class keeps them
 /// from wasting space in the log.
 /// </remarks>
@@ -49,7 +49,7 @@ internal sealed class ForwardedCommandDeduplicator
         ref var lastAdmitted = ref _lastAdmittedCommandIdByMember[origin.Value];
         if (forwarded.Incarnation < lastAdmitted.Incarnation)
         {
-            return null; // An earlier incarnation of the member sent these commands.
+            return null; // The member sent these commands before its latest restart.
         }
 
         var expected = forwarded.Incarnation == lastAdmitted.Incarnation ? lastAdmitted.Number + 1 : 1;
@@ -79,8 +79,8 @@ internal sealed class ForwardedCommandDeduplicator
                 );
             }
 
-            // Writing the cluster time into a command requires a copy of the command. Do so only when the time has
-            // advanced, because the state machine keeps the latest time for the following commands.
+            // Stamping a command with the cluster time copies the command, so stamp it only if the time has advanced.
+            // For an unstamped command, the state machine uses the time of the latest stamp.
             var hasTimeAdvanced = clusterTimeMs > _lastStampedClusterTimeMs;
             if (
                 rejectionReason is not null

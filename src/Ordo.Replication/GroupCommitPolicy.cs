@@ -13,15 +13,15 @@ namespace Ordo.Replication;
 /// </para>
 /// <para>
 /// Waiting does not help if callers are slow to send their next request, or if they send without waiting for responses.
-/// Batching is then paused. Each pause is twice as long as the previous one. Pauses become shorter again after a series
-/// of full batches.
+/// The leader then pauses batching and proposes each command at once. Each pause is twice as long as the previous one.
+/// Pauses become shorter again when several batches in a row reach their target size.
 /// </para>
 /// </remarks>
 internal sealed class GroupCommitPolicy
 {
     /// <summary>
-    /// The minimum number of concurrent callers for which commands are held. With fewer callers, batching saves too
-    /// little to justify the added latency.
+    /// The leader batches commands only if at least this many callers are active. With fewer callers, batching saves
+    /// too little to justify the added latency.
     /// </summary>
     private const int MinCallersToBatch = 8;
 
@@ -39,8 +39,8 @@ internal sealed class GroupCommitPolicy
     private static readonly TimeSpan MaxBatchingPause = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// The number of consecutive full batches after which the next pause in batching is shortened. Such a series
-    /// indicates a stable set of callers.
+    /// When this many batches in a row reach their target size, the set of callers is probably stable. The policy then
+    /// halves the next pause in batching.
     /// </summary>
     private const int FullBatchesToShortenPause = 16;
 
@@ -57,7 +57,7 @@ internal sealed class GroupCommitPolicy
     private Instant _batchCommittedAt = Instant.DistantPast;
     private TimeSpan _commitLatency = MaxBatchDelay;
 
-    /// <summary>Starts with a pause, during which the callers are counted.</summary>
+    /// <summary>Starts with batching paused, so that the policy can first count the concurrent callers.</summary>
     public GroupCommitPolicy(Instant now) => PauseBatching(now, MinBatchingPause);
 
     /// <summary>
@@ -136,8 +136,9 @@ internal sealed class GroupCommitPolicy
     }
 
     /// <summary>
-    /// Tracks the peak number of concurrent commands since the last filled batch, or during the final part of a pause.
-    /// When a pause expires, batching resumes only if that peak is high enough.
+    /// Estimates how many callers are active, from the peak count of concurrent commands. The count restarts when a
+    /// batch fills up, and shortly before a pause in batching ends. After a pause, batching resumes only if the peak
+    /// has reached <see cref="MinCallersToBatch"/>.
     /// </summary>
     private void TrackConcurrency(Instant now, long commands)
     {

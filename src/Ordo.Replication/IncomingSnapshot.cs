@@ -11,7 +11,7 @@ internal sealed class IncomingSnapshot(SnapshotWriter writer, ModuleSet modules)
 
     public ulong LastIncludedIndex => writer.LastIncludedIndex;
 
-    /// <summary>Where the next part begins.</summary>
+    /// <summary>The byte offset in the snapshot at which the next part begins.</summary>
     public long NextOffset => writer.Length;
 
     /// <summary>Writes a part. After the last part, makes the snapshot durable and returns its state.</summary>

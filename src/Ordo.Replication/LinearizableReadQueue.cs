@@ -24,8 +24,8 @@ public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions optio
     /// </summary>
     private List<ReadInput> _readsAwaitingBarrierRequest = [];
 
-    // Barrier IDs include the low bits of the incarnation, which is different for each process start. A late reply from
-    // before a restart therefore cannot confirm a new barrier.
+    // Each barrier ID includes the low bits of the ID of this process start. A late reply from before a restart
+    // therefore cannot confirm a new barrier.
     private long _lastBarrierId = (long)(incarnation << 32);
     private Instant _nextDeadline = Instant.DistantFuture;
 
@@ -51,7 +51,9 @@ public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions optio
         return true;
     }
 
-    /// <summary>Whether reads are waiting for a barrier, and another one may be requested.</summary>
+    /// <summary>
+    /// Whether reads need a new barrier and fewer than <see cref="MaxInFlightBarriers"/> barriers are unconfirmed.
+    /// </summary>
     public bool CanStartBarrier =>
         _readsAwaitingBarrierRequest.Count > 0 && _inFlightBatches.Count < MaxInFlightBarriers;
 
@@ -85,7 +87,9 @@ public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions optio
         }
     }
 
-    /// <summary>Releases the confirmed reads whose index has been applied.</summary>
+    /// <summary>
+    /// Lets reads run once their barrier is confirmed and the member has applied the barrier's log index.
+    /// </summary>
     public void ReleaseReadsUpToAppliedIndex(LogIndex index, MemberEffects effects)
     {
         while (_confirmedReadsAwaitingApply.TryPeek(out _, out var readIndex) && readIndex <= index.Value)

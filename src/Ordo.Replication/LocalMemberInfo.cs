@@ -5,11 +5,15 @@ using Ordo.StateMachine;
 namespace Ordo.Replication;
 
 /// <summary>
-/// The monotonic time and the wall-clock time of a step. The wall clock shows how long a member was stopped.
+/// The monotonic time and the wall-clock time of a step. After a restart, the member uses the wall clock to measure its
+/// downtime.
 /// </summary>
 public readonly record struct StepTime(Instant Now, long WallClockUnixMs)
 {
-    /// <summary>The time that drives the cluster clock. It differs from <see cref="Now"/> only in tests.</summary>
+    /// <summary>
+    /// The clock reading used to advance the cluster time, by which idempotency keys expire. It differs from
+    /// <see cref="Now"/> only in tests.
+    /// </summary>
     public Instant ClusterClockInstant { get; init; } = Now;
 }
 

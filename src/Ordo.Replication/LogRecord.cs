@@ -15,8 +15,8 @@ namespace Ordo.Replication;
 public sealed record LogRecord(PersistBatch PersistBatch, ulong Incarnation, MemberMetadata Metadata)
 {
     /// <summary>
-    /// Returns a copy of this record without its entries, positioned after its last entry. The copy can start a new log
-    /// segment.
+    /// Returns a copy of this record without its entries. The copy's <c>PrevLogIndex</c> and <c>PrevLogTerm</c> refer
+    /// to the last omitted entry, so the copy can start a new log segment.
     /// </summary>
     public LogRecord WithoutEntries() =>
         PersistBatch.Entries.IsEmpty

@@ -59,9 +59,9 @@ internal sealed class LogReplay
         if (_baseIndex > index)
         {
             throw new MemberInvariantException(
-                $"The log of member {member} starts after entry {_baseIndex}, but its newest snapshot ends "
-                    + $"at entry {index}. The files with the entries in between are missing from its data "
-                    + "directory. Put those files back, or replace this member."
+                $"The log of member {member} starts after entry {_baseIndex}, but its newest snapshot ends at entry "
+                    + $"{index}. The files with the entries in between are missing from its data directory. Put "
+                    + "those files back, or replace this member with 'ordo cluster replace'."
             );
         }
 
@@ -87,8 +87,8 @@ internal sealed class LogReplay
 
 /// <summary>The state that a member recovers from its disk at startup.</summary>
 /// <param name="IncarnationRecord">
-/// The ID of this process start, which is higher than the IDs of all earlier starts, and the number of the first log
-/// record that this process writes.
+/// Identifies this process start and the first log record that it writes. Each start has a higher ID than all earlier
+/// starts.
 /// </param>
 public sealed record RecoveredState(
     RaftRecoveredState RaftState,

@@ -5,7 +5,9 @@ namespace Ordo.Replication;
 /// <summary>
 /// A request to write a log record, or to free the log segments that a snapshot has made unnecessary.
 /// </summary>
-/// <param name="ReleaseSegmentsUpToIndex">The last entry that a durable snapshot covers, or 0.</param>
+/// <param name="ReleaseSegmentsUpToIndex">
+/// The index of the last entry in a durable snapshot, or 0 to free no segments.
+/// </param>
 public readonly record struct LogJob(LogRecord? Record, LogIndex ReleaseSegmentsUpToIndex);
 
 /// <summary>What the owner of <see cref="LogWorker"/> does next.</summary>
@@ -66,7 +68,7 @@ public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
     {
         if (_isSegmentReleasePending && !_isPendingRecordWritten)
         {
-            // Segments are released first, because the pending record may need their space.
+            // Free the obsolete log segments first, because the pending record may need their disk space.
             storage.ReleaseSegmentsUpTo(_releaseSegmentsUpToIndex);
             _isSegmentReleasePending = _hasTailMarker = false;
             return LogWorkerAction.Continue;

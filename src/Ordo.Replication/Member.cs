@@ -50,14 +50,16 @@ public sealed class Member
     /// when a corrupt file must be replaced, or when a snapshot was explicitly requested.
     /// </summary>
     private LogIndex? _pendingRepairUpToIndex;
-    private int _snapshotFeatureLevel; // The feature level of the latest snapshot, including one being saved.
+
+    // The command set version of the latest snapshot, even if that snapshot is still being saved.
+    private int _snapshotFeatureLevel;
     private long _leaderChangeCount;
     private Instant _nextStatusBroadcastAt;
     private Instant _nextScrubAt;
     private bool _hasFreeDiskSpace = true;
     private LogIndex _savedSnapshotIndex;
     private bool _isDraining;
-    private LogIndex? _finalSnapshotIndex; // What a snapshot must cover before the member stops.
+    private LogIndex? _finalSnapshotIndex; // The log index that the snapshot saved at shutdown must include.
     private bool _hasFinalSnapshotFailed;
 
     /// <summary>
@@ -134,7 +136,9 @@ public sealed class Member
         ProcessedInputCount = 0;
         _stepTime = time;
         LogBackend.BeginStep(time);
-        ProposeQuotas(); // Before the inputs, so that the quotas already apply to the first client command.
+
+        // Propose the quotas before handling the inputs, so that they apply even to the first client command.
+        ProposeQuotas();
         foreach (var input in inputs)
         {
             HandleInput(input);
@@ -178,7 +182,9 @@ public sealed class Member
         if (LogBackend.Health is { IsStalled: true, CommandRejection: { } reason })
         {
             _proposals.FailAll(reason, _effects);
-            _proposedFeatureLevel = 0; // That proposal may have been dropped with the others.
+
+            // The failed commands may include the command that raises the feature level. Allow it to be proposed again.
+            _proposedFeatureLevel = 0;
         }
 
         _proposals.HandleResendAndDeadlineTimeouts(Now, LogBackend.Health.Outage, _effects);
@@ -211,7 +217,8 @@ public sealed class Member
     }
 
     /// <summary>
-    /// Whether this member currently cannot receive or store new entries. Other members may still make progress.
+    /// Whether this member is currently unable to receive or store new log entries. Other members may still make
+    /// progress.
     /// </summary>
     public bool IsCutOffFromUpdates =>
         !_hasFreeDiskSpace || LogBackend.Health is { IsAvailable: false } or { IsStalled: true };
@@ -306,7 +313,9 @@ public sealed class Member
                 break;
             case PeerConnectedInput:
                 LogBackend.HandleInput(input);
-                _nextStatusBroadcastAt = Now; // The peer should get this member's status first.
+
+                // Send this member's status now, so that the newly connected peer does not have to wait for it.
+                _nextStatusBroadcastAt = Now;
                 break;
             case PeerDisconnectedInput connection:
                 LogBackend.HandleInput(input);
@@ -330,8 +339,9 @@ public sealed class Member
                 _membershipManager.HandleChangeRequest(change, LogBackend, State, Now, _effects);
                 break;
             case PeerRolledBackInput rolledBack:
-                // Ignore the report if it comes from a data directory that has since been replaced. Such a report must
-                // not erase what is known about the peer's current directory.
+                // The peer ran on an outdated copy of its data directory, so forget the progress that it reported. Skip
+                // this if the peer's directory has since been replaced, because the stored progress may belong to the
+                // new one.
                 Metadata = Configuration.FindMember(rolledBack.Peer) is null
                     ? Metadata
                     : Metadata.WithPeerIncarnationUnknown(rolledBack.Peer);
@@ -373,9 +383,9 @@ public sealed class Member
             _effects.CommandFailures.Add((submit.Callback, new Failure(FailureKind.Unavailable, reason)));
         }
         else if (
-            // Reject a request here if its client session is certain to reject it, so that it does not enter the log.
-            // Requests of authenticated users skip this check, because the result could reveal the progress of another
-            // user's session.
+            // Check the request against its client session now. A request that is certain to be rejected then stays out
+            // of the log. Requests of authenticated users skip this check, because the result could reveal the progress
+            // of another user's session.
             submit is { SessionRequestId: { } session, Principal.IsUser: false }
             && State.Sessions.PrecheckRequest(session) is not CommandStatus.None and var status
         )
@@ -501,7 +511,9 @@ public sealed class Member
         var applied = State.Apply(entry.Command.Span, _effects.Events);
         if (!ReferenceEquals(users, State.AccessControl.Users))
         {
-            LogBackend.PersistCommitIndex(); // After a restart, the member can then apply this change without a quorum.
+            // The users have changed. Save the commit index, so that a restarted member can apply the change without a
+            // quorum.
+            LogBackend.PersistCommitIndex();
         }
 
         _stateHashChecker.OnApplied(AppliedIndex, State);
@@ -582,7 +594,10 @@ public sealed class Member
         _effects.SnapshotToSave = new SnapshotToSave(AppliedIndex, _appliedTerm, State.CreateSnapshot(), isRepair);
     }
 
-    /// <summary>Returns whether a snapshot at an index covers all remaining entries that may be corrupt.</summary>
+    /// <summary>
+    /// Returns whether a snapshot at <paramref name="index"/> would complete a pending repair. The snapshot must
+    /// include every log entry that may be corrupt on disk.
+    /// </summary>
     private bool SnapshotCoversCorruption(LogIndex index) =>
         _pendingRepairUpToIndex is { } last && index >= LogIndex.Min(last, LogBackend.Status.LastIndex);
 
@@ -592,7 +607,8 @@ public sealed class Member
         var isRepair = SnapshotCoversCorruption(saved.Index);
         if (isRepair)
         {
-            _pendingRepairUpToIndex = null; // If the snapshot failed, the next scrub finds the corruption again.
+            // If the snapshot failed, the background file verification reports the corruption again.
+            _pendingRepairUpToIndex = null;
         }
 
         if (saved.Succeeded)
@@ -640,7 +656,8 @@ public sealed class Member
 
         if (!_hasFreeDiskSpace)
         {
-            LogBackend.TransferLeadership(); // The previous transfer may have failed.
+            // A member with a full disk should not lead. Keep trying, because a leadership transfer can fail.
+            LogBackend.TransferLeadership();
         }
 
         _membershipManager.ProposeAutomaticChange(LogBackend, State.ClusterFeatureLevel, Now);

@@ -70,7 +70,8 @@ public sealed class MemberEffects
     public Instant NextStepAt { get; set; }
 
     /// <summary>
-    /// Delivers the events to the listener, and then the results, failures and reads to their callbacks.
+    /// Delivers the step's events to the listener. Then invokes the callbacks of completed commands, failed requests
+    /// and reads.
     /// </summary>
     /// <remarks>
     /// The events come first, so that a client is notified of a change before it can see the change in a reply. If a
@@ -130,7 +131,7 @@ public sealed class MemberEffects
     }
 }
 
-/// <summary>The state after the entry at <paramref name="Index"/>.</summary>
+/// <summary>A request to save a snapshot of the state after the log entry at <paramref name="Index"/>.</summary>
 /// <param name="IsRepair">Whether to overwrite an existing snapshot at the same index, which may be corrupt.</param>
 public sealed record SnapshotToSave(LogIndex Index, Term Term, StateSnapshot StateSnapshot, bool IsRepair = false);
 
@@ -140,7 +141,7 @@ public sealed record SnapshotToSave(LogIndex Index, Term Term, StateSnapshot Sta
 /// member later starts with an older copy of its data directory.
 /// </param>
 /// <param name="StateHash">The hash of the state at <paramref name="AppliedIndex"/>, which peers compare.</param>
-/// <param name="QuotaCapacity">The largest quotas that the member can honor.</param>
+/// <param name="QuotaCapacity">The largest quotas that the member has enough memory for.</param>
 public sealed record MemberStatus(
     ConsensusRole Role,
     LogIndex AppliedIndex,

@@ -25,7 +25,9 @@ public sealed record SubmitCommandInput(
     public override void Reject(in Failure failure) => Callback.OnFailed(failure);
 }
 
-/// <summary>A client's read. It is linearizable unless it is local, in which case it may be stale.</summary>
+/// <summary>
+/// A client's read. By default, it is linearizable. A local read needs no quorum and may return stale data.
+/// </summary>
 public sealed record ReadInput(IStateReadCallback Callback, bool IsLocal, Instant Deadline) : MemberInput
 {
     public override void Reject(in Failure failure) => Callback.OnFailed(failure);
@@ -49,7 +51,7 @@ public sealed record MembershipChangeInput(ICommandCallback Callback, Membership
     public override void Reject(in Failure failure) => Callback.OnFailed(failure);
 }
 
-/// <summary>A peer has found that its directory is an older copy.</summary>
+/// <summary>A peer has found that its own data directory was rolled back, for example to a disk backup.</summary>
 public sealed record PeerRolledBackInput(MemberId Peer) : MemberInput;
 
 /// <summary>The pending log record has been flushed.</summary>
@@ -69,7 +71,9 @@ public sealed record DiskCorruptionFoundInput(string Summary) : MemberInput;
 /// <summary>Requests a snapshot that covers at least all entries that have been applied.</summary>
 public sealed record SnapshotDueInput : MemberInput;
 
-/// <summary>The latest snapshot has been opened for a transfer. The part contains no data.</summary>
+/// <summary>
+/// The latest snapshot has been opened for a transfer. <paramref name="Snapshot"/> holds only its metadata.
+/// </summary>
 public sealed record SnapshotOpenedInput(SnapshotPart Snapshot) : MemberInput;
 
 /// <summary>A part of the open snapshot, read for a follower.</summary>
@@ -91,7 +95,8 @@ public sealed record TransferLeadershipInput(MemberId To = default) : MemberInpu
 
 /// <summary>
 /// Tells the member to prepare to stop. The member transfers leadership. It reports
-/// <see cref="ShutdownProgress.Drained"/> once it has no pending requests and no longer leads other voters.
+/// <see cref="ShutdownProgress.Drained"/> once its requests have completed and it is no longer the leader. A cluster's
+/// only voter may remain the leader.
 /// </summary>
 public sealed record DrainInput : MemberInput;
 

@@ -18,9 +18,9 @@ public readonly record struct IncarnationRecord(ulong Incarnation, ulong RecordN
     private const int RandomBitCount = 24;
 
     /// <summary>
-    /// The largest <see cref="MemberId.Generation"/>. Each process start has an ID, whose top 20 bits hold the
-    /// generation. This value also limits how often the cluster configuration can change, because an added or replaced
-    /// member uses the configuration version as its generation.
+    /// The largest <see cref="MemberId.Generation"/>. A generation distinguishes the successive data directories of one
+    /// member, and must fit in 20 bits. An added or replaced member takes the cluster configuration's version as its
+    /// generation. This constant therefore also limits that version.
     /// </summary>
     public const int MaxGeneration = 0xF_FFFF;
 
@@ -71,7 +71,9 @@ public sealed record MemberMetadata(
     /// </summary>
     public MemberMetadata WithPeerIncarnationRecord(MemberId member, IncarnationRecord flushed)
     {
-        member = member.WithoutGeneration; // A later generation has higher incarnations.
+        // Keep one entry per member, even if its data directory is replaced. Reports from the new directory have higher
+        // incarnations, so they win the comparison below.
+        member = member.WithoutGeneration;
         var known = PeerIncarnationRecords.GetValueOrDefault(member);
         return (flushed.Incarnation, flushed.RecordNumber).CompareTo((known.Incarnation, known.RecordNumber)) <= 0
             ? this
@@ -85,12 +87,12 @@ public sealed record MemberMetadata(
     }
 
     /// <summary>
-    /// Returns the metadata without the reports of a peer that ran on a rolled-back directory. Those reports would make
-    /// the peer's correct directory appear to be rolled back as well.
+    /// Returns a copy of the metadata that omits a peer's reported progress. Use it when the peer ran on an outdated
+    /// copy of its data directory. Progress reported from that copy would make the correct directory look outdated too.
     /// </summary>
     /// <remarks>
-    /// The metadata still records that the peer has run before. Otherwise a cluster that was bootstrapped by name would
-    /// mistake the peer for a first-time member, and accept it with an empty directory.
+    /// The metadata still records that the peer has run before. Otherwise the cluster could mistake the peer for a
+    /// first-time member, and accept it with an empty directory.
     /// </remarks>
     public MemberMetadata WithPeerIncarnationUnknown(MemberId member) =>
         GetPeerIncarnationRecord(member).Incarnation > IncarnationRecord.Unknown.Incarnation

@@ -36,8 +36,8 @@ public sealed record MemberOptions
     public int MaxForwardedBatchBytes { get; init; } = 512 * 1024;
 
     /// <summary>
-    /// How many bytes of entries are applied between snapshots. With the default, replay takes less than a second. The
-    /// log on disk can be twice this size.
+    /// How many bytes of log entries the member applies between snapshots. With the default, replaying these entries at
+    /// startup takes less than a second. The log on disk can be twice this size.
     /// </summary>
     public long SnapshotIntervalBytes { get; init; } = 16L * 1024 * 1024;
 
@@ -54,8 +54,8 @@ public sealed record MemberOptions
     public Quotas QuotaCapacity { get; init; } = Quotas.Default;
 
     /// <summary>
-    /// How many entries stay in memory although a snapshot covers them. They let a slightly lagging follower catch up
-    /// without the snapshot.
+    /// How many log entries stay in memory after they are included in a snapshot. They let a slightly lagging follower
+    /// catch up without the snapshot.
     /// </summary>
     public int MaxEntriesRetainedAfterSnapshot { get; init; } = 10_000;
 
@@ -65,7 +65,9 @@ public sealed record MemberOptions
     /// </summary>
     public long MaxBytesRetainedAfterSnapshot { get; init; } = 16L * 1024 * 1024;
 
-    /// <summary>How long to wait for progress before resending a forwarded command or a read barrier.</summary>
+    /// <summary>
+    /// How long a member waits for progress before it resends a command or a ReadIndex request.
+    /// </summary>
     public TimeSpan ResendTimeout { get; init; } = TimeSpan.FromMilliseconds(250);
 
     /// <summary>How often a member sends its status to its peers.</summary>

@@ -12,7 +12,9 @@ namespace Ordo.Replication;
 /// </remarks>
 public sealed class MemberStorage : IDisposable
 {
-    /// <summary>The maximum size of a snapshot part. The size of a log segment also limits it.</summary>
+    /// <summary>
+    /// The maximum size of one part of a snapshot transfer. Parts are smaller if the log segments are small.
+    /// </summary>
     private const int MaxSnapshotPartBytes = 1024 * 1024;
 
     /// <summary>
@@ -77,7 +79,7 @@ public sealed class MemberStorage : IDisposable
     }
 
     /// <summary>
-    /// The state that was recovered at startup. The ID of this process start, which it contains, is already flushed to
+    /// The state that was recovered at startup. It includes the ID of this process start. That ID is already flushed to
     /// the log.
     /// </summary>
     public RecoveredState RecoveredState { get; }
@@ -95,7 +97,7 @@ public sealed class MemberStorage : IDisposable
     /// </summary>
     /// <param name="random">The random bits of the new incarnation.</param>
     /// <param name="baseIncarnation">The result of <see cref="IncarnationRecord.GetBaseIncarnation"/>.</param>
-    /// <param name="modules">The modules of the state, or null for those of the product.</param>
+    /// <param name="modules">The state machine's modules, or null for the default modules.</param>
     public static MemberStorage Open(
         IDisk disk,
         StorageIdentity identity,
@@ -159,7 +161,9 @@ public sealed class MemberStorage : IDisposable
 
     public void FlushLog() => _wal.Flush();
 
-    /// <summary>Preallocates part of the next segment. Returns true if it is complete or the disk is full.</summary>
+    /// <summary>
+    /// Preallocates part of the next log segment. Returns true if the segment is fully allocated or the disk is full.
+    /// </summary>
     public bool PreallocateSpareSegment()
     {
         var state = _wal.PreallocateSpareSegmentChunk();
@@ -172,8 +176,8 @@ public sealed class MemberStorage : IDisposable
 
     /// <summary>Recycles or deletes the log segments whose entries are all included in a durable snapshot.</summary>
     /// <remarks>
-    /// A corrupt active segment is released too. The term and the vote are first flushed to a new segment, so that they
-    /// are not lost.
+    /// If the segment being written is corrupt, it is removed too. The term and the vote are first flushed to a new
+    /// segment, so that they are not lost.
     /// </remarks>
     public void ReleaseSegmentsUpTo(LogIndex snapshotIndex)
     {
@@ -241,14 +245,15 @@ public sealed class MemberStorage : IDisposable
     {
         if (IsCoveredBySnapshot(snapshot.IsRepair ? snapshot.Index + 1 : snapshot.Index))
         {
-            // A snapshot from the leader was installed while this job was queued, and it covers this index.
+            // A snapshot from the leader was installed while this job was queued. That snapshot is at least as new.
             snapshot.StateSnapshot.VerifyContentHash();
             return;
         }
 
         if (_incomingSnapshot?.LastIncludedIndex <= (ulong)snapshot.Index.Value)
         {
-            DiscardIncomingSnapshot(); // The local snapshot covers everything in the incoming one.
+            // The snapshot being received is no longer needed, because the local snapshot is at least as new.
+            DiscardIncomingSnapshot();
         }
 
         _snapshotStore.Save((ulong)snapshot.Index.Value, (ulong)snapshot.Term.Value, writer =>

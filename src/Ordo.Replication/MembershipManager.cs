@@ -4,7 +4,7 @@ using Ordo.StateMachine;
 namespace Ordo.Replication;
 
 /// <summary>A requested change to the members of the cluster.</summary>
-/// <param name="MemberNumber">The number of the affected member.</param>
+/// <param name="MemberNumber">Identifies the member to change, such as 2 for member 2.</param>
 public abstract record MembershipChange(int MemberNumber)
 {
     /// <summary>
@@ -69,7 +69,10 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
     /// <summary>Stops counting a peer as alive, because a closed connection usually means that it stopped.</summary>
     public void OnPeerDisconnected(MemberId member) => _lastSeenAtByMember.Remove(member);
 
-    /// <summary>Returns the other members that do not support a feature level or have sent no handshake.</summary>
+    /// <summary>
+    /// Returns the peers that are not known to support version <paramref name="level"/> of the command set.
+    /// <c>IsSeen</c> is false for a peer that has not reported its version yet.
+    /// </summary>
     public IEnumerable<(MemberId Member, bool IsSeen)> GetMembersBelowFeatureLevel(int level) =>
         Configuration
             .Members.Where(entry =>
@@ -153,7 +156,10 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
         }
     }
 
-    /// <summary>Fails the pending request with an unknown outcome, because the leader or the term changed.</summary>
+    /// <summary>
+    /// Fails the pending membership request after the leader or the term has changed. The caller gets "outcome
+    /// unknown".
+    /// </summary>
     public void OnLeaderChanged(MemberEffects effects)
     {
         _proposedConfigurationVersion = 0;
@@ -256,7 +262,9 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
             }
         );
 
-    /// <summary>Returns the entry with the addresses from the member's handshake.</summary>
+    /// <summary>
+    /// Returns a copy of <paramref name="entry"/> that uses the addresses from the handshake, if it has any.
+    /// </summary>
     private static MemberEntry WithAdvertisedAddresses(Handshake handshake, MemberEntry entry) =>
         handshake.PeerAddress.Length == 0
             ? entry

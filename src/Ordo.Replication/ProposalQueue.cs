@@ -5,10 +5,10 @@ namespace Ordo.Replication;
 
 /// <summary>Holds the commands that were submitted to this member until it has applied them.</summary>
 /// <remarks>
-/// A command gets its number when it is first sent to the log. If the command fails before that, it had no effect, and
-/// the caller gets "unavailable". If it fails later, it may still be committed, so the caller gets "outcome unknown".
-/// Even after such a failure, the command is resent until it is applied, because the state machine accepts no gaps in a
-/// member's command numbers.
+/// The member numbers its commands consecutively. A command gets its number when it is first sent to the log. If the
+/// command fails before that, it had no effect, and the caller gets "unavailable". If it fails later, it may still be
+/// committed, so the caller gets "outcome unknown". Even after such a failure, the command is resent until it is
+/// applied, because the state machine accepts no gaps in a member's command numbers.
 /// </remarks>
 public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOptions options)
 {
@@ -37,7 +37,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
 
     public int Count => _unnumberedCommands.Count + _numberedProposals.Count - _firstPendingProposalIndex;
 
-    /// <summary>How many commands have no number yet.</summary>
+    /// <summary>How many commands have never been sent to the log, and therefore have no command number yet.</summary>
     public int UnnumberedCount => _unnumberedCommands.Count;
 
     /// <summary>Whether any command, with or without a number, still has to be sent.</summary>
@@ -221,8 +221,8 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
     }
 
     /// <summary>
-    /// Completes the commands that an installed snapshot covers. If the snapshot has no stored result for a command,
-    /// its outcome is reported as unknown.
+    /// Completes the pending commands whose effects are already in a snapshot from another member. If the snapshot has
+    /// no result for a command, the caller gets "outcome unknown".
     /// </summary>
     public void CompleteFromSnapshot(OrdoState state, MemberEffects effects)
     {
@@ -267,7 +267,10 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
     }
 
     /// <summary>Resends commands that have made no progress, and fails those whose deadline has passed.</summary>
-    /// <remarks>A command that was never sent fails with the backend's <paramref name="outage"/>, if any.</remarks>
+    /// <remarks>
+    /// <paramref name="outage"/> says why the log backend is unavailable, or is null. It is added to the error for
+    /// commands that were never sent.
+    /// </remarks>
     public void HandleResendAndDeadlineTimeouts(Instant now, string? outage, MemberEffects effects)
     {
         if (_firstPendingProposalIndex < _numberedProposals.Count && now >= _lastProgressAt + options.ResendTimeout)
@@ -376,7 +379,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
         }
     }
 
-    /// <summary>Subtracts a command that leaves the queue from its user's count and size of pending commands.</summary>
+    /// <summary>Updates a user's pending command count and byte total when a command leaves the queue.</summary>
     private void DecrementUserUsage(SubmitCommandInput input)
     {
         if (input.Principal.IsUser && _queueUsageByUser.Remove(input.Principal, out var usage) && usage.Count > 1)

@@ -7,13 +7,16 @@ namespace Ordo.Replication;
 /// A member lowers the quotas as soon as they exceed its own capacity. A member raises the quotas only when it knows
 /// the capacity of every member. This keeps the state from growing too large for a member that is currently down.
 /// </remarks>
-/// <param name="capacity">The largest quotas that this member can honor.</param>
+/// <param name="capacity">The largest quotas that this member has enough memory for.</param>
 internal sealed class QuotaProposer(Quotas capacity) : ICommandCallback
 {
     private bool _isProposalPending;
     private Quotas? _lastSmallestCapacity;
 
-    /// <summary>Returns the command to propose, or null. Its outcome must be reported to this object.</summary>
+    /// <summary>
+    /// Returns a command that changes the quotas, or null if no change is due. The caller must propose the command and
+    /// report the outcome to this object.
+    /// </summary>
     /// <param name="current">The quotas in this member's state.</param>
     /// <param name="smallest">The smallest capacity among all members, or null if it is not known.</param>
     public SetQuotasCommand? TryStartProposal(Quotas current, Quotas? smallest)

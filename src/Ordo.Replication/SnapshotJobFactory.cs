@@ -5,7 +5,7 @@ using Ordo.Storage;
 namespace Ordo.Replication;
 
 /// <summary>
-/// Creates the snapshot and scrub jobs for a step. They run outside the event loop and the log thread.
+/// Creates the jobs that handle snapshots and verify files. The jobs run outside the event loop and the log thread.
 /// </summary>
 /// <param name="stop">Cancels a running job. A partly written snapshot is discarded.</param>
 public sealed class SnapshotJobFactory(

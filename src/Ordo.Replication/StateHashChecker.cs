@@ -5,8 +5,8 @@ using Ordo.StateMachine;
 namespace Ordo.Replication;
 
 /// <summary>
-/// Compares this member's state hash with those of its peers at the same log index. If a peer's hash differs, this
-/// member stops, unless a quorum is known to have the same hash as this member.
+/// Compares this member's state hash with those of its peers at the same log index. After a mismatch, this member keeps
+/// running only if a quorum is known to share its hash.
 /// </summary>
 /// <remarks>
 /// Peers send their hash with their status. A hash for a later index is kept until that index is applied.
@@ -20,7 +20,9 @@ internal sealed class StateHashChecker
     private readonly HashSet<MemberId> _mismatchingPeers = [];
     private LogIndex _nextCheckIndex = NoPendingCheckIndex;
 
-    /// <summary>The number of voters, or of all members if the cluster has no voters.</summary>
+    /// <summary>
+    /// How many members compare hashes. Raft counts only voters. The etcd backend has no voters and counts all members.
+    /// </summary>
     public required int ParticipatingMemberCount { get; set; }
 
     public void HandlePeerHash(MemberId from, LogIndex peerIndex, StateHash hash, LogIndex localIndex, OrdoState state)
@@ -69,8 +71,8 @@ internal sealed class StateHashChecker
     }
 
     /// <summary>
-    /// Compares a peer's hash with the local one. Only a repeated mismatch can stop the member, so that the other peers
-    /// have had time to report whether they agree.
+    /// Compares a peer's hash with the local hash. The first mismatch never stops the member. This gives the other
+    /// peers time to report their hashes.
     /// </summary>
     private void CompareHashAndThrowIfDiverged(MemberId from, StateHash hash, LogIndex localIndex, OrdoState state)
     {
@@ -86,10 +88,10 @@ internal sealed class StateHashChecker
         {
             var peers = string.Join(" and ", _mismatchingPeers.Select(member => member.Value).Order());
             throw new StateCorruptException(
-                $"After entry {localIndex}, the state of this member differs from that of member {peers}. This "
-                    + "member's state may be corrupt, because no quorum is known to have the same state. Restart "
-                    + "this member to recover from its snapshot and log. If the error recurs, the members' logs "
-                    + "have diverged. See \"Never restore a directory\" in docs/guides/troubleshooting.md."
+                $"After entry {localIndex}, the state of this member differs from that of member {peers}. No quorum "
+                    + "has confirmed this member's state, so the state may be corrupt. Restart this member to "
+                    + "recover from its snapshot and log. If the error recurs, the members' logs have diverged. "
+                    + "See \"Never restore a directory\" in docs/guides/troubleshooting.md."
             );
         }
     }

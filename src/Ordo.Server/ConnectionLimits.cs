@@ -16,8 +16,8 @@ internal sealed partial class ConnectionLimits : IDisposable
     public const int ReadAheadBytes = 64 * 1024;
 
     /// <summary>
-    /// The heap size that the member needs for each API connection that it allows. A connection with full buffers uses
-    /// about a third of this amount, so all connections together use at most about a third of the heap.
+    /// The member allows one API connection for every this many bytes of heap. A connection with full buffers uses
+    /// about a third of this amount. Connections can therefore fill only about a third of the heap.
     /// </summary>
     private const int HeapBytesPerConnection = 512 * 1024;
 
@@ -37,9 +37,8 @@ internal sealed partial class ConnectionLimits : IDisposable
     private static int _inProcessMemberCount;
 
     /// <summary>
-    /// The highest number of members that have run in this process at once. The file descriptors are divided by this
-    /// peak and not by the current count, so that other members cannot use up the descriptors of a member that is
-    /// restarting.
+    /// The most members that have run in this process at once. Each member's share of the file descriptors is based on
+    /// this peak. A member therefore keeps its share while it restarts.
     /// </summary>
     private static volatile int _peakInProcessMemberCount = 1;
     private bool _isDisposed;
@@ -94,7 +93,7 @@ internal sealed partial class ConnectionLimits : IDisposable
     public ConnectionLimiter ApiLimiter { get; }
 
     /// <summary>
-    /// Limits the API connections that have sent no data yet, so that they cannot use up the limit of the port.
+    /// Limits the API connections that have sent no data yet, so that they cannot crowd out active clients.
     /// </summary>
     public ConnectionLimiter PendingConnectionLimiter { get; }
 

@@ -11,7 +11,10 @@ internal static class HttpContextOperationExtensions
 {
     public static Caller GetCaller(this HttpContext context) => context.Features.GetRequiredFeature<Caller>();
 
-    /// <summary>Creates the call for a request. It is disposed once the response has been sent.</summary>
+    /// <summary>
+    /// Creates the <see cref="OperationCall"/> for an HTTP request. ASP.NET Core disposes the call after sending the
+    /// response.
+    /// </summary>
     /// <param name="deadline">The client's deadline in UTC, if it has one.</param>
     /// <param name="cancellation">Replaces <see cref="HttpContext.RequestAborted"/>.</param>
     public static OperationCall CreateOperationCall(

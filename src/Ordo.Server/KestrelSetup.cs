@@ -48,8 +48,8 @@ internal static class KestrelSetup
     }
 
     /// <summary>
-    /// Opens the peer port. With a certificate, it detects TLS from the first bytes of each connection, because peers
-    /// may use cleartext until the cluster has committed the switch to TLS.
+    /// Opens the peer port. If the member has a certificate, the port accepts both TLS and cleartext connections. A
+    /// running cluster switches to TLS by committing that change, and peers may use cleartext until then.
     /// </summary>
     private static void ListenToPeers(
         KestrelServerOptions kestrel,
@@ -147,7 +147,9 @@ internal static class KestrelSetup
         limits.MaxRequestHeaderCount = 64;
         limits.MaxRequestLineSize = 8 * 1024; // Ample for a percent-encoded name and key of 200 characters each.
         limits.RequestHeadersTimeout = TimeSpan.FromSeconds(10);
-        limits.KeepAliveTimeout = TimeSpan.FromSeconds(130); // Common clients close idle connections after 90 s.
+
+        // Let the client close an idle connection first. Common clients do so after 90 seconds.
+        limits.KeepAliveTimeout = TimeSpan.FromSeconds(130);
         SlowClientGuard.DisableGlobalMinDataRate(limits);
         // Allow many streams, because all calls of a client application share one connection. The number of pending
         // commands is limited separately, by the setting requests:maxPending.

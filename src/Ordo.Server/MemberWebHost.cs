@@ -113,7 +113,8 @@ internal sealed class MemberWebHost(
 
     /// <summary>Opens the ports. Call this method before starting the member.</summary>
     /// <exception cref="ServerStartException">
-    /// A port cannot be opened, or a new cluster would be exposed without protection.
+    /// A port cannot be opened, or a new cluster would listen on a non-loopback address without both TLS and an admin
+    /// user.
     /// </exception>
     public async Task StartAsync(CancellationToken cancellation)
     {

@@ -62,7 +62,8 @@ internal sealed class OrdoServer : IAsyncDisposable
         }
         catch
         {
-            host.DisposeAsync().AsTask().GetAwaiter().GetResult(); // This is quick, as the member has not started.
+            // Blocking is acceptable here, because a member that has not started is disposed quickly.
+            host.DisposeAsync().AsTask().GetAwaiter().GetResult();
             throw;
         }
     }
@@ -75,7 +76,8 @@ internal sealed class OrdoServer : IAsyncDisposable
 
     /// <summary>Opens the ports and starts the member.</summary>
     /// <exception cref="ServerStartException">
-    /// A port cannot be opened, or a new cluster would be exposed without protection.
+    /// A port cannot be opened. Or the member would expose a new, unsecured cluster to the network, and the operator
+    /// did not pass <c>--insecure</c>.
     /// </exception>
     public async Task StartAsync(CancellationToken cancellation = default)
     {

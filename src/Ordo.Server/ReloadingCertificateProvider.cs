@@ -12,7 +12,10 @@ namespace Ordo.Server;
 /// <summary>Loads a member's certificates at startup, and reloads them when their files change.</summary>
 internal sealed partial class ReloadingCertificateProvider
 {
-    /// <summary>The pause after a failed reload. Without it, every handshake would parse the files again.</summary>
+    /// <summary>
+    /// How long to wait before retrying a failed reload. Without this delay, every TLS handshake would parse the files
+    /// again.
+    /// </summary>
     internal static readonly TimeSpan ReloadRetryInterval = TimeSpan.FromSeconds(1);
 
     private readonly TlsFilePaths _filePaths;
@@ -79,7 +82,7 @@ internal sealed partial class ReloadingCertificateProvider
     {
         try
         {
-            // Handshakes in progress may still use the old certificate, so it is left to the garbage collector.
+            // Do not dispose the old certificate, because TLS handshakes in progress may still use it.
             _currentCertificates = LoadCertificates(_filePaths, _time.GetUtcNow());
             (_loadedFileTimestampsKey, _failedFileTimestampsKey) = (version, null);
             LogReloaded(_filePaths.CertificatePath);
@@ -146,7 +149,9 @@ internal sealed partial class ReloadingCertificateProvider
         }
     }
 
-    /// <summary>Returns a text that changes whenever one of the files does.</summary>
+    /// <summary>
+    /// Combines the last write times of the TLS files into one string, which is used to detect changes.
+    /// </summary>
     private static string GetFileTimestampsKey(TlsFilePaths files) =>
         $"{GetWriteTime(files.CertificatePath)} {GetWriteTime(files.PrivateKeyPath)} {GetWriteTime(files.CaPath)}";
 
@@ -168,7 +173,7 @@ internal sealed partial class ReloadingCertificateProvider
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            return 0; // Reading the file reports the cause.
+            return 0; // The code that loads the certificates reports why the file is unreadable.
         }
     }
 
@@ -178,7 +183,7 @@ internal sealed partial class ReloadingCertificateProvider
     /// </summary>
     private static void EnsureSupportedKeyType(X509Certificate2 leaf, TlsFilePaths files)
     {
-        const string ed25519 = "1.3.101.112"; // RFC 8410, section 3.
+        const string ed25519 = "1.3.101.112"; // RFC 8410, section 3, defines both algorithm IDs.
         const string ed448 = "1.3.101.113";
         if (leaf.GetKeyAlgorithm() is ed25519 or ed448)
         {

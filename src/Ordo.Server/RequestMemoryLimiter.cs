@@ -7,8 +7,8 @@ namespace Ordo.Server;
 /// <summary>Limits the memory used by large request bodies, gRPC messages and responses that are in progress.</summary>
 /// <remarks>
 /// Quotas limit only the replicated state. Buffers need their own limit, because a slow client can keep a request or
-/// response in memory for a long time. Each user's quota percentage also applies to this limit. A percentage below 100
-/// thus leaves memory for other users.
+/// response in memory for a long time. Each user gets a share of this limit. For example, a user who may fill 25% of
+/// each quota may also reserve 25% of this memory.
 /// </remarks>
 internal sealed class RequestMemoryLimiter(long maxBytes)
 {
@@ -28,7 +28,9 @@ internal sealed class RequestMemoryLimiter(long maxBytes)
     private readonly Dictionary<ulong, long> _reservedBytesByUserId = [];
     private long _reservedBytes;
 
-    /// <summary>Reserves memory for one page of a stream, and waits until there is enough.</summary>
+    /// <summary>
+    /// Waits until enough memory is free for one page of a streamed response, and reserves that memory.
+    /// </summary>
     /// <returns>The reservation, to be disposed once the page is sent, or null if the page is small.</returns>
     public async ValueTask<IDisposable?> WaitAndReserveAsync(Caller caller, long bytes, CancellationToken cancellation)
     {
@@ -51,13 +53,14 @@ internal sealed class RequestMemoryLimiter(long maxBytes)
     /// <summary>Reserves memory. Returns null if the member or the user has reached the limit.</summary>
     public IDisposable? TryReserve(AccessUser? user, long bytes)
     {
-        bytes = Math.Min(bytes, maxBytes / 2); // Otherwise the largest page might never fit.
+        // Cap the reservation at half of the limit. A very large page could otherwise wait for memory forever.
+        bytes = Math.Min(bytes, maxBytes / 2);
         var userId = user?.Id ?? 0;
         var userLimit = maxBytes * (user?.EffectiveQuotaPercent ?? 100) / 100;
         lock (_lock)
         {
-            // The per-user limit does not apply if the user has no other reservation. That limit could be smaller than
-            // one message, which the user could then never transfer.
+            // A user with no other reservation may exceed the per-user limit. Otherwise, the user could never transfer
+            // a message that is larger than the limit.
             var userBytes = _reservedBytesByUserId.GetValueOrDefault(userId);
             if (_reservedBytes + bytes > maxBytes || (userBytes > 0 && userBytes + bytes > userLimit))
             {

@@ -12,8 +12,8 @@ internal sealed record ListenAddresses(int MemberId, string ApiAddress, string P
 internal static class ServerProcess
 {
     /// <summary>
-    /// The longest wait for startup before the listen addresses are reported. A member that fails within this time
-    /// prints only its error.
+    /// How long the process waits for the member to start before it reports the listen addresses anyway. If the member
+    /// fails within this time, the process prints only the error.
     /// </summary>
     private static readonly TimeSpan MaxWaitBeforeReportingAddresses = TimeSpan.FromSeconds(1);
 
@@ -56,7 +56,7 @@ internal static class ServerProcess
         {
             await using var traces = TraceExporter.Start(options);
             await using var server = OrdoServer.Build(options, loggerFactory);
-            await server.StartAsync(CancellationToken.None); // Starting is quick, so a stop request can wait for it.
+            await server.StartAsync(CancellationToken.None); // Startup is quick, so it need not be cancelable.
             await ReportListenAddressesAsync(options, server, onListening);
 
             await Task.WhenAny(stopRequested.Task, server.MemberStopReasonTask);

@@ -25,7 +25,7 @@ internal static class SlowClientGuard
     private static readonly MinDataRate MinResponseRate = new(
         bytesPerSecond: 240,
         gracePeriod: TimeSpan.FromSeconds(5)
-    ); // Kestrel's default.
+    ); // These values are Kestrel's defaults.
 
     /// <summary>Disables the minimum data rate for the whole server. Kestrel cannot do so for HTTP/2 alone.</summary>
     public static void DisableGlobalMinDataRate(KestrelServerLimits limits) => limits.MinResponseDataRate = null;

@@ -10,7 +10,9 @@ namespace Ordo.Server;
 /// </remarks>
 internal sealed class TopicReader(MemberHost member, string topic, TopicCursor from, TimeSpan deadline)
 {
-    /// <summary>Whether a read from the start waits for a topic that does not exist yet.</summary>
+    /// <summary>
+    /// Whether to wait for a missing topic to be created. This applies only when reading from the start of the topic.
+    /// </summary>
     public bool WaitsForTopicCreation { get; init; }
 
     private TopicCursor _nextCursor = from;

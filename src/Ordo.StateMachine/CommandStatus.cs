@@ -44,15 +44,19 @@ public enum CommandStatus
     SessionNotFound = 16,
 
     /// <summary>
-    /// The request number is too far ahead. It exceeds the session's lowest pending request number by
-    /// <see cref="SessionRequestId.RequestWindowSize"/> or more.
+    /// The client is too far ahead of its oldest pending request. A client numbers the requests in its session
+    /// consecutively. A request number must be less than the oldest pending one plus
+    /// <see cref="SessionRequestId.RequestWindowSize"/>.
     /// </summary>
     SessionWindowExceeded = 17,
 
-    /// <summary>The client has already acknowledged this request number, so its response was discarded.</summary>
+    /// <summary>
+    /// The client repeated a request after confirming that it had received the response. The session no longer stores
+    /// that response.
+    /// </summary>
     ResponseDiscarded = 18,
 
-    /// <summary>The session used the request number for a different request.</summary>
+    /// <summary>The client sent two different requests with the same request number in one session.</summary>
     RequestNumberReused = 19,
 
     /// <summary>The user does not exist.</summary>
@@ -71,35 +75,43 @@ public enum CommandStatus
     SequenceExhausted = 33,
 
     /// <summary>
-    /// The sequence was removed and must be created explicitly. The payload is <see cref="RemovedSequence"/>.
+    /// The sequence was removed. Requesting an ID does not recreate it, so the client must create it first. The payload
+    /// is <see cref="RemovedSequence"/>.
     /// </summary>
     SequenceRemoved = 34,
 
     /// <summary>
-    /// The sequence or period is blocked (fenced) after a restore, because it may have issued numbers that the backup
-    /// lacks. The payload is <see cref="FencedSequence"/> or <see cref="FencedPeriod"/>.
+    /// The cluster was restored from a backup, which may lack the most recently issued numbers. To prevent duplicates,
+    /// the sequence or one of its periods is blocked until an operator unblocks it. The payload is
+    /// <see cref="FencedSequence"/> or <see cref="FencedPeriod"/>.
     /// </summary>
     FencedAfterRestore = 35,
 
     /// <summary>
-    /// The restored sequence can be unblocked only by a request that states its last used number. The latest backup
-    /// does not show where the sequence ended. See <see cref="RestoreFenceState.Inherited"/>.
+    /// Restoring a backup blocks sequences to prevent duplicate numbers. An operator tried to unblock a sequence
+    /// without giving its last issued number. This sequence needs that number, because the backup does not show where
+    /// to continue. See <see cref="RestoreFenceState.Inherited"/>.
     /// </summary>
     LastNumberRequired = 36,
 
     /// <summary>
-    /// A request to unblock a restored sequence states that the sequence was never used, but the sequence has issued
-    /// numbers.
+    /// Restoring a backup blocks sequences to prevent duplicate numbers. An operator tried to unblock a sequence with
+    /// <c>--never-used</c>, but the sequence has already issued numbers.
     /// </summary>
     SequenceAlreadyUsed = 37,
 
-    /// <summary>The sequence has no format, so it has no register.</summary>
+    /// <summary>The command needs a register of document numbers, but the sequence issues plain IDs.</summary>
     RegisterNotFound = 48,
 
-    /// <summary>The sequence has a format, so the request must include a document date.</summary>
+    /// <summary>
+    /// The request lacks a document date. The sequence needs one, because it issues document numbers.
+    /// </summary>
     DateRequired = 49,
 
-    /// <summary>The document date falls in a closed period. The payload is <see cref="ClosedPeriod"/>.</summary>
+    /// <summary>
+    /// The document date falls in a year, month or day that an operator has closed to new numbers. The payload is
+    /// <see cref="ClosedPeriod"/>.
+    /// </summary>
     PeriodClosed = 50,
 
     /// <summary>The register has no such period.</summary>
@@ -117,21 +129,31 @@ public enum CommandStatus
     /// <summary>The register has not issued this number.</summary>
     NumberNotFound = 54,
 
-    /// <summary>Several periods have issued a number with this ID.</summary>
+    /// <summary>
+    /// The ID matches several document numbers. For example, 17 matches both R-2026-00017 and R-2027-00017.
+    /// </summary>
     NumberAmbiguous = 55,
 
-    /// <summary>The number was archived and removed from the register.</summary>
+    /// <summary>The document number was moved to an archive file, so the register no longer holds it.</summary>
     NumberArchived = 56,
 
     /// <summary>
-    /// A request to unblock a register after a restore must state the last used numbers in the register's format.
+    /// Restoring a backup blocks sequences to prevent duplicate numbers. To unblock a sequence that has a format, an
+    /// operator gives the last issued number in full, such as R-2026-00017. This request gave a number in another
+    /// format, or asked to skip numbers.
     /// </summary>
     FormattedNumberRequired = 57,
 
-    /// <summary>The register cannot be removed, because it has numbers that are not archived.</summary>
+    /// <summary>
+    /// The register cannot be removed, because it still holds numbers. An operator must first move them to an archive
+    /// file.
+    /// </summary>
     RegisterNotEmpty = 58,
 
-    /// <summary>Numbers were voided or archived after the register was read.</summary>
+    /// <summary>
+    /// Another request voided or archived numbers after the client began to read the register. The client must read the
+    /// register again.
+    /// </summary>
     RegisterChanged = 59,
 
     /// <summary>
@@ -140,7 +162,7 @@ public enum CommandStatus
     /// </summary>
     InvalidFormat = 60,
 
-    /// <summary>The new format could produce the text of a number that was already issued.</summary>
+    /// <summary>The new format could produce a duplicate of an issued document number.</summary>
     FormatConflict = 61,
 
     /// <summary>
@@ -156,7 +178,7 @@ public enum CommandStatus
     /// </summary>
     TopicReplaced = 81,
 
-    /// <summary>The message was trimmed, or has not been published yet.</summary>
+    /// <summary>The message has not been published yet, or has already been deleted from the topic.</summary>
     MessageNotFound = 82,
 
     /// <summary>The consumer does not exist.</summary>
@@ -166,11 +188,15 @@ public enum CommandStatus
     OffsetBeyondEnd = 84,
 
     /// <summary>
-    /// The first message would not get the expected offset. The payload is <see cref="NextTopicOffset"/>.
+    /// The publisher required its messages to start at a specific offset, but the topic's next offset is different. The
+    /// payload is <see cref="NextTopicOffset"/>.
     /// </summary>
     OffsetMismatch = 85,
 
-    /// <summary>The message cannot be skipped, because a checkpoint shows that a replica has applied it.</summary>
+    /// <summary>
+    /// The command tells replicas to skip a message, but one replica has already applied that message and saved the
+    /// result in a checkpoint.
+    /// </summary>
     MessageAlreadyApplied = 86,
 
     /// <summary>The topic has a newer checkpoint. The uploaded parts were discarded.</summary>

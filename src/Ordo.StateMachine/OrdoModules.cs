@@ -4,8 +4,8 @@ namespace Ordo.StateMachine;
 public static class OrdoModules
 {
     /// <summary>
-    /// The highest version of the command set (feature level) that this build supports. Members announce it in the
-    /// handshake.
+    /// The highest feature level that this build supports. A feature level is a version of the set of commands. Members
+    /// exchange their levels when they connect.
     /// </summary>
     public const int MaxFeatureLevel = FeatureLevel.Initial;
 

@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace Ordo.StateMachine;
 
 /// <summary>A part of the state that has its own quota, so that exhausting it does not affect the others.</summary>
-/// <remarks>The numbers are part of the encoding of results. Add new resources at the end.</remarks>
+/// <remarks>Encoded command results contain the numeric values of this enum. Add new resources at the end.</remarks>
 public enum QuotaResource
 {
     Sequences,
@@ -12,8 +12,8 @@ public enum QuotaResource
     Keys,
 
     /// <summary>
-    /// The registers of document numbers. Only issued numbers count as records. The byte usage also includes periods,
-    /// formats and the records of voided numbers.
+    /// The registers of document numbers. Each issued number counts toward the record limit. Periods, formats and the
+    /// details of voided numbers count only toward the byte limit.
     /// </summary>
     Registers,
 

@@ -12,24 +12,30 @@ public sealed record StateLimits
     public static StateLimits Default { get; } = new();
 
     /// <summary>
-    /// The maximum number of sequences. A snapshot copies their rows on the event loop, which takes a few milliseconds
-    /// at this limit.
+    /// The maximum number of sequences. Taking a snapshot blocks the event loop while all sequences are copied. At this
+    /// limit, the copy takes a few milliseconds.
     /// </summary>
     public int MaxSequences { get; init; } = 100_000;
 
     /// <summary>The maximum number of idempotency keys. A key of 36 characters uses about 120 bytes.</summary>
     public int MaxIdempotencyKeys { get; init; } = 1_000_000;
 
-    /// <summary>The maximum number of register entries. One with a 36-character key uses about 70 bytes.</summary>
+    /// <summary>
+    /// The maximum number of register entries. An entry with a 36-character idempotency key uses about 70 bytes.
+    /// </summary>
     public int MaxRetainedRegisterNumbers { get; init; } = 1_000_000;
 
     /// <summary>The maximum number of open sessions. An idle session uses about 200 bytes.</summary>
     public int MaxSessions { get; init; } = 65_536;
 
-    /// <summary>The maximum number of stored responses in all sessions. A response uses about 60 bytes.</summary>
+    /// <summary>
+    /// How many responses all client sessions together may store for retries. A response uses about 60 bytes.
+    /// </summary>
     public int MaxStoredResponses { get; init; } = 1_048_576;
 
-    /// <summary>The maximum number of topics, and also the maximum number of consumers of all topics.</summary>
+    /// <summary>
+    /// The maximum number of topics. The same limit applies separately to the total number of consumers.
+    /// </summary>
     public int MaxTopics { get; init; } = 10_000;
 
     /// <summary>

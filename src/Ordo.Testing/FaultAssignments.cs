@@ -4,7 +4,9 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Testing;
 
-/// <summary>Assigns each pending fault to one call, and applies it to every attempt of that call.</summary>
+/// <summary>
+/// Assigns each fault that a test has queued to one client call. The fault also applies to that call's retries.
+/// </summary>
 /// <remarks>
 /// A call is identified by its session ID and request number, which are the same in all of its attempts.
 /// </remarks>
@@ -89,8 +91,8 @@ internal sealed class FaultAssignments(OrdoFaults faults)
                 _faultsBySession[call.SessionId] = faultsByNumber = [];
             }
 
-            // Forget the faults of finished calls. The client never repeats a request whose number is below
-            // LowestPending.
+            // Forget the faults of finished calls. LowestPending is the request number of the client's oldest
+            // unfinished call, so the client never repeats an earlier request.
             while (faultsByNumber.Count > 0 && faultsByNumber.GetKeyAtIndex(0) < call.LowestPending)
             {
                 faultsByNumber.RemoveAt(0);

@@ -7,7 +7,7 @@ namespace Ordo.Testing;
 /// <summary>
 /// Injects faults into a stream of batched requests. A fault affects one request, and not the rest of its batch.
 /// </summary>
-#pragma warning disable CA1001 // The semaphore has no wait handle, and a paused item can use it after the stream ends.
+#pragma warning disable CA1001 // The semaphore needs no disposal. A paused request may use it after the stream ends.
 internal sealed class FaultInjectingStream : IClientStreamWriter<NextFrame>, IAsyncStreamReader<NextReplyFrame>
 #pragma warning restore CA1001
 {
@@ -61,7 +61,7 @@ internal sealed class FaultInjectingStream : IClientStreamWriter<NextFrame>, IAs
             }
             else
             {
-                // Clone the item, because the client overwrites it when it builds its next batch.
+                // Clone the request, because the client reuses the object for its next batch.
                 _ = FailOrSendAfterPauseAsync(call, item.Clone(), fault);
             }
         }

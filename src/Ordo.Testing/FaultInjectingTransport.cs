@@ -18,7 +18,8 @@ internal sealed class FaultInjectingTransport(IClientTransport inner, OrdoFaults
     /// <summary>Creates the production client on a transport that injects faults.</summary>
     /// <remarks>
     /// The client retries an error only once, so a call with a fault does not wait for its timeout. The client's
-    /// replicas start saving checkpoints at the first command, and stop if their state cannot be saved.
+    /// replicas save a checkpoint after the first command, so that even a short test detects a state that cannot be
+    /// serialized. A replica with such a state stops.
     /// </remarks>
     public static OrdoClient CreateClient(InProcessTransport transport, OrdoFaults faults, TimeSpan timeout)
     {

@@ -9,8 +9,8 @@ namespace Ordo.Testing;
 /// <summary>Applies faults to the gRPC calls of one connection.</summary>
 internal sealed class FaultInterceptor(FaultAssignments faults) : Interceptor
 {
-    // Placeholders for the constructors of gRPC call objects. They are sufficient, because the client reads only the
-    // replies and exceptions of a call.
+    // The constructors of gRPC call objects require headers, a status and trailers. Placeholders are enough, because
+    // the client reads only the replies and exceptions of a call.
     private static readonly Task<Metadata> NoHeaders = Task.FromResult(Metadata.Empty);
     private static readonly Func<Status> NoStatus = () => throw new NotSupportedException();
     private static readonly Func<Metadata> NoTrailers = () => throw new NotSupportedException();
@@ -111,7 +111,8 @@ internal sealed class FaultInterceptor(FaultAssignments faults) : Interceptor
         await ((Task)reply).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var reasonCode = (reply.Exception?.InnerException as RpcException)?.Trailers.GetValue(ErrorTable.CodeTrailer);
 
-        // A failure without a code comes from a broken connection. The client must see it in order to reconnect.
+        // A failure without an Ordo error code means that the connection broke. Do not replace that failure with an
+        // injected error, because the client must reconnect.
         var hasReply = reply.IsCompletedSuccessfully || reasonCode is not null;
         if (hasReply && faults.OnReply(call.SessionId, call.Number, reasonCode) is { } replyError)
         {

@@ -35,15 +35,15 @@ public sealed class OrdoFaults
     }
 
     /// <summary>
-    /// Makes the next calls fail with <see cref="Client.OrdoUnavailableException"/>, as in an overloaded cluster. They
-    /// have no effect.
+    /// Makes the next calls fail with <see cref="Client.OrdoUnavailableException"/>, as in an overloaded cluster. The
+    /// member does not execute these calls.
     /// </summary>
     /// <param name="count">The number of calls, at least 1.</param>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="count"/> is less than 1.</exception>
     public void FailAsUnavailable(int count = 1) => EnqueueFaults(FaultKind.Unavailable, count);
 
     /// <summary>
-    /// Drops the requests of the next calls. They have no effect, and fail with
+    /// Drops the requests of the next calls. The member does not execute these calls, and they fail with
     /// <see cref="Client.OrdoOutcomeUnknownException"/>.
     /// </summary>
     /// <param name="count">The number of calls, at least 1.</param>
@@ -51,7 +51,7 @@ public sealed class OrdoFaults
     public void DropRequests(int count = 1) => EnqueueFaults(FaultKind.RequestDropped, count);
 
     /// <summary>
-    /// Drops the responses to the next calls. They take effect, but fail with
+    /// Drops the responses to the next calls. The member executes these calls, but they fail with
     /// <see cref="Client.OrdoOutcomeUnknownException"/>.
     /// </summary>
     /// <remarks>A retry with the same idempotency key returns the same IDs.</remarks>
@@ -60,7 +60,8 @@ public sealed class OrdoFaults
     public void DropResponses(int count = 1) => EnqueueFaults(FaultKind.ResponseDropped, count);
 
     /// <summary>
-    /// Holds the next call between the client and the member, until it is resumed or its timeout expires.
+    /// Pauses the next call before it reaches the member. The pause ends when the test resumes the call or the call
+    /// times out.
     /// </summary>
     /// <remarks>
     /// Canceling a paused <c>NextAsync</c> or <c>PublishAsync</c> call throws
@@ -81,15 +82,17 @@ public sealed class OrdoFaults
     }
 
     /// <summary>
-    /// Makes all writes and linearizable reads fail with <see cref="Client.OrdoUnavailableException"/> until
-    /// <see cref="Reset"/>.
+    /// Simulates a cluster without a leader. All writes and linearizable reads fail with
+    /// <see cref="Client.OrdoUnavailableException"/> until you call <see cref="Reset"/>.
     /// </summary>
     /// <remarks>
     /// Local reads and the cluster description still work, as in production. Pending faults are not used up.
     /// </remarks>
     public void LoseLeader() => _isLeaderLost = true;
 
-    /// <summary>Restores the leader, discards the pending faults, and resumes all paused calls.</summary>
+    /// <summary>
+    /// Ends a simulated loss of the leader, discards the unused faults, and resumes all paused calls.
+    /// </summary>
     public void Reset()
     {
         List<PausedCall> pausedCalls;
@@ -106,7 +109,7 @@ public sealed class OrdoFaults
 
     internal bool IsLeaderLost => _isLeaderLost;
 
-    /// <summary>Removes and returns the fault for a new call.</summary>
+    /// <summary>Takes the next fault from the queue, so that a new call can use it.</summary>
     internal Fault DequeueFault()
     {
         lock (_lock)

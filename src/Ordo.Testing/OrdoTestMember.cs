@@ -108,7 +108,7 @@ public sealed class OrdoTestMember : IAsyncDisposable
                 Members = [new ConfiguredMember(MemberId, new DnsEndPoint("localhost", 0), "")],
                 DataDirectory = "memory",
                 AllowsBootstrap = true,
-                SegmentBytes = 9 * 1024 * 1024, // Just enough for the largest batch.
+                SegmentBytes = 9 * 1024 * 1024, // Just enough for the largest log record.
             },
             NullLoggerFactory.Instance,
             disk,

@@ -18,7 +18,7 @@ public sealed record OrdoTestOptions
     /// <remarks>The default is far more than the member needs, so that tests also pass on a busy machine.</remarks>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>Returns the options or the defaults, and throws if an option is outside its limits.</summary>
+    /// <summary>Validates and returns the given options. Returns the defaults if the argument is null.</summary>
     internal static OrdoTestOptions GetValidatedOrDefault(OrdoTestOptions? options)
     {
         options ??= new OrdoTestOptions();

@@ -22,7 +22,7 @@ internal sealed record BrowserRequestRejection(string Code, string Message);
 /// </remarks>
 internal sealed class BrowserPolicy
 {
-    /// <summary>The entry of a list that allows every host or every origin.</summary>
+    /// <summary>In the list of allowed hosts or origins, this entry allows every host or origin.</summary>
     public const string Wildcard = "*";
 
     private const string SubdomainWildcard = "*.";
@@ -36,8 +36,8 @@ internal sealed class BrowserPolicy
 
     /// <param name="hosts">The allowed names besides IP addresses, localhost and the name of this machine.</param>
     /// <param name="origins">The origins that may send cross-origin requests.</param>
-    /// <param name="hostsSetting">The setting that error messages name for <paramref name="hosts"/>.</param>
-    /// <param name="originsSetting">The setting that error messages name for <paramref name="origins"/>.</param>
+    /// <param name="hostsSetting">The name of the setting that lists the hosts. Error messages show it.</param>
+    /// <param name="originsSetting">The name of the setting that lists the origins. Error messages show it.</param>
     public BrowserPolicy(
         IEnumerable<string> hosts,
         IEnumerable<string> origins,
@@ -52,7 +52,7 @@ internal sealed class BrowserPolicy
         _originsSettingName = originsSetting;
     }
 
-    /// <summary>Returns the entries of a setting that is a list.</summary>
+    /// <summary>Splits the value of a setting at commas and semicolons.</summary>
     public static string[] SplitListSetting(string? list) =>
         (list ?? "").Split([',', ';'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
 

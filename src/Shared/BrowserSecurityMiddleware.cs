@@ -5,8 +5,8 @@ using Ordo.CommandLine;
 namespace Ordo.Shared;
 
 /// <summary>
-/// Applies <c>BrowserPolicy</c> in a web server that has no settings file: <c>ordo lab</c> and the reference
-/// systems. The allowed hosts and origins come from environment variables.
+/// Applies <c>BrowserPolicy</c> to the web servers of <c>ordo lab</c> and the reference systems. These servers have no
+/// settings file, so they read the allowed hosts and origins from environment variables.
 /// </summary>
 internal sealed class BrowserSecurityMiddleware
 {
@@ -14,10 +14,14 @@ internal sealed class BrowserSecurityMiddleware
     private const string AllowedHostsVariable = "ORDO_HTTP__ALLOWEDHOSTS";
     private const string AllowedOriginsVariable = "ORDO_HTTP__ALLOWEDORIGINS";
 
-    /// <summary>The DNS name by which clients reach the ports, if it is not the name of this machine.</summary>
+    /// <summary>
+    /// The DNS name that clients use for this server. Set it only if it differs from the machine's name.
+    /// </summary>
     public string? PublicHostName { get; init; }
 
-    /// <summary>Reads an environment variable. The default reads those of this process.</summary>
+    /// <summary>
+    /// The function that reads an environment variable. By default, it reads the environment of this process.
+    /// </summary>
     public Func<string, string?> GetEnvironmentVariable { get; init; } = Environment.GetEnvironmentVariable;
 
     /// <summary>
@@ -26,10 +30,12 @@ internal sealed class BrowserSecurityMiddleware
     /// </summary>
     public Func<Uri, bool> IsPeerOrigin { get; init; } = _ => false;
 
-    /// <summary>Returns whether a GET request has a side effect. By default none has.</summary>
+    /// <summary>Returns whether a GET request has a side effect. The default function always returns false.</summary>
     public Func<HttpRequest, bool> IsStateChangingGet { get; init; } = _ => false;
 
-    /// <summary>Adds the checks to an application whose services include <c>AddCors</c>.</summary>
+    /// <summary>
+    /// Adds the host and origin checks to an application. The application must have called <c>AddCors</c>.
+    /// </summary>
     /// <exception cref="CommandException">The allowed hosts or origins contain an invalid entry.</exception>
     public void AddTo(WebApplication app)
     {

@@ -5,7 +5,10 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Ordo.Shared;
 
-/// <summary>Forwards everything but disposal to an accepted connection.</summary>
+/// <summary>
+/// A base class for wrappers of an accepted connection. It forwards every call to the wrapped connection, but does not
+/// dispose that connection.
+/// </summary>
 internal abstract class DelegatingConnection(ConnectionContext inner) : ConnectionContext
 {
     public override string ConnectionId

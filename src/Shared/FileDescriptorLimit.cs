@@ -9,8 +9,8 @@ namespace Ordo.Shared;
 internal static class FileDescriptorLimit
 {
     /// <summary>
-    /// The number of file descriptors that connections must not use. They are needed for data files and for the roughly
-    /// 250 libraries that the .NET runtime keeps open.
+    /// How many file descriptors are reserved and unavailable to connections. The process needs them for data files and
+    /// for the roughly 250 libraries that the .NET runtime keeps open.
     /// </summary>
     public const int ReservedDescriptors = 400;
 

@@ -13,7 +13,7 @@ namespace Ordo.Shared;
 internal static class PemCertificate
 {
     /// <summary>Loads the first certificate of a PEM text, with its private key.</summary>
-    /// <exception cref="CryptographicException">A text is not valid PEM.</exception>
+    /// <exception cref="CryptographicException">The certificate or the key is not valid PEM.</exception>
     /// <exception cref="ArgumentException">The key does not belong to the certificate.</exception>
     public static X509Certificate2 Parse(string certificatePem, string keyPem)
     {

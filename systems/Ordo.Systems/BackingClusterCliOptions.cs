@@ -26,7 +26,8 @@ public sealed class BackingClusterCliOptions
     public Option<HostAndPort?> ExternalClusterOption { get; } =
         CliOptions.AddressOption(
             "--server",
-            "Store the data in the running Ordo cluster at this address, instead of in an embedded cluster."
+            "Store the data in the running Ordo cluster at this address. Without this option, the servers run their "
+                + "own embedded Ordo cluster."
         );
 
     /// <summary>

@@ -24,12 +24,11 @@ public sealed class ServerProcessGroup : IAsyncDisposable
     }
 
     /// <summary>
-    /// Runs all servers of a configuration file until canceled, and prefixes each output line with the number of its
-    /// server.
+    /// Runs all servers of a configuration file until canceled, and prefixes each output line with its server's ID.
     /// </summary>
     /// <param name="configPath">The configuration file, which is created if it does not exist.</param>
     /// <param name="defaultConfig">The content of a newly created file.</param>
-    /// <param name="readServers">Reads the file and returns the number and the arguments of each server.</param>
+    /// <param name="readServers">Reads the file and returns the ID and the arguments of each server.</param>
     public static async Task EnsureConfigAndRunServersAsync(
         string configPath,
         string defaultConfig,

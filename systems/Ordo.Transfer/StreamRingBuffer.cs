@@ -1,6 +1,9 @@
 namespace Ordo.Transfer;
 
-/// <summary>A fixed-size ring buffer that passes stream data between the event loop and a file worker.</summary>
+/// <summary>
+/// A fixed-size ring buffer that passes a transfer's bytes between the event loop and a file worker. A file worker is a
+/// thread that reads or writes the transferred files.
+/// </summary>
 /// <remarks>
 /// The bytes between <see cref="StartOffset"/> and <see cref="EndOffset"/> are valid. Only the consumer advances the
 /// start, and only the producer advances the end.
@@ -14,7 +17,7 @@ internal sealed class StreamRingBuffer(int size)
     private long _highestReadOffset;
     private bool _isClosed;
 
-    /// <summary>Whether the buffer is closed. Workers also use this as a cancellation signal.</summary>
+    /// <summary>Whether the buffer is closed. Closing the buffer also tells the file worker to stop.</summary>
     public bool IsClosed => Volatile.Read(ref _isClosed);
 
     /// <summary>The stream offset of the first byte that is still needed.</summary>
@@ -24,8 +27,8 @@ internal sealed class StreamRingBuffer(int size)
     public long EndOffset => Volatile.Read(ref _endOffset);
 
     /// <summary>
-    /// The highest stream offset that <see cref="CopyTo"/> has read up to. The sender fills its packets with that
-    /// method, so bytes after this offset cannot have been sent.
+    /// The stream offset just after the furthest byte that <see cref="CopyTo"/> has read. The sender fills every packet
+    /// with <see cref="CopyTo"/>, so it cannot have sent any later byte.
     /// </summary>
     public long HighestReadOffset => Volatile.Read(ref _highestReadOffset);
 
@@ -58,7 +61,7 @@ internal sealed class StreamRingBuffer(int size)
     /// <summary>Makes the bytes before an offset available to the consumer.</summary>
     public void AdvanceEnd(long end) => SetOffsetAndNotify(ref _endOffset, end);
 
-    /// <summary>Releases the space before an offset to the producer.</summary>
+    /// <summary>Lets the producer overwrite the bytes before a stream offset.</summary>
     public void AdvanceStart(long start) => SetOffsetAndNotify(ref _startOffset, start);
 
     /// <summary>Waits for data up to an offset. Returns false if the buffer is closed.</summary>

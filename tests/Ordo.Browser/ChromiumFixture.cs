@@ -9,7 +9,10 @@ public sealed class ChromiumFixture : IAsyncLifetime
     /// <summary>The path at which the Debian package installs Chromium.</summary>
     private const string ExecutablePath = "/usr/bin/chromium";
 
-    /// <summary>The timeout allows for a heavily loaded machine. Most waits take less than a second.</summary>
+    /// <summary>
+    /// The timeout for browser actions and assertions. Most take less than a second, but a heavily loaded machine needs
+    /// far longer.
+    /// </summary>
     private const float TimeoutMs = 60_000;
 
     private IPlaywright? _playwright;

@@ -210,7 +210,7 @@ public sealed class BackupTests
         (await RestoreAsync("ordo.backup", "ordo-data")).AssertFailedWithOneErrorLine(1, "'ordo-data' is in use");
         (await cluster.RunOrdoAsync("seq", "release")).AssertFailedWithOneErrorLine(
             2,
-            "--above NAME=ID, --advance N or --assume-complete"
+            "Specify how sequences continue after the restore"
         );
         (await cluster.RunOrdoAsync("backup", "ordo.backup", "--keep", "3")).AssertFailedWithOneErrorLine(
             2,

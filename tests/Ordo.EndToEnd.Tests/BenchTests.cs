@@ -153,7 +153,7 @@ public sealed class BenchTests
 
     [Theory]
     [InlineData(3, "bench", "next")]
-    [InlineData(9, "etcd")] // Each etcd process has a supervising shell.
+    [InlineData(9, "etcd")] // The count includes one supervising shell per etcd process.
     public async Task Interrupt_stops_the_members_and_removes_their_data(int expectedProcesses, params string[] command)
     {
         if (command is ["etcd"])

@@ -321,7 +321,8 @@ public sealed class EtcdBackendTests
             cluster.GetMemberStderrLines(1)[^1],
             StringComparison.Ordinal
         );
-        foreach (var member in new[] { 1, 3, 3 }) // The members must detect the rollback on every restart.
+        // A member must detect at every start that etcd was rolled back, so member 3 starts twice.
+        foreach (var member in new[] { 1, 3, 3 })
         {
             Assert.Equal(1, await cluster.StartMember(member).WaitForExitAsync());
             Assert.Contains(
@@ -331,7 +332,7 @@ public sealed class EtcdBackendTests
             );
         }
 
-        // Recover the cluster from the state of member 1, under a new prefix.
+        // Recover the cluster from the data of member 1. The recovered cluster uses a new key prefix in etcd.
         await cluster.KillMemberAsync(2);
         Directory.Delete(cluster.GetDataDirectory(2), recursive: true);
         Directory.Delete(cluster.GetDataDirectory(3), recursive: true);
@@ -618,7 +619,8 @@ public sealed class EtcdBackendTests
         );
         await cluster.GetMemberClient(1).NextIdsAsync(SequenceName);
         await cluster.KillMemberAsync(1);
-        await etcd.RunEtcdctlWithRetryAsync("del", "old/format"); // Format 1 did not have this key.
+        // Simulate data in Ordo's storage format 1, which had no "format" key.
+        await etcd.RunEtcdctlWithRetryAsync("del", "old/format");
         var before = await ReadKeysAsync();
 
         var result = await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, "serve", "--member", "1");
@@ -631,8 +633,7 @@ public sealed class EtcdBackendTests
         );
         Assert.Equal(before, await ReadKeysAsync());
 
-        // Reads the etcd keys that would show a write under the old prefix. Member 1 updates "old/starts/1" at every
-        // start, and the second query reads the log.
+        // Reads the etcd keys that would change if member 1 started successfully: its start record and the log.
         async Task<string[]> ReadKeysAsync() =>
             [
                 .. await etcd.RunEtcdctlWithRetryAsync("get", "old/starts/1"),
@@ -849,7 +850,10 @@ public sealed class EtcdBackendTests
             return await etcd.IsOrdoLogTrimmedAsync();
         });
 
-    /// <summary>Recovers the cluster from member 1 under a new prefix, and advances each sequence by 10.</summary>
+    /// <summary>
+    /// Recovers the cluster from the data of member 1. The recovered cluster uses a new key prefix in etcd, and each
+    /// sequence skips 10 IDs.
+    /// </summary>
     private static async Task RecoverClusterUnderNewPrefixAsync(EtcdTestCluster etcd, OrdoServeCluster cluster)
     {
         Directory.Move(cluster.GetDataDirectory(1), $"{cluster.WorkingDirectory}/left");

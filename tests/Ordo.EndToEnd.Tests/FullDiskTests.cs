@@ -105,7 +105,7 @@ public sealed class FullDiskTests
             unresolvedKeys.AddRange(keys.Where((_, i) => responses[i].StatusCode == HttpStatusCode.GatewayTimeout));
             if (Array.Exists(responses, response => response.StatusCode != HttpStatusCode.OK
                     && response.Body.Contains("disk", StringComparison.Ordinal)
-                    // This text means a slow disk.
+                    // Ignore "is not responding" errors, which report a slow disk rather than a full one.
                     && !response.Body.Contains("is not responding", StringComparison.Ordinal)))
             {
                 return (ids, [.. unresolvedKeys]);

@@ -16,7 +16,7 @@ public sealed class MembershipTests
 {
     [Theory]
     [InlineData("", 3)]
-    // If the cluster has a name, a new empty data directory at first gets the same ID as the lost directory.
+    // In a named cluster, the member's new empty data directory initially gets the lost directory's ID.
     [InlineData("orders", 1)]
     public async Task Replace_and_restart_recover_a_member_that_lost_its_disk(string name, int members)
     {
@@ -58,7 +58,8 @@ public sealed class MembershipTests
             4,
             prepare: cluster =>
             {
-                // The commands below are sent once, and only to members 1 to 3, so the leader must not change.
+                // Use long election timeouts to keep the same leader. The test does not retry its commands, and sends
+                // them only to members 1 to 3.
                 cluster.SetConfigSection(
                     "election",
                     new JsonObject { ["timeoutMinMs"] = 3000, ["timeoutMaxMs"] = 4000 }
@@ -270,8 +271,8 @@ public sealed class MembershipTests
     }
 
     /// <summary>
-    /// Removes the last member from the bootstrap configuration. That member uses <c>ordo-all.json</c>, which lists all
-    /// members.
+    /// Removes the last member from <c>ordo.json</c>, so that the cluster bootstraps without that member. Saves the
+    /// full configuration as <c>ordo-all.json</c>, which the last member uses to join later.
     /// </summary>
     private static void LimitConfigToInitialMembers(OrdoServeCluster cluster, int count)
     {
@@ -283,7 +284,10 @@ public sealed class MembershipTests
         File.WriteAllText(path, file.ToJsonString());
     }
 
-    /// <summary>A leader that has promoted member 4, or a follower that has not applied the promotion yet.</summary>
+    /// <summary>
+    /// Fakes a member's cluster API just after member 4 was promoted to voter. The fake leader reports the promotion.
+    /// The fake follower still reports member 4 as a learner.
+    /// </summary>
     private sealed class FakeClusterService(bool isLeader) : Cluster.ClusterBase
     {
         public override Task<DescribeReply> Describe(DescribeRequest request, ServerCallContext context) =>

@@ -11,7 +11,9 @@ public sealed class MixedVersionsTests
     private const string SequenceName = "invoices";
     private const int CallerCount = 32;
 
-    /// <summary>The number of IDs to issue between restarts, which is enough to make all callers active.</summary>
+    /// <summary>
+    /// How many IDs to issue between member restarts. The count is high enough for every caller to send requests.
+    /// </summary>
     private const int IdCountBetweenUpgrades = 1000;
 
     /// <summary>

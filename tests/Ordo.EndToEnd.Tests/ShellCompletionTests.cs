@@ -33,8 +33,7 @@ public sealed class ShellCompletionTests
     [Fact]
     public async Task Bash_offers_all_top_level_commands()
     {
-        // Check only that these commands are included, because systems such as Chord add their own commands to the
-        // list.
+        // Allow extra completions, because reference systems such as Chord add their own commands.
         var completions = Assert.Single(await GetBashCompletionsAsync("ordo ")).Split(' ');
         Assert.Superset(
             new HashSet<string>([

@@ -6,7 +6,8 @@ namespace Ordo.EndToEnd.Tests;
 /// <summary>Tests the <c>ordo topic</c> commands against a cluster.</summary>
 public sealed class TopicCommandTests
 {
-    private const int MessageCount = 3000; // This count needs several publish requests and several pages.
+    // The count is high enough that publishing and reading each take several requests.
+    private const int MessageCount = 3000;
 
     [Fact]
     public async Task Follow_receives_each_message_once_when_its_member_is_killed()
@@ -19,7 +20,8 @@ public sealed class TopicCommandTests
         await writer.WriteInputLineAsync("message 1");
         await reader.WaitForOutputLineAsync(line => line == "1\tmessage 1");
 
-        cluster.KillMember(1); // Both commands were given only this member's address and must discover another.
+        // The reader and the writer were given only the address of member 1. They must now discover another member.
+        cluster.KillMember(1);
         for (var i = 2; i <= MessageCount; i++)
         {
             await writer.WriteInputLineAsync($"message {i}");

@@ -25,7 +25,7 @@ public sealed class ElectionAndClockSyncHostTests : IAsyncLifetime
     private readonly ConcurrentQueue<string> _outputLines = [];
     private readonly List<ElectionRingServer> _servers = [];
 
-    /// <summary>The server with the lowest load.</summary>
+    /// <summary>The server with the lowest load, which must win the election.</summary>
     private ElectionRingServer ExpectedLeader => _servers[1];
 
     private string ElectionRequestedLine => $"Election requested at {_servers[0].Address}";

@@ -47,7 +47,10 @@ public sealed class ElectionAndClockTests
         }
     }
 
-    /// <summary>Models the registry as a shared log of changes, of which each server has applied a prefix.</summary>
+    /// <summary>
+    /// Simulates servers that elect a leader and synchronize their clocks. All changes to the server registry go into
+    /// one shared log. Each server applies the log at its own pace, so its copy of the registry can lag.
+    /// </summary>
     private sealed class ElectionAndClockSimulation
     {
         private const int DurationSeconds = 60;

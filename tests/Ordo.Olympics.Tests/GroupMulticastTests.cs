@@ -4,7 +4,10 @@ using Ordo.Systems.Core;
 
 namespace Ordo.Olympics.Tests;
 
-/// <summary>Simulates front ends with arbitrary message delays and late notice of membership changes.</summary>
+/// <summary>
+/// Simulates multicast between front ends. Messages have random delays, and a front end may learn late that another one
+/// has joined or crashed.
+/// </summary>
 public sealed class GroupMulticastTests
 {
     [Fact]
@@ -125,7 +128,7 @@ public sealed class GroupMulticastTests
             }
         }
 
-        /// <summary>Starts a front end, and kills any running one with the same number.</summary>
+        /// <summary>Starts a front end. If one with the same ID is already running, kills that one first.</summary>
         private void StartFrontEnd(int pid)
         {
             if (_liveFrontEnds.Find(frontEnd => frontEnd.FrontEndId == pid) is { } earlier)
@@ -138,7 +141,10 @@ public sealed class GroupMulticastTests
             _groupChangeLog.Add(new GroupChange.Join(pid, _lastIncarnationNumber, ""));
         }
 
-        /// <summary>Crashes a front end. Each peer receives a random prefix of the messages in flight.</summary>
+        /// <summary>
+        /// Crashes a front end. Each peer still receives the first N messages that were in flight from the front end,
+        /// where N is random.
+        /// </summary>
         private void KillFrontEnd(SimulatedFrontEnd frontEnd)
         {
             _liveFrontEnds.Remove(frontEnd);
@@ -184,7 +190,8 @@ public sealed class GroupMulticastTests
                 )
             )
             {
-                KillFrontEnd(frontEnd); // It was removed, and can rejoin only as a new incarnation.
+                // The group has removed this front end. It must restart before it can join again.
+                KillFrontEnd(frontEnd);
                 return;
             }
 

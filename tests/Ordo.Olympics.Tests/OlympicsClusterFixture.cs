@@ -8,12 +8,12 @@ public class OlympicsClusterFixture : IAsyncLifetime
 {
     public const string ScoreUpdateSecret = "3f7ec58a7fb3617730d1d458de624044";
 
-    // Covers each server's HTTP port, and the ports of its cluster member at offsets 100 and 200.
+    // Each server needs three ports. It serves HTTP on port P, and its embedded member uses P + 100 and P + 200.
     public const int ReservedPortCount = 240;
 
     /// <summary>
-    /// The offset of the database's port from the base port. It gives the database the highest address, as the default
-    /// ports do. The lowest address wins a tied election, so the database loses ties.
+    /// The database listens on the base port plus this offset. As in the default setup, it has the highest port of all
+    /// servers. It therefore loses tied elections, which go to the lowest address.
     /// </summary>
     private const int DatabasePortOffset = 30;
 
@@ -68,7 +68,9 @@ public class OlympicsClusterFixture : IAsyncLifetime
         await WaitUntilAllServersRegisteredAsync();
     }
 
-    /// <summary>Adds medals during a fault, and checks that every server then has all acknowledged ones.</summary>
+    /// <summary>
+    /// Adds medals while <paramref name="fault"/> runs. Then checks that no server has lost an acknowledged medal.
+    /// </summary>
     public async Task AssertNoMedalLostDuringAsync(Func<Task> fault)
     {
         var before = -1;

@@ -44,7 +44,10 @@ public sealed class PythonInteropTests
         Assert.Equal(checks, result.OutputLines.Count);
     }
 
-    /// <summary>The dispatcher draws no winners, so the scripts see every raffle entry.</summary>
+    /// <summary>
+    /// Runs the servers without the periodic raffle draw. A draw would remove raffle entries that the Python scripts
+    /// expect to see.
+    /// </summary>
     private sealed class RaffleDisabledClusterFixture(int frontEnds, params string[] options) : OlympicsClusterFixture
     {
         protected override int FrontEndCount => frontEnds;

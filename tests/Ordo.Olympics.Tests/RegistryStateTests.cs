@@ -2,7 +2,10 @@ using Ordo.Olympics.Core;
 
 namespace Ordo.Olympics.Tests;
 
-/// <summary>Tests client assignment, the election lock and failure detection.</summary>
+/// <summary>
+/// Tests the server registry, which assigns clients to front ends, allows one election at a time, and detects failed
+/// servers.
+/// </summary>
 public sealed class RegistryStateTests
 {
     private readonly RegistryState _registry = new();
@@ -104,7 +107,8 @@ public sealed class RegistryStateTests
 
         Assert.Equal(1, TickDetectorAndApplyChanges(detector));
         Assert.NotNull(_registry.Apply(new RegistryChange.AcquireElectionLock()));
-        _registry.Apply(new RegistryChange.ReleaseElectionLock(Election: 1)); // This release is stale.
+        // A newer election now holds the lock, so a late release by election 1 must not unlock it.
+        _registry.Apply(new RegistryChange.ReleaseElectionLock(Election: 1));
         Assert.Null(_registry.Apply(new RegistryChange.AcquireElectionLock()));
     }
 

@@ -8,7 +8,10 @@ using Ordo.Testing;
 
 namespace Ordo.Olympics.Tests;
 
-/// <summary>Tests the replicated store with <c>--files</c>, and switching between the two stores.</summary>
+/// <summary>
+/// Tests how scores are copied between the cluster and the <c>--files</c> directory. Also tests switching between
+/// <c>--store replicated</c> and <c>--store files</c>.
+/// </summary>
 public sealed class ScoreFileSynchronizerTests : IAsyncLifetime
 {
     private const string GaulMedalFileName = "Gaul_medal.json";

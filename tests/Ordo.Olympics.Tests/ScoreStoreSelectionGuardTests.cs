@@ -7,7 +7,7 @@ using Ordo.Testing;
 
 namespace Ordo.Olympics.Tests;
 
-/// <summary>Tests which store a server may use after the servers of an earlier run have stopped.</summary>
+/// <summary>Tests which <c>--store</c> values a server accepts when it starts after all servers have stopped.</summary>
 public sealed class ScoreStoreSelectionGuardTests : IAsyncLifetime
 {
     private OrdoTestMember _ordoTestMember = null!;

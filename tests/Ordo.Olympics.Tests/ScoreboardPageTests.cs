@@ -74,7 +74,8 @@ public sealed class ScoreboardPageTests(ChromiumFixture chromium, OlympicsUpComm
 
         await page.GotoAsync($"http://{olympics.GetFrontEndAddress(0)}/");
         await page.GetByRole(AriaRole.Button, new() { Name = "Send requests" }).ClickAsync();
-        await page.Clock.RunForAsync(100); // Long enough for the timer that sends the requests.
+        // The page sends the requests from a timer. Advance the clock by 100 ms so that the timer fires.
+        await page.Clock.RunForAsync(100);
 
         await page.GotoAsync($"http://{olympics.GetFrontEndAddress(0)}/cacofonix");
         await page.GetByLabel("Your secret").FillAsync(OlympicsClusterFixture.ScoreUpdateSecret);

@@ -77,7 +77,9 @@ public sealed class ServerFailureTests(OlympicsClusterFixture olympics) : IClass
         await olympics.WaitUntilAllServersRegisteredAsync();
     }
 
-    /// <summary>Sends a request, and returns whether the front end's count of delivered requests increases.</summary>
+    /// <summary>
+    /// Sends a read request to a front end. Returns true if the multicast then delivers a request to that front end.
+    /// </summary>
     private async Task<bool> SendRequestAndCheckDeliveryAsync(int frontEnd)
     {
         var before = await GetDeliveredCountAsync();

@@ -5,8 +5,8 @@ using Ordo.Systems.Core;
 namespace Ordo.Olympics.Tests;
 
 /// <summary>
-/// Simulates the multicast within one view (one version of the group's member list), with arbitrary message delays and
-/// crashes.
+/// Simulates the multicast with random message delays and crashes. The group's member list, called a view, stays the
+/// same throughout.
 /// </summary>
 public sealed class SingleViewMulticastTests
 {
@@ -88,7 +88,8 @@ public sealed class SingleViewMulticastTests
         }
 
         /// <summary>
-        /// Crashes a member. Each peer receives a random prefix of its messages, and then detects the failure.
+        /// Crashes a member. Each peer still receives the first N messages that were in flight from the member, where N
+        /// is random. The peer then detects the crash.
         /// </summary>
         private void KillMember(int pid)
         {

@@ -3,7 +3,9 @@ using Ordo.Systems.Core;
 
 namespace Ordo.Olympics.Tests;
 
-/// <summary>Tests the state machine that Olympics shares with the primary-based sequencer.</summary>
+/// <summary>
+/// Tests Lamport's totally ordered multicast. Olympics and <c>ordo classic primary</c> share this implementation.
+/// </summary>
 public sealed class TotallyOrderedMulticastTests
 {
     [Fact]

@@ -31,7 +31,7 @@ public sealed class BackingClusterCliOptionsTests : IDisposable
     }
 
     [Fact]
-    [Tier(TestTier.Integration)] // It waits for the default timeout of 10 seconds.
+    [Tier(TestTier.Integration)] // This test is slow, because it waits for the default timeout of 10 seconds.
     public async Task Unreachable_cluster_fails_with_a_one_line_error()
     {
         var server = $"127.0.0.1:{TestPortAllocator.AllocateTcp()}";

@@ -42,8 +42,8 @@ public sealed class CapturedOutputLines
     }
 
     /// <summary>
-    /// Waits for the first matching line at or after an index. Returns the line and the following index, or null if the
-    /// stream ends without a match.
+    /// Waits for a line that satisfies <paramref name="predicate"/>, starting at <paramref name="startIndex"/>. Returns
+    /// that line and the index of the next line. Returns null if the stream ends first.
     /// </summary>
     public async Task<(string Line, int NextIndex)?> WaitForLineAsync(int startIndex, Func<string, bool> predicate)
     {

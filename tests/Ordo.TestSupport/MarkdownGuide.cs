@@ -6,7 +6,9 @@ public static class MarkdownGuide
     private const string CodeFence = "```";
     private const string ShellBlockStart = "```sh";
 
-    /// <summary>Opens a block whose commands run until they are stopped.</summary>
+    /// <summary>
+    /// The first line of a Markdown code block that starts servers. Such commands do not exit on their own.
+    /// </summary>
     private const string LongRunningShellBlockStart = "```sh server";
 
     /// <summary>Returns the lines of all shell blocks in order.</summary>

@@ -7,11 +7,11 @@ namespace Ordo.TestSupport;
 public static class Prerequisite
 {
     /// <summary>
-    /// Declares that the current test needs something that a machine may lack. If it is missing, the test fails in CI
-    /// and is skipped elsewhere. A test of the default tier always fails here, because that tier must run on any
-    /// machine.
+    /// Declares that the current test has a prerequisite, such as an installed package. Without the prerequisite, the
+    /// test fails in CI and is skipped elsewhere. Tests in the default tier must run on any machine, so they always
+    /// fail if they call this method.
     /// </summary>
-    /// <param name="isAvailable">Whether this machine has it.</param>
+    /// <param name="isAvailable">Whether this machine has the prerequisite.</param>
     /// <param name="description">What is needed, for example "the package chromium".</param>
     public static void Require([DoesNotReturnIf(false)] bool isAvailable, string description)
     {

@@ -13,7 +13,9 @@ public static class Python
 
     private static readonly ConcurrentDictionary<string, bool> CanImportCache = new();
 
-    /// <summary>Starts a script. Python and the packages are a <see cref="Prerequisite"/> of the test.</summary>
+    /// <summary>
+    /// Starts a script. If Python or a package is missing, the test fails in CI and is skipped elsewhere.
+    /// </summary>
     /// <param name="script">The path of the script, relative to the output directory of the tests.</param>
     /// <param name="packages">
     /// The modules that it imports from outside the standard library, for example <c>zmq</c>.

@@ -176,19 +176,22 @@ public sealed class TestChildProcess : IAsyncDisposable
 
     public void CloseInput() => _process.StandardInput.Close();
 
-    /// <summary>Waits for the first matching line of standard output.</summary>
+    /// <summary>Waits for the first line of standard output that satisfies the predicate.</summary>
     public async Task<string> WaitForOutputLineAsync(
         Func<string, bool> predicate,
         [CallerArgumentExpression(nameof(predicate))] string description = ""
     ) => (await WaitForLineAsync(_standardOutputLines, 0, predicate, description)).Line;
 
-    /// <summary>Waits for the first matching line of standard error.</summary>
+    /// <summary>Waits for the first line of standard error that satisfies the predicate.</summary>
     public async Task<string> WaitForErrorLineAsync(
         Func<string, bool> predicate,
         [CallerArgumentExpression(nameof(predicate))] string description = ""
     ) => (await WaitForLineAsync(_standardErrorLines, 0, predicate, description)).Line;
 
-    /// <summary>Waits for a matching line of standard output after the line that this method last returned.</summary>
+    /// <summary>
+    /// Waits for the next line of standard output that satisfies the predicate. Each call continues after the line that
+    /// the previous call returned.
+    /// </summary>
     public async Task<string> WaitForNextOutputLineAsync(
         Func<string, bool> predicate,
         [CallerArgumentExpression(nameof(predicate))] string description = ""

@@ -34,7 +34,8 @@ public static class TestSeed
     }
 
     /// <summary>
-    /// Returns the seeds 1 to <paramref name="fixedCount"/>, and then consecutive seeds from <see cref="Get"/>.
+    /// Returns the seeds 1 to <paramref name="fixedCount"/>, followed by <paramref name="variableCount"/> more seeds.
+    /// The additional seeds count up from the value of <see cref="Get"/>.
     /// </summary>
     public static IEnumerable<ulong> GetSeeds(int fixedCount, int variableCount = 1)
     {

@@ -7,7 +7,8 @@ public enum TestTier
     Default,
 
     /// <summary>
-    /// <c>./test --integration</c>: real processes, foreign clients, etcd, browsers and documented commands.
+    /// <c>./test --integration</c>: tests that use real processes, clients in other languages, etcd or browsers, and
+    /// tests that run the commands in the documentation.
     /// </summary>
     Integration,
 

@@ -119,7 +119,10 @@ internal static class BenchmarkCommands
         });
     }
 
-    /// <summary>Measures IDs and messages on one log backend, for comparing two builds.</summary>
+    /// <summary>
+    /// Creates the <c>throughput</c> command, which measures IDs and messages per second on either Raft or etcd. Use it
+    /// to compare two builds of Ordo.
+    /// </summary>
     public static CliCommand CreateThroughputCommand()
     {
         var useEtcd = new Option<bool>("--etcd-backend") { Description = "Store the log in three etcd servers." };

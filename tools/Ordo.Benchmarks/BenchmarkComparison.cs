@@ -4,7 +4,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Benchmarks;
 
-/// <summary>Measures one or more workloads in alternating rounds and prints the results.</summary>
+/// <summary>Measures one or more workloads and prints the results. The workloads take turns in each round.</summary>
 internal static class BenchmarkComparison
 {
     /// <summary>Runs the workloads and prints the results as text or JSON.</summary>
@@ -88,8 +88,9 @@ internal static class BenchmarkComparison
         );
 
     /// <summary>
-    /// Formats the median and quartiles of the per-round ratios. Consecutive runs see similar background load, so these
-    /// ratios are less noisy than the ratio of the fastest runs.
+    /// Divides a workload's throughput by the baseline's in each round, and formats the median and quartiles of the
+    /// ratios. Runs in the same round see similar background load. These ratios are therefore less noisy than a
+    /// comparison of the fastest runs.
     /// </summary>
     private static string FormatThroughputRatioQuartiles(
         IReadOnlyList<LoadResult> runs,
@@ -105,7 +106,10 @@ internal static class BenchmarkComparison
         return $"{median:F2} ({ratios[ratios.Count / 4]:F2} to {ratios[^(1 + (ratios.Count / 4))]:F2})";
     }
 
-    /// <summary>Returns the ratio of a workload's best throughput to the baseline's, for each load plan.</summary>
+    /// <summary>
+    /// Divides a workload's best throughput by the baseline's. Returns one ratio for each tested load, such as 64
+    /// callers at the leader.
+    /// </summary>
     private static IEnumerable<double> ComputeThroughputRatios(BenchmarkSeries series, BenchmarkSeries baseline) =>
         series.FastestResultPerPlan.Zip(baseline.FastestResultPerPlan, (result, baselineResult) =>
             Math.Round(result.RequestsPerSecond / baselineResult.RequestsPerSecond, 3)

@@ -19,7 +19,7 @@ internal sealed class FileServerFailoverBench(int firstPort)
 
     private readonly ChildProcess?[] _serverProcesses = new ChildProcess?[ServerCount];
 
-    /// <summary>For each server, the leader that it has reported last.</summary>
+    /// <summary>One channel per server. It holds the ID of the leader that the server reported most recently.</summary>
     private readonly Channel<int>[] _leaderReportChannels =
     [
         .. Enumerable

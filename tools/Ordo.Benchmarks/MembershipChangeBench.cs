@@ -15,7 +15,9 @@ namespace Ordo.Benchmarks;
 internal sealed class MembershipChangeBench : IAsyncDisposable
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan WarmUpDuration = TimeSpan.FromSeconds(10); // Allows for tiered compilation.
+
+    // The warm-up gives the JIT compiler time to optimize frequently used code.
+    private static readonly TimeSpan WarmUpDuration = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan SteadyStateDuration = TimeSpan.FromSeconds(5);
 
     private readonly TemporaryCluster _cluster;

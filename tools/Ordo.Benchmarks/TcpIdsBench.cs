@@ -8,7 +8,9 @@ using Ordo.CommandLine;
 
 namespace Ordo.Benchmarks;
 
-/// <summary>Requests IDs from a sequencer, one per connection, and checks that no ID is repeated.</summary>
+/// <summary>
+/// Requests IDs from a sequencer, and checks that no ID is repeated. Each request opens a new connection.
+/// </summary>
 internal static class TcpIdsBench
 {
     public static async Task<(int IdCount, double IdsPerSecond)> RunAsync(

@@ -15,7 +15,7 @@ internal sealed record CallStatistics(long CallCount, double DurationSeconds, do
 /// <summary>Runs concurrent callers, each of which starts a call as soon as its previous call completes.</summary>
 internal static class LoadGenerator
 {
-    /// <summary>The sample limit. Later calls do not contribute to the percentiles.</summary>
+    /// <summary>The maximum number of latencies that a run records. The percentiles ignore any further calls.</summary>
     private const int MaxLatencySamples = 4_000_000;
 
     /// <summary>Runs the load.</summary>

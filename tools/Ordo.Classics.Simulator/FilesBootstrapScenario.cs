@@ -52,8 +52,8 @@ internal sealed class FilesBootstrapScenario
         _cluster.HealAndRunWithoutFaults(TimeSpan.FromSeconds(1));
         if (_random.NextBool(0.5))
         {
-            // A restart forces an election, so the old cluster reaches a higher epoch than the new cluster will start
-            // with.
+            // Restart the servers to force an election, which raises the epoch, Zab's equivalent of a Raft term. If the
+            // erased servers later form a new cluster, that cluster starts with a lower epoch.
             RestartAll();
         }
 

@@ -6,7 +6,7 @@ namespace Ordo.Classics.Simulator;
 
 /// <summary>
 /// Runs the replicated file system on three to five servers. Clients append unique words to one file. A server may lose
-/// its disk, but only if a quorum of other servers still has the history.
+/// its disk, but only if a quorum of other servers still stores the transaction log.
 /// </summary>
 internal sealed class FilesScenario
 {
@@ -27,14 +27,14 @@ internal sealed class FilesScenario
     private readonly int[] _serverNumbers;
     private readonly SimulatedCluster<Message> _cluster;
 
-    /// <summary>The longest sequence that any server has committed.</summary>
+    /// <summary>The longest transaction log that any server has committed.</summary>
     private readonly List<Transaction> _committedLog = [];
     private readonly HashSet<FileCommand> _committedCommands = [];
     private readonly HashSet<FileCommand> _rejectedCommands = [];
     private readonly Dictionary<long, int> _leaderByEpoch = [];
     private readonly Dictionary<int, int> _appliedCountByServer = [];
 
-    /// <summary>The servers whose disks hold a history that they adopted from a leader.</summary>
+    /// <summary>The servers that have stored a leader's transaction log and have not lost their disks since.</summary>
     private readonly HashSet<int> _serversWithAdoptedHistory = [];
     private int _createdAppendCommandCount;
 
@@ -161,9 +161,9 @@ internal sealed class FilesScenario
         });
 
     /// <summary>
-    /// Checks the response to an append against the committed log. An acknowledged change must be in that log. Other
-    /// checks detect a later loss of the change, because every server must follow the log and return all of it at the
-    /// end of the run.
+    /// Checks the response to an append. If the server reported success, the append must be in the committed log. If it
+    /// reported "NO QUORUM", the append must not be there. The reads at the end of the run detect whether an append was
+    /// lost later.
     /// </summary>
     private void CheckAppendResponse(FileCommand command, string response)
     {
@@ -217,8 +217,9 @@ internal sealed class FilesScenario
     }
 
     /// <summary>
-    /// Checks that no two servers start the synchronization phase of the same epoch. A leader must synchronize before
-    /// it can commit, so this also proves that at most one leader commits in the epoch.
+    /// Checks that at most one leader commits in each epoch, Zab's equivalent of a Raft term. A new leader must
+    /// synchronize its followers' logs before it can commit. It is therefore enough to check that only one server
+    /// starts to synchronize in each epoch.
     /// </summary>
     private void CheckOneLeaderPerEpoch(int server, long epoch)
     {

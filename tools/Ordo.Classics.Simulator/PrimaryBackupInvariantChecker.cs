@@ -30,7 +30,10 @@ internal sealed class PrimaryBackupInvariantChecker(OrderingProtocol protocol, i
     /// <summary>The highest ID that a client has received so far.</summary>
     public long HighestIdReceivedByClients { get; private set; }
 
-    /// <summary>The highest view or epoch that a server has stored so far.</summary>
+    /// <summary>
+    /// The highest view that any server has stored so far. A view is like a Raft term. The multicast protocol calls it
+    /// an epoch.
+    /// </summary>
     public long HighestStoredView { get; private set; }
 
     public void OnServerStarted(int server) =>
@@ -142,8 +145,8 @@ internal sealed class PrimaryBackupInvariantChecker(OrderingProtocol protocol, i
     }
 
     /// <summary>
-    /// Every server applies updates in the order of their IDs, although it may miss some. Under multicast, each server
-    /// numbers the requests itself, so all must also give the same ID to the same request.
+    /// Checks that a server applies IDs in ascending order. It may skip IDs. With the multicast protocol, each server
+    /// assigns the IDs itself, so this also checks that all servers assign an ID to the same request.
     /// </summary>
     private void CheckApplyOrder(int server, IReadOnlyList<string> lines)
     {

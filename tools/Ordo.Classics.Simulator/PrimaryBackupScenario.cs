@@ -8,9 +8,10 @@ namespace Ordo.Classics.Simulator;
 /// Simulates clients that request IDs from servers that run the primary-backup or the multicast protocol.
 /// </summary>
 /// <remarks>
-/// Some runs include forged messages with high counters. A message with the maximum value must have no effect. A
-/// moderately high value is accepted and moves the cluster far ahead. Servers that were down or have lost their disks
-/// must then catch up, even though <see cref="CounterJumpFilter"/> limits how fast their counters rise.
+/// Some runs forge messages with a very high ID or view number. A view is like a Raft term. Servers must ignore a
+/// message with the maximum value. They accept a moderately high value, and their own numbers jump ahead. A server that
+/// was down or lost its disk must then catch up, although <see cref="CounterJumpFilter"/> limits how fast its numbers
+/// can rise.
 /// </remarks>
 internal sealed class PrimaryBackupScenario
 {
@@ -46,7 +47,8 @@ internal sealed class PrimaryBackupScenario
         _serverNumbers = [.. Enumerable.Range(1, ClusterSizes[_random.Next(ClusterSizes.Length)])];
         _checker = new PrimaryBackupInvariantChecker(protocol, _serverNumbers.Length);
 
-        // Multicast makes progress only on FIFO channels. The primary protocol does not depend on them.
+        // The multicast protocol makes progress only if messages arrive in order. The primary-backup protocol tolerates
+        // reordering.
         var isFifo = protocol == OrderingProtocol.Multicast || _random.NextBool(0.5);
         var channelKind = isFifo ? NetworkChannelKind.Fifo : NetworkChannelKind.Unordered;
         _cluster = new SimulatedCluster<Message>(_random, _serverNumbers, CreateNode, channelKind, trace)
@@ -106,7 +108,10 @@ internal sealed class PrimaryBackupScenario
         _checker.CheckFinalStoredIds();
     }
 
-    /// <summary>Sends all requests at once to a new cluster. It returns the IDs and the number of requests.</summary>
+    /// <summary>
+    /// Starts a cluster without faults, and requests IDs from all servers at once. Returns the received IDs and how
+    /// many requests were sent.
+    /// </summary>
     public (IReadOnlyList<long> Ids, int RequestCount) RunWithoutFaults(int requestsPerServer)
     {
         _cluster.HealAndRunWithoutFaults(TimeSpan.Zero);
@@ -142,8 +147,8 @@ internal sealed class PrimaryBackupScenario
     }
 
     /// <summary>
-    /// Sends a forged message that tries to raise a server's counters. Commits and acknowledgments are never forged,
-    /// because the protocols are not designed to survive that.
+    /// Sends a server a forged message with a very high ID or view number. Commits and acknowledgments are never
+    /// forged, because the protocols are not designed to survive that.
     /// </summary>
     private void SendForgedHighCounterMessage()
     {

@@ -24,8 +24,8 @@ internal sealed class SequencerScenario
     private static readonly TimeSpan FaultPhaseDuration = TimeSpan.FromSeconds(20);
 
     /// <summary>
-    /// How long the scenario runs after the faults end. This allows a resend that began during the faults to time out,
-    /// and the next resend to finish.
+    /// How long the scenario runs after the faults end. The sequencer needs this time to notice that an ID is still
+    /// unacknowledged, and to resend it.
     /// </summary>
     private static readonly TimeSpan RecoveryPhaseDuration = 3 * ServerDeliveryProgress.ResendTimeout;
 
@@ -74,7 +74,9 @@ internal sealed class SequencerScenario
 
     public static void Run(ulong seed, TextWriter? trace) => Run(seed, trace, (_, node) => node);
 
-    /// <param name="decorate">Wraps each of Ordo's nodes, given its number. Tests use it to inject bugs.</param>
+    /// <param name="decorate">
+    /// Receives a node's ID and the node, and returns the node to run. Tests return a wrapper that injects a bug.
+    /// </param>
     public static void Run(
         ulong seed,
         TextWriter? trace,
@@ -94,7 +96,8 @@ internal sealed class SequencerScenario
         SendRequestBurstAndReschedule();
         _cluster.StartNodesAndRunWithFaults(FaultPhaseDuration);
 
-        // Requests continue, because the sequencer notices an empty server only when it has something to send.
+        // Clients keep requesting IDs during recovery. The sequencer notices that a server has lost its disk only when
+        // it sends that server an ID.
         _phase = Phase.Recovery;
         _cluster.HealAndRunWithoutFaults(RecoveryPhaseDuration);
         foreach (var (server, delivered) in _lastDeliveredIdByServer)
@@ -197,8 +200,8 @@ internal sealed class SequencerScenario
 
     private void ObserveAcknowledgment(int server, long id)
     {
-        // The server that imitates the original project is exempt from this check, because it acknowledges several IDs
-        // in one message.
+        // A server must not skip an ID. The imitation of the course project's server is exempt, because it acknowledges
+        // several IDs in one message.
         CheckInvariant(
             id <= _lastDeliveredIdByServer[server] + 1 || server == _legacyServerNumber,
             DeliveryOrderInvariant,
@@ -208,9 +211,9 @@ internal sealed class SequencerScenario
     }
 
     /// <summary>
-    /// Imitates a server of the original course project. If an ID arrives early, the server closes the connection
-    /// without responding. It acknowledges that ID later, when the missing IDs have arrived. Unlike the original
-    /// server, it tolerates duplicates.
+    /// Imitates a server of the original course project. If ID 5 arrives before ID 4, the server closes the connection
+    /// without responding. It acknowledges ID 5 after ID 4 has arrived. Unlike the original server, it tolerates
+    /// duplicates.
     /// </summary>
     private sealed class FakeLegacyServer : INode<SequencerMessage>
     {

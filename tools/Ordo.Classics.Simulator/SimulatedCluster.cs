@@ -23,7 +23,7 @@ internal enum NetworkChannelKind
 /// The seed determines everything, so a failure can be replayed.
 /// </summary>
 /// <param name="random">The source of all decisions.</param>
-/// <param name="nodeNumbers">The numbers of the nodes.</param>
+/// <param name="nodeNumbers">The numbers that identify the nodes, such as 1, 2 and 3.</param>
 /// <param name="createNode">Creates a node from its number and its persisted records.</param>
 /// <param name="channelKind">How the network behaves.</param>
 /// <param name="trace">Receives a line for each event, if it is not null.</param>
@@ -55,8 +55,8 @@ internal sealed class SimulatedCluster<TMessage>(
     public Instant Now { get; private set; }
 
     /// <summary>
-    /// A callback through which checkers observe the run. It receives a node's number and the effects of one step. It
-    /// is called after the records are stored and before the messages are sent.
+    /// Lets checkers observe the run. The cluster calls it each time a node handles an input, with the node's ID and
+    /// output. At that point, the node's records are on disk, but its messages have not been sent.
     /// </summary>
     public Action<int, Effects<TMessage>>? OnStep { get; set; }
 
@@ -112,7 +112,7 @@ internal sealed class SimulatedCluster<TMessage>(
         });
     }
 
-    /// <summary>Delivers a message that claims to come from another node, which has not sent it.</summary>
+    /// <summary>Delivers a message with a forged sender.</summary>
     public void SendForgedMessage(int sender, int receiver, TMessage message)
     {
         var node = _hosts[receiver].Node;
@@ -262,8 +262,8 @@ internal sealed class SimulatedCluster<TMessage>(
     }
 
     /// <summary>
-    /// Gives a node one input and carries out the resulting effects. The node may crash before or after its records are
-    /// flushed.
+    /// Gives a node one input, and then stores the records and sends the messages that the node produces. The node may
+    /// crash before or after the records reach the disk.
     /// </summary>
     private void StepNode(int number, Action<Effects<TMessage>> input)
     {
@@ -421,7 +421,9 @@ internal sealed class SimulatedCluster<TMessage>(
         }
     }
 
-    /// <summary>Schedules an input for one process. It is dropped if that process has ended by then.</summary>
+    /// <summary>
+    /// Schedules an input, such as a message, for a node. The input is dropped if the node crashes before it is due.
+    /// </summary>
     private void ScheduleInput(int number, INode<TMessage>? node, Instant dueAt, Action<Effects<TMessage>> input) =>
         ScheduleAt(dueAt, () => DeliverInputWhenUnpaused(number, node, input));
 

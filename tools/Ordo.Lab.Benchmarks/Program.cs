@@ -13,7 +13,8 @@ await using var browser = await playwright.Chromium.LaunchAsync(
 
 await MeasureAndPrintAsync("page load until a leader is shown", async () =>
 {
-    await using var context = await browser.NewContextAsync(); // A new context has an empty cache.
+    // A new browser context starts with an empty HTTP cache.
+    await using var context = await browser.NewContextAsync();
     var page = await context.NewPageAsync();
     return await TimeAsync(async () =>
     {

@@ -10,8 +10,8 @@ using Ordo.StateMachine;
 namespace Ordo.Lab;
 
 /// <summary>
-/// Records an experiment for the page: the members' states at regular intervals, all peer messages and the client
-/// responses.
+/// Records a simulation for the lab's web page. The recording contains periodic samples of each member's state, all
+/// messages between members, and the responses to clients.
 /// </summary>
 internal sealed class ExperimentRecorder
 {
@@ -47,7 +47,9 @@ internal sealed class ExperimentRecorder
         _unreportedClientResponses.Clear();
     }
 
-    /// <summary>Runs the simulation until a time, and returns what was recorded.</summary>
+    /// <summary>
+    /// Advances the simulation to the time <paramref name="until"/>, and returns the recording as JSON.
+    /// </summary>
     public string RunUntilAndReturnJson(Instant until)
     {
         var world = Experiment.World;

@@ -10,12 +10,13 @@ using Ordo.Simulation;
 namespace Ordo.Lab;
 
 /// <summary>
-/// The methods that the page calls. Times are simulated microseconds, and recordings are JSON from
-/// <see cref="ExperimentRecorder"/>.
+/// The methods that the lab's web page calls from JavaScript. All times are in simulated microseconds.
+/// <see cref="ExperimentRecorder"/> produces the JSON that the page displays.
 /// </summary>
 internal static partial class Program
 {
-    private const int MaxVersionStringLength = 20; // This keeps a prefix of the commit hash.
+    // The build version ends with a Git commit hash. This limit keeps only the start of the hash.
+    private const int MaxVersionStringLength = 20;
 
     private static ExperimentRecorder? _recorder;
 
@@ -26,8 +27,14 @@ internal static partial class Program
     }
 
     /// <summary>Starts a new simulation.</summary>
-    /// <param name="faults">The faults to schedule, such as <c>12500000 kill-2, 14000000 start-2</c>.</param>
-    /// <returns>The build version. URLs include it, because another build may run the same seed differently.</returns>
+    /// <param name="faults">
+    /// The faults to schedule. For example, <c>12500000 kill-2, 14000000 start-2</c> kills member 2 at 12.5 seconds and
+    /// restarts it at 14 seconds.
+    /// </param>
+    /// <returns>
+    /// The build version. The web page puts it in links to a run, because another build may simulate the same seed
+    /// differently.
+    /// </returns>
     [JSExport]
     internal static string Open(double seed, int memberCount, string faults)
     {
@@ -38,7 +45,9 @@ internal static partial class Program
         return version[..Math.Min(version.Length, MaxVersionStringLength)];
     }
 
-    /// <summary>Cancels all scheduled faults, and injects a fault or repair now.</summary>
+    /// <summary>
+    /// Cancels all scheduled faults, and immediately performs one action, such as <c>kill-2</c> or <c>start-2</c>.
+    /// </summary>
     [JSExport]
     internal static void Inject(string spec)
     {
@@ -46,8 +55,14 @@ internal static partial class Program
         _recorder.Experiment.InjectFault(spec);
     }
 
-    /// <summary>Replays the simulation from a restored memory snapshot up to a time.</summary>
-    /// <param name="faults">All faults before that time.</param>
+    /// <summary>
+    /// Advances the simulation to <paramref name="timeMicroseconds"/> without recording. The web page uses this method
+    /// to rewind. The page first restores an earlier copy of the WebAssembly memory, and then calls this method to
+    /// reach the exact time.
+    /// </summary>
+    /// <param name="faults">
+    /// The faults that occur before <paramref name="timeMicroseconds"/>, in the format that <see cref="Open"/> accepts.
+    /// </param>
     [JSExport]
     internal static void ReplayTo(double timeMicroseconds, string faults)
     {

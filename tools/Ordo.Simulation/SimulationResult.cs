@@ -6,8 +6,8 @@ namespace Ordo.Simulation;
 internal sealed class SimulationResult
 {
     /// <summary>
-    /// The checker name that is reported when a run violated no invariant, but had too little simulated time, too few
-    /// operations or too few faults to be meaningful.
+    /// The checker name to report when a run tested too little. Such a run violated no invariant, but was too short or
+    /// had too few operations or faults.
     /// </summary>
     public const string CoverageCheckerName = "MinimumCoverage";
 

@@ -8,7 +8,7 @@ namespace Ordo.Transfer.Benchmarks;
 /// <summary>Records progress without printing, to keep the benchmark's output clean.</summary>
 internal sealed class SilentReporter : ISenderReporter, IReceiverReporter
 {
-    /// <summary>How much of the file is acknowledged.</summary>
+    /// <summary>How many bytes of the file the receiver has acknowledged.</summary>
     public long AckedBytes { get; private set; }
 
     /// <inheritdoc/>

@@ -21,11 +21,15 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
     private const int StopAndWaitFileSize = 20_000_000;
 
     /// <summary>
-    /// The number of rounds. The best is reported, because background load can only slow a round down.
+    /// How often each measurement runs. The benchmark reports the fastest round, because background load can only slow
+    /// a round down.
     /// </summary>
     private const int RoundCount = 3;
 
-    /// <summary>A limit long enough for fast mode to transfer the whole file on every network.</summary>
+    /// <summary>
+    /// The time limit for fast mode, the sliding window protocol. It allows the whole file to arrive on every simulated
+    /// network.
+    /// </summary>
     private static readonly TimeSpan FastModeTimeLimit = TimeSpan.FromMinutes(2);
 
     private static readonly double[] LossRates = [0, 0.01, 0.05, 0.2];
@@ -207,7 +211,10 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
             OneWayDelay = TimeSpan.FromMilliseconds(roundTripMs / 2.0),
         };
 
-    /// <summary>Returns the fastest round. The result is marked as intact only if every round was intact.</summary>
+    /// <summary>
+    /// Transfers the file several times, and returns the fastest result. The result reports an intact file only if the
+    /// file arrived intact every time.
+    /// </summary>
     private TransferMeasurement MeasureBestFastModeTransfer(
         string file,
         Func<IPEndPoint, RelayOptions> createRelayOptions

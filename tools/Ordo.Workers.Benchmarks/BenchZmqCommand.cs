@@ -8,7 +8,8 @@ namespace Ordo.Workers.Benchmarks;
 internal static class BenchZmqCommand
 {
     /// <summary>
-    /// The number of alternating rounds. The best is reported to limit the effect of background load.
+    /// How many times the benchmark measures each server. The servers take turns. Only each server's best round counts,
+    /// which limits the effect of background load.
     /// </summary>
     private const int RoundCount = 15;
 
@@ -56,7 +57,7 @@ internal static class BenchZmqCommand
         return 0;
     }
 
-    /// <summary>Returns the best rate of each server over all rounds.</summary>
+    /// <summary>Returns the highest rate that each server reached, in round trips per second.</summary>
     private static async Task<(double BaselineRate, double BrokerRate)> MeasureBaselineAndBrokerRatesAsync(
         TimeSpan roundDuration
     )

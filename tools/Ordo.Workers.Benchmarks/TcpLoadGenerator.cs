@@ -20,7 +20,10 @@ internal sealed record TcpLoadGenerator(int ConnectionCount, int PipelineDepth, 
     /// </summary>
     public const int MaxPipelineDepth = 2048;
 
-    /// <summary>A response takes microseconds, so this timeout means that no worker is serving the client.</summary>
+    /// <summary>
+    /// How long a client waits for a response. A response normally takes microseconds, so a timeout means that no
+    /// server thread is serving the client.
+    /// </summary>
     private const int ReceiveTimeoutMs = 5000;
 
     /// <summary>Measures a server in this process that has a worker for each client.</summary>

@@ -14,8 +14,8 @@ internal sealed record BenchOptions(
 )
 {
     /// <summary>
-    /// Creates a plan for each caller count. A count of 1 gets a plan that targets the leader. If the cluster has
-    /// followers, it also gets a plan that targets a follower.
+    /// Creates the plans for each value in <see cref="CallerCounts"/>. Several callers get one plan, which spreads them
+    /// over all members. A single caller gets one plan for the leader and, if there are followers, one for a follower.
     /// </summary>
     public IEnumerable<LoadPlan> CreateLoadPlans(int memberCount)
     {
@@ -54,7 +54,10 @@ internal sealed class BenchmarkSeries(string name, IBenchmarkWorkload load, int 
     /// <summary>One description for each run that had a missing or duplicate ID.</summary>
     public IReadOnlyList<string> IdViolations => _idViolations;
 
-    /// <summary>Runs all plans. The workloads alternate, so that background load affects them equally.</summary>
+    /// <summary>
+    /// Runs every plan against every workload. The workloads take turns, so that other activity on the machine affects
+    /// them equally.
+    /// </summary>
     public static async Task RunInterleavedAsync(
         BenchOptions options,
         IReadOnlyList<BenchmarkSeries> allSeries,

@@ -19,7 +19,9 @@ internal interface IBenchmarkWorkload
     MemberResourceUsage GetTotalMemberResourceUsage();
 }
 
-/// <summary>The resources that all members have used since they started. A null value is unknown.</summary>
+/// <summary>
+/// The total resources that the members have used since they started. Null means that a value is unknown.
+/// </summary>
 internal readonly record struct MemberResourceUsage(double? DiskFlushCount, TimeSpan? CpuTime, double? AllocatedBytes)
 {
     public static MemberResourceUsage operator -(MemberResourceUsage end, MemberResourceUsage start) =>

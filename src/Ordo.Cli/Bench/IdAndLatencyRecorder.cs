@@ -5,8 +5,7 @@ namespace Ordo.Cli.Bench;
 /// <param name="callers">The maximum number of callers. Each may add one sample beyond the capacity.</param>
 internal sealed class IdAndLatencyRecorder(int capacity, int callers)
 {
-    // The request rate for which a recorder is sized. A long run can still fill the recorder, because MaxSamples limits
-    // its size.
+    // A recorder reserves this many samples for each second of the run, up to a total of MaxSamples.
     private const int CapacityPerSecondOfRun = 600_000;
     private const int MaxSamples = 24_000_000; // A sample takes 12 bytes, so a recorder uses up to 288 MB.
 

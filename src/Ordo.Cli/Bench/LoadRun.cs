@@ -5,7 +5,7 @@ namespace Ordo.Cli.Bench;
 
 /// <summary>The callers, target and duration of one run.</summary>
 /// <param name="CallerCount">The number of concurrent callers. Each has one request in flight at a time.</param>
-/// <param name="TargetRole">The members that receive the requests, as one of the constants of this type.</param>
+/// <param name="TargetRole">Which members receive the requests: "leader", "follower" or "all".</param>
 internal sealed record LoadPlan(int CallerCount, string TargetRole, TimeSpan WarmUpDuration, TimeSpan MeasuredDuration)
 {
     public const string LeaderTarget = "leader";
@@ -103,8 +103,8 @@ internal sealed class LoadRun(IBenchmarkWorkload load, IdAndLatencyRecorder reco
         var (bytesBefore, cpuBefore) = (GC.GetTotalAllocatedBytes(precise: true), Environment.CpuUsage.TotalTime);
         var (startCount, startedAt) = (recorder.Count, Stopwatch.GetTimestamp());
 
-        // A stall, such as an election, can outlast a short measurement. The measurement then continues until a request
-        // completes or times out, and the stall shows in the result.
+        // If no request completed in the interval, for example during an election, measure for another interval. The
+        // pause then shows in the result.
         do
         {
             await WaitForDurationOrCallerExitAsync(plan.MeasuredDuration, callersTask, stop);
@@ -146,8 +146,8 @@ internal sealed class LoadRun(IBenchmarkWorkload load, IdAndLatencyRecorder reco
         recorder.IsFull
             ?
             [
-                $"the run ended after {seconds:F1} of {plan.MeasuredDuration.TotalSeconds:0.###} s at the limit of "
-                    + $"{recorder.Capacity} recorded requests, which is the most that one run can measure",
+                $"the run ended after {seconds:F1} of {plan.MeasuredDuration.TotalSeconds:0.###} s, because it "
+                    + $"reached the limit of {recorder.Capacity} recorded requests per run",
             ]
             : [];
 

@@ -74,8 +74,8 @@ internal static class NextIdBenchmarkReport
 
         table.WriteToConsole();
         Console.Out.WriteLine(
-            "Flushes, CPU time and allocated bytes (B) are per ID, summed over all members. The 'own' "
-                + "columns show what the benchmark's client process used."
+            "The columns for disk flushes, CPU time and allocated bytes (B) show the cost of one ID, summed over "
+                + "all members. The 'own' columns show what the benchmark's client process used."
         );
         foreach (
             var (run, warning) in series.FastestResultPerPlan.SelectMany(run =>
@@ -119,7 +119,9 @@ internal static class NextIdBenchmarkReport
         };
     }
 
-    /// <summary>Formats the number of callers, and their target if that is a single member.</summary>
+    /// <summary>
+    /// Formats the caller count, such as "64". Adds the target if it is a single member, as in "1 leader".
+    /// </summary>
     public static string FormatCallerCountAndTarget(LoadPlan plan) =>
         plan.TargetRole == LoadPlan.AllMembersTarget ? $"{plan.CallerCount}" : $"{plan.CallerCount} {plan.TargetRole}";
 

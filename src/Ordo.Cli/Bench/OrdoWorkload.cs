@@ -34,8 +34,8 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
     private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan LeaderPollInterval = TimeSpan.FromMilliseconds(50);
 
-    // Every request contains the sequence name, so the name has a typical length to keep the request size realistic.
-    // The random part avoids collisions with the sequences of an existing cluster.
+    // The name has a typical length, because it counts toward the size of every request. The random part avoids
+    // collisions with the sequences of an existing cluster.
     private readonly string _sequenceNamePrefix = $"bench-{Random.Shared.Next(0x1000000):x6}";
 
     private readonly OrdoClient[] _clients =
@@ -157,7 +157,9 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
         return metrics;
     }
 
-    /// <summary>Removes the sequences of all runs. After a failure, it prints which ones may remain.</summary>
+    /// <summary>
+    /// Removes the sequences of all runs. If a removal fails, this method prints which sequences may remain.
+    /// </summary>
     public async Task RemoveSequencesAsync()
     {
         using var timeout = new CancellationTokenSource(CleanupTimeout);

@@ -26,10 +26,12 @@ internal static class ClientErrors
         };
     }
 
-    /// <summary>Generates an idempotency key, so that the client can safely retry without a session.</summary>
+    /// <summary>Generates an idempotency key, so that a retried request takes effect only once.</summary>
     public static string NewIdempotencyKey() => $"cli-{Guid.NewGuid():N}";
 
-    /// <summary>Adds the generated key to the error. Repeating the command with that key reveals the outcome.</summary>
+    /// <summary>
+    /// Adds the generated idempotency key to the error message. The user can safely repeat the command with that key.
+    /// </summary>
     public static CommandException WithGeneratedKey(OrdoOutcomeUnknownException failure, string key) =>
         new($"{GetMessage(failure)} The idempotency key is {key}.");
 

@@ -35,8 +35,8 @@ internal static class ClientFactory
 
     /// <summary>Returns a connected client for a command that makes a few calls.</summary>
     /// <remarks>
-    /// The client opens no client sessions, which are the records that the cluster keeps to deduplicate retries. A
-    /// killed command therefore leaves no session behind, and commands still work when the session quota is exhausted.
+    /// A client session is a record that the cluster keeps to deduplicate retries. This client opens no sessions, so a
+    /// killed command leaves none behind. Commands also keep working when the cluster has reached its session limit.
     /// </remarks>
     /// <exception cref="OrdoException">No member is reachable, or the credentials are invalid.</exception>
     public static async Task<OrdoClient> ConnectAsync(IReadOnlyList<ApiServerAddress> servers)
@@ -92,8 +92,8 @@ internal static class ClientFactory
         );
 
     /// <summary>
-    /// Creates a client with the library's default options, for commands that demonstrate or measure what an
-    /// application would see. Dispose of the client asynchronously, so that it closes its sessions in the cluster.
+    /// Creates a client with the library's default options. Demos and benchmarks use it to behave like a real
+    /// application. Dispose of the client asynchronously, so that it closes its sessions in the cluster.
     /// </summary>
     public static OrdoClient CreateWithSessions(IReadOnlyList<ApiServerAddress> servers) =>
         Create(servers, new OrdoClientOptions());

@@ -88,9 +88,9 @@ internal static partial class AccessCommand
         };
         var quota = CliOptions.IntegerOption(
             "--quota",
-            "The percentage of each cluster quota that the user may use. If you omit this option, an "
-                + "existing user's percentage does not change, and a new user gets 25% (100% for a cluster "
-                + "admin).",
+            "The percentage of each quota that the user may use. Quotas limit what the cluster stores, and 'ordo "
+                + "cluster quotas' lists them. By default, an existing user keeps the current percentage, a new "
+                + "cluster admin gets 100%, and any other new user gets 25%.",
             1,
             100
         );
@@ -120,8 +120,8 @@ internal static partial class AccessCommand
             if (permissions is { Read: [], Write: [], Admin: [] })
             {
                 throw new CommandException(
-                    "No permission was given. List all permissions that the user should have with --read, "
-                        + "--write or --admin, because they replace the current ones.",
+                    "No permission was given. This command replaces the user's current permissions. Use --read, "
+                        + "--write or --admin to list all permissions that the user should have.",
                     CommandException.UsageExitCode
                 );
             }

@@ -106,9 +106,8 @@ internal static partial class ClusterCommand
     }
 
     /// <summary>
-    /// Changes the role "unreachable" to "unknown" while an external log backend, such as etcd, is unhealthy. Members
-    /// that use such a backend exchange their status only through it, so a member may be running although its status is
-    /// missing.
+    /// Changes the role "unreachable" to "unknown" while the etcd backend is unhealthy. With that backend, members
+    /// exchange their status only through etcd. A missing status therefore does not prove that a member is down.
     /// </summary>
     internal static ClusterInfo MarkUnknownMembers(ClusterInfo cluster)
     {

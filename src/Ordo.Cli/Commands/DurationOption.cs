@@ -6,7 +6,8 @@ using Ordo.StateMachine;
 namespace Ordo.Cli.Commands;
 
 /// <summary>
-/// Parses and formats durations such as <c>7d</c>. An option yields milliseconds, or null if omitted.
+/// Parses and formats durations such as <c>7d</c>. The parsed value is in milliseconds. It is null if the user omitted
+/// the option.
 /// </summary>
 internal static class DurationOption
 {

@@ -21,7 +21,7 @@ internal static class NameArgument
     public static string? ValidateConsumerName(string? name) => Validate(name, "consumer");
 
     private static string? Validate(string? name, string kind) =>
-        name is "." or ".." // URL normalization removes these path segments.
+        name is "." or ".." // In a URL, "." and ".." mean the current and the parent path.
             ? $"Invalid {kind} name '{name}'. This name cannot be used in a URL"
             : ResourceNameRules.Validate(name, kind);
 

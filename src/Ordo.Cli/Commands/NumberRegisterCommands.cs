@@ -272,7 +272,10 @@ internal static partial class NumberRegisterCommands
         return command;
     }
 
-    /// <summary>Returns the matching value of <c>--period</c>, or null if numbering never restarts.</summary>
+    /// <summary>
+    /// Returns the period as it is written after <c>--period</c>, such as "year". Returns null if the numbering never
+    /// restarts.
+    /// </summary>
     public static string? FormatPeriod(NumberPeriod period) =>
         period == NumberPeriod.Never ? null : period.ToString().ToLowerInvariant();
 
@@ -351,7 +354,8 @@ internal static partial class NumberRegisterCommands
             result.Archived > 0 ? $"; {result.Archived} issued numbers are archived and were not compared" : "";
         var older =
             result.OlderThanRegister > 0
-                ? $"; {result.OlderThanRegister} of your documents predate the register and were not compared"
+                ? $"; {result.OlderThanRegister} of your documents have numbers from before the start of the "
+                    + "register and were not compared"
                 : "";
         var summary = result.Differences.Count switch
         {
@@ -393,7 +397,9 @@ internal static partial class NumberRegisterCommands
             CustomParser = CreateNonEmptyParser("--period"),
         };
 
-    /// <summary>Rejects an empty value, so that an unset variable in a script does not select everything.</summary>
+    /// <summary>
+    /// Rejects an empty option value. Otherwise, an unset variable in a script could select the whole register.
+    /// </summary>
     private static Func<ArgumentResult, string?> CreateNonEmptyParser(string option) =>
         CliOptions.CreateValidatingParser(text => text is { Length: > 0 } ? null : $"{option} is empty");
 

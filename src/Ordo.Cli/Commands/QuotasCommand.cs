@@ -16,7 +16,8 @@ internal static partial class QuotasCommand
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "quotas",
-            "Shows how much of each quota the cluster and each user have used.",
+            "Shows the quotas, which limit what the cluster stores. Lists the total usage and the usage of each "
+                + "user.",
             "ordo cluster quotas"
         )
         {

@@ -68,8 +68,9 @@ internal static class RestoreCommand
         var data = new Option<string>("--data")
         {
             Description =
-                "An empty directory for the restored data. By default, it holds all members, which you then start "
-                + "with 'ordo up'. With --config, it holds only the member that --member selects.",
+                "An empty directory for the restored data. By default, it receives the data of all members, and "
+                + "you start them with 'ordo up'. With --config, it receives the data of one member. Choose that "
+                + "member with --member.",
             HelpName = "DIR",
             Required = true,
         };
@@ -81,8 +82,8 @@ internal static class RestoreCommand
         );
         var basePort = CliOptions.IntegerOption(
             "--base-port",
-            "The base for the members' port numbers. The ports of member 1 start at this port plus 10, "
-                + "those of member 2 at this port plus 20, and so on. Default: 7400.",
+            "The number from which the members' ports are calculated. The ports of member N start at this number + "
+                + "10 * N. Default: 7400, so member 1 listens on port 7410.",
             1,
             65_000
         );

@@ -20,7 +20,8 @@ internal sealed class RestoreDropUserOptions
 
     /// <summary>
     /// The name of a temporary admin without a token. If the backup already has the user <see cref="NewAdminName"/>,
-    /// the temporary admin ensures that an admin exists while that user is removed and created again.
+    /// the restore removes that user and creates it again. The cluster must always have an admin, so the temporary
+    /// admin exists between the two steps.
     /// </summary>
     private const string InterimAdminName = "restore-interim-admin";
 
@@ -77,10 +78,12 @@ internal sealed class RestoreDropUserOptions
     /// <param name="NewAdminToken">The token of the admin that replaces all users. Null if users are kept.</param>
     internal sealed record UserChanges(IReadOnlyList<string> DroppedUserNames, string? NewAdminToken)
     {
-        /// <summary>Makes these changes to the state of a backup.</summary>
+        /// <summary>
+        /// Removes the selected users from the backup's state, and adds the new admin if there is one.
+        /// </summary>
         /// <remarks>
-        /// A revocation is recorded even for a name that is not in the backup. That user may have been created after
-        /// the backup and still hold certificates, which must not authenticate a future user with the same name.
+        /// This method also revokes names that are not in the backup. A user who was created after the backup may still
+        /// hold certificates. Those certificates must not authenticate a future user with the same name.
         /// </remarks>
         /// <returns>The names that were passed to <c>--drop-user</c> but are not users in the backup.</returns>
         public IReadOnlyList<string> ApplyTo(OrdoState backup, DateTimeOffset now)

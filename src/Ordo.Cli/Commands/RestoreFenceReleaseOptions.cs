@@ -7,8 +7,8 @@ namespace Ordo.Cli.Commands;
 
 /// <summary>
 /// The options that specify where sequences continue after a restore. A restored sequence could repeat IDs that were
-/// issued after the backup. To prevent that, it is fenced, which means that it issues no IDs. These options release
-/// (remove) the fence.
+/// issued after the backup. The restore therefore blocks the sequence from issuing IDs. The block is called a fence,
+/// and these options remove it.
 /// </summary>
 internal sealed class RestoreFenceReleaseOptions
 {
@@ -43,17 +43,18 @@ internal sealed class RestoreFenceReleaseOptions
     private readonly Option<bool> _allowNewNamesOption = new("--allow-new-names")
     {
         Description =
-            "Let sequences that are not in the backup issue IDs. A restore blocks them, because a sequence that was "
-            + "created after the backup would start over and repeat its IDs. First pass the last ID of each "
-            + "such sequence to --above.",
+            "Unblock all sequence names that are not in the backup. A restore blocks these names, because a "
+            + "sequence created after the backup would start over and repeat its IDs. If you created sequences "
+            + "after the backup, first pass their last IDs to --above.",
     };
 
     private readonly Option<string[]> _allowNewPeriodsOption = new("--allow-new-periods")
     {
         Description =
-            "Let this sequence issue numbers for periods (years, months or days) that are not in the backup. "
-            + "Numbering restarts in each period. To avoid duplicates, first use --above to give the last "
-            + "number of every period that was first used after the backup. Can be repeated.",
+            "Let this sequence issue numbers for periods (years, months or days) that are not in the backup. A "
+            + "restore blocks these periods to prevent duplicates. For example, a backup from 2026 lacks the "
+            + "numbers issued for 2027. In that case, first pass the last number of 2027 to --above. Can be "
+            + "repeated.",
         HelpName = "NAME",
         AllowMultipleArgumentsPerToken = false,
     };
@@ -107,8 +108,8 @@ internal sealed class RestoreFenceReleaseOptions
             releases.Add(new ReleaseFenceCommand(EnsureValidName(name)) { IsSequenceNeverUsed = true });
         }
 
-        // Allow new numbering periods (such as a new year) only after the commands for --above have set the last used
-        // numbers. Otherwise, a period that began after the backup could issue its first numbers a second time.
+        // Apply --allow-new-periods after --above, which sets the last used numbers. For example, a backup from 2026
+        // has no numbers for 2027. In the opposite order, the sequence could issue the first numbers of 2027 again.
         foreach (var name in parsed.GetValue(_allowNewPeriodsOption) ?? [])
         {
             releases.Add(new ReleaseFenceCommand(EnsureValidName(name)) { AllowNewNamesOrPeriods = true });
@@ -143,9 +144,9 @@ internal sealed class RestoreFenceReleaseOptions
                     + "use it again, run 'ordo seq create' and then pass its last ID to 'ordo seq release --above'",
             { LastUsedId: > 0 } when !existed =>
                 $"{release.SequenceName} did not exist and was created with start 1, step 1 and no format; its next "
-                    + $"ID is {release.LastUsedId + 1}. For other settings, run 'ordo seq rm "
-                    + $"{release.SequenceName}', create it with 'ordo seq create', and then pass its last ID to "
-                    + "'ordo seq release --above'.",
+                    + $"ID is {release.LastUsedId + 1}. If you need other settings, remove the sequence with 'ordo "
+                    + $"seq rm {release.SequenceName}' and recreate it with 'ordo seq create'. Then pass its last "
+                    + "ID to 'ordo seq release --above'.",
             { AllowNewNamesOrPeriods: true, SequenceName: "" } => "sequences that are not in the backup can now be "
                 + "created and issue IDs",
             { AllowNewNamesOrPeriods: true } => $"{release.SequenceName} can now issue numbers for periods (years, "
@@ -156,12 +157,12 @@ internal sealed class RestoreFenceReleaseOptions
                     + "To unblock future periods, use --allow-new-periods.",
             { SequenceName.Length: > 0 } => $"{release.SequenceName} is released",
             { SkipIdCount: > 0 } =>
-                "the sequences in the backup can issue IDs again, with two exceptions: sequences with a format, and "
-                    + "sequences whose last ID was never confirmed after an earlier restore. For both kinds, pass "
-                    + "the last number to --above. To use sequences that are not in the backup, pass "
-                    + "--allow-new-names.",
-            _ => "all sequences can issue IDs again, except any whose last ID was never confirmed after an earlier "
-                + "restore. To unblock such a sequence, pass its last ID to --above.",
+                "the sequences in the backup can issue IDs again, with two exceptions. A sequence stays blocked if "
+                    + "it has a format, or if an earlier restore had already blocked it. To unblock such a "
+                    + "sequence, pass its last number to --above. To use sequences that are not in the backup, "
+                    + "pass --allow-new-names.",
+            _ => "all sequences can issue IDs again, except those that were still blocked by an earlier restore "
+                + "when the backup was taken. To unblock such a sequence, pass its last ID to --above.",
         };
 
     private static string EnsureValidName(string name) =>

@@ -5,8 +5,8 @@ using Ordo.StateMachine;
 namespace Ordo.Cli.Commands;
 
 /// <summary>
-/// Warns about an <c>--above</c> value that seems too low. The value should be the last number in use, but the restored
-/// sequence has already issued a higher number.
+/// Warns about an <c>--above</c> value that seems too low. After a restore, the operator uses that option to state the
+/// last number in use. A value of 90 is suspicious if the sequence has already issued 100.
 /// </summary>
 /// <remarks>
 /// A low number is harmless if the application never used the later numbers. But it may also come from outdated records
@@ -19,7 +19,9 @@ internal static partial class RestoreFenceReleaseWarning
     /// the command has succeeded.
     /// </summary>
     /// <param name="lastId">The last ID of the sequence.</param>
-    /// <param name="lastNumbers">The last printed number of each period. Empty for a sequence without a format.</param>
+    /// <param name="lastNumbers">
+    /// The last formatted number of each period. Empty for a sequence without a format.
+    /// </param>
     public static void WriteIfBelowLastIssuedNumber(
         ReleaseFenceCommand release,
         long lastId,

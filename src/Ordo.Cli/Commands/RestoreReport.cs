@@ -84,8 +84,8 @@ internal static class RestoreReport
 
         output.WriteLine();
         output.WriteLine(
-            "To avoid duplicates, the following sequences and periods (years, months or days) issue no numbers "
-                + "until you specify the last number that each one used:"
+            "The restore blocked the following sequences and periods (years, months or days) to avoid duplicates. "
+                + "They issue no numbers until you specify the last number that each one used:"
         );
         foreach (var fence in fences.Take(MaxRestoreFencesListed))
         {

@@ -84,8 +84,9 @@ internal static partial class SeqCommand
         );
         var format = CreateFormatOption(
             "The template for the numbers, such as INV-{yyyy}-{id:00000}. A sequence with a format records every "
-                + "number in its register for audits. Placeholders: {id} or {id:00000}, {yyyy}, {yy}, {MM}, {dd}, "
-                + "{end:yyyy}, {end:yy}."
+                + "number in its register for audits. {id} is the ID, and {id:00000} pads it with zeros. {yyyy}, "
+                + "{yy}, {MM} and {dd} are the year, month and day. {end:yyyy} and {end:yy} are the year in which "
+                + "the period ends, such as 2027 for the fiscal year 2026-27."
         );
         var period = new Option<string>("--period")
         {
@@ -104,8 +105,8 @@ internal static partial class SeqCommand
         var chronological = new Option<bool>("--chronological")
         {
             Description =
-                "Keep document dates in order. If a request has an earlier date than the last issued "
-                + "number, the new number gets the same date as that last number.",
+                "Keep document dates in order. For example, if the last number is dated May 5, a request for May 3 "
+                + "gets a number dated May 5.",
         };
         var servers = new ServerOption();
         var json = CliOptions.JsonOption();
@@ -213,8 +214,8 @@ internal static partial class SeqCommand
     {
         var name = CreateNameArgument();
         var retention = DurationOption.ForIdempotencyKeyRetention(
-            "How long new idempotency keys are kept. A key never expires before an older key. If you shorten the "
-                + "time, new keys are therefore kept at least until the existing keys expire."
+            "How long new idempotency keys are kept. Keys expire in the order in which they were created. If you "
+                + "shorten the time from 7 days to 1 day, a new key may therefore still be kept for up to 7 days."
         );
         var format = CreateFormatOption(
             "The new number format. It takes effect when numbering restarts in the next "
@@ -288,9 +289,10 @@ internal static partial class SeqCommand
             if (releases.Count == 0)
             {
                 throw new CommandException(
-                    "Specify how sequences continue: --above NAME=ID, --advance N or --assume-complete. To unblock "
-                        + "sequences that are not in the backup, use --allow-new-names. To unblock years, months "
-                        + "or days that are not in the backup, use --allow-new-periods NAME.",
+                    "Specify how sequences continue after the restore. Use --above NAME=ID to continue after an "
+                        + "ID, --advance N to skip N IDs, or --assume-complete if no IDs were issued after the "
+                        + "backup. To unblock sequences that are not in the backup, use --allow-new-names. To "
+                        + "unblock years, months or days that are not in the backup, use --allow-new-periods NAME.",
                     CommandException.UsageExitCode
                 );
             }
@@ -416,7 +418,10 @@ internal static partial class SeqCommand
             _ => throw new CommandException("A period must be year, month or day.", CommandException.UsageExitCode),
         };
 
-    /// <summary>Parses values of <c>--start</c>, such as 1000 and 2026=1236.</summary>
+    /// <summary>
+    /// Parses the values of <c>--start</c>. A plain value, such as 1000, is the first ID. The value 2026=1236 sets the
+    /// first ID only for the period 2026.
+    /// </summary>
     private static (long First, Dictionary<string, long> ByPeriod) ParseStartIds(string[] starts)
     {
         long? first = null;

@@ -240,8 +240,8 @@ internal static partial class TopicCommand
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "trim",
-            "Permanently removes the messages before an offset, even if consumers have not read them. Messages are "
-                + "kept if an application still needs them to rebuild its replicated state.",
+            "Permanently removes the messages before an offset, even if consumers have not read them. However, the "
+                + "topic keeps any messages that replicas need to rebuild their state.",
             "ordo topic trim orders --before 1000"
         )
         {

@@ -98,7 +98,7 @@ internal static partial class TopicReadCommand
         var info = await topic.GetAsync()
             ?? (waitsForTopic ? await WaitForTopicAsync(topic) : throw ClientErrors.NotFound("topic", topic.Name));
 
-        // The topic ID makes the read fail if the topic is recreated in the meantime.
+        // Add the topic's ID to the cursor. The read then fails if someone removes the topic and creates it again.
         var cursor = options.From is { TopicId: 0, Offset: > 0 }
             ? options.From with
             {
@@ -127,8 +127,9 @@ internal static partial class TopicReadCommand
 
         if (options.Consumer is not null)
         {
-            // The cluster saves a consumer's offset when the consumer reads from that offset. Read once more to save
-            // the progress. If this read returns a message, it is discarded here and printed by the next run.
+            // The cluster saves a consumer's position only at the start of a read. Read once more to save the position
+            // after the last printed message. Ignore any message that this read returns, because the next run will
+            // print it.
             await topic.ReadPageAsync(cursor, maxCount: 1, consumer: options.Consumer);
         }
     }
@@ -178,8 +179,8 @@ internal static partial class TopicReadCommand
     }
 
     /// <summary>
-    /// Parses an offset, or a cursor in the form of the REST API: the topic ID, a hyphen, and the last offset that was
-    /// read. Returns null for anything else.
+    /// Parses an offset or a REST API cursor, and returns null for anything else. A cursor consists of the topic ID, a
+    /// hyphen, and the last offset that was read.
     /// </summary>
     private static TopicCursor? ParseCursor(string? text)
     {

@@ -11,7 +11,7 @@ namespace Ordo.Cli.Commands;
 /// <summary><c>ordo up</c>: runs a whole cluster on this machine until it receives a signal.</summary>
 internal static class UpCommand
 {
-    private const int MaxMembers = 9; // Each member gets ten ports, so a cluster fits in a range of 100.
+    private const int MaxMembers = 9; // Each member gets ten ports, so nine members fit within 100 ports.
 
     public static CliCommand Create()
     {

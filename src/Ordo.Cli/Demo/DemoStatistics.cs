@@ -74,8 +74,8 @@ internal sealed class DemoStatistics(IdAndLatencyRecorder recorder, int callers)
     }
 
     /// <summary>
-    /// Returns the longest interval in which no ID arrived since <see cref="ResetWaitTimes"/>. The time since the last
-    /// ID also counts as an interval.
+    /// Returns the longest pause between IDs. The measurement starts at the last call to <see cref="ResetWaitTimes"/>.
+    /// The time since the latest ID also counts as a pause.
     /// </summary>
     public TimeSpan GetLongestGapBetweenIds()
     {

@@ -66,8 +66,8 @@ internal sealed class LabWebAssets : IDisposable
     }
 
     /// <summary>
-    /// Builds the variant of the lab with an injected bug when the browser first requests it. That takes half a minute.
-    /// A release includes some prebuilt variants.
+    /// Builds a variant of the lab that contains a deliberate bug. The build starts when the browser first requests the
+    /// variant, and takes half a minute. A release includes some prebuilt variants.
     /// </summary>
     /// <param name="path">The request path. It is ignored unless it names such a variant.</param>
     public async Task BuildInjectedBugOnDemandAsync(string path, CancellationToken stop)

@@ -5,8 +5,8 @@ using Ordo.Server.Options;
 namespace Ordo.Cli.Local;
 
 /// <summary>
-/// Reports that a local cluster has started. The report waits for a quorum, and gives each running member up to five
-/// seconds to become ready.
+/// Reports that a local cluster has started. The monitor first waits for a quorum, and gives each running member up to
+/// five seconds to become ready.
 /// </summary>
 /// <remarks>
 /// A member is ready only after a quorum has confirmed a read, so one ready member proves that a quorum exists. Waiting
@@ -18,7 +18,9 @@ internal sealed class ClusterStartupMonitor(
     IClusterEventReporter reporter
 )
 {
-    /// <summary>A member that is not ready after this time counts as late.</summary>
+    /// <summary>
+    /// How long to wait for all members. After this time, a quorum is enough to report that the cluster has started.
+    /// </summary>
     private static readonly TimeSpan ExpectedStartupTime = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentDictionary<int, TaskCompletionSource> _exitSignalsByMemberId = new(

@@ -18,8 +18,8 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
     public ClusterFile ClusterFile => cluster;
 
     /// <summary>
-    /// Whether the members may bootstrap a cluster in etcd. They must not if any member has a snapshot, for example
-    /// after a restore.
+    /// Whether the members may create a new, empty cluster in etcd. False if any member already has a snapshot, for
+    /// example after a restore.
     /// </summary>
     public bool ShouldBootstrapInEtcd { get; } =
         ReadEtcdServers(configPath) is not null
@@ -147,10 +147,10 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             )
             {
                 throw new CommandException(
-                    $"'{path}' describes a cluster whose etcd key prefix differs from --etcd-prefix. If this cluster "
-                        + "never started because its prefix is taken by another cluster, set etcd:prefix to "
-                        + $"'{etcdPrefix}' in that file. Otherwise, omit --etcd-prefix, or pass another directory to "
-                        + "--data to create a new cluster.",
+                    $"'{path}' describes a cluster whose etcd key prefix differs from --etcd-prefix. If that "
+                        + "cluster failed to start for the first time because its prefix is taken, set etcd:prefix "
+                        + $"to '{etcdPrefix}' in that file. Otherwise, omit --etcd-prefix, or pass another "
+                        + "directory to --data to create a new cluster.",
                     CommandException.UsageExitCode
                 );
             }

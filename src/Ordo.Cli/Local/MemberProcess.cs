@@ -51,7 +51,10 @@ internal sealed class MemberProcess : IRunningMember
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>Returns whether the reason is an external signal rather than a failure of the member.</summary>
+    /// <summary>
+    /// Returns whether an exit reason means that someone stopped or killed the member. Returns false if the member
+    /// itself failed.
+    /// </summary>
     public static bool WasStoppedExternally(string reason) =>
         reason == ExternalStopExitReason || reason.StartsWith(KilledReasonPrefix, StringComparison.Ordinal);
 

@@ -58,7 +58,9 @@ internal sealed class TextClusterEventReporter(string dataDirectory) : IClusterE
     public void OnMemberRestarted(ClusterFileMember member, int processId) =>
         WriteLine($"member {member.Id} was started again as process {processId}");
 
-    /// <summary>Formats an exit, and names the member unless the reason already does.</summary>
+    /// <summary>
+    /// Formats the line that reports a member's exit. Adds the member's ID unless the reason already starts with it.
+    /// </summary>
     private static string FormatExit(ClusterFileMember member, string reason) =>
         reason.StartsWith($"Member {member.Id} ", StringComparison.Ordinal)
             ? $"ended: {reason}"

@@ -14,9 +14,8 @@ internal static class RegisterArchiver
 
     /// <summary>Archives all entries, or those of one period, and returns a line that describes the result.</summary>
     /// <remarks>
-    /// If another client voids a number after its entry was written to the file, the cluster refuses to remove the
-    /// entries. This method then writes the file again, so that the archive does not lose the record of the voided
-    /// number.
+    /// Another client may void a number that is already in the file. The file is then outdated, so the cluster refuses
+    /// to remove the entries. In that case, this method writes the file again.
     /// </remarks>
     public static async Task<string> ArchiveAsync(ISequence sequence, string? period, string file)
     {

@@ -5,10 +5,12 @@ using Ordo.StateMachine;
 
 namespace Ordo.Cli.Registers;
 
-/// <summary>A number on which a register and the user's documents disagree.</summary>
+/// <summary>
+/// A mismatch between a register and the user's documents, such as an issued number that no invoice uses.
+/// </summary>
 internal sealed record RegisterDiscrepancy(string Number, string Date, string Key, string Description);
 
-/// <summary>Compares a register with the numbers of the user's documents.</summary>
+/// <summary>Compares the numbers in a register with the numbers on the user's documents, such as invoices.</summary>
 internal sealed class RegisterReconciliation
 {
     private static readonly string[] ColumnSeparators = [",", ";", "\t"];
@@ -24,7 +26,10 @@ internal sealed class RegisterReconciliation
 
     public int UncomparedArchivedNumberCount { get; private set; }
 
-    /// <summary>The number of documents that are older than the register.</summary>
+    /// <summary>
+    /// How many document numbers come before the start of the register. An example is invoice 17 if the register
+    /// started at 100.
+    /// </summary>
     public int OlderThanRegisterCount { get; private set; }
 
     /// <summary>
@@ -68,8 +73,8 @@ internal sealed class RegisterReconciliation
             (true, 0) or (false, 1) => null,
             (true, _) => $"void ({line.VoidReason}), but issued",
             (false, 0) => line.DocumentDate.Length == 0
-                ? "not issued; the number's date and key are unknown, because the cluster was restored from a "
-                    + "backup that is older than the number"
+                ? "not issued on any of your documents; the date and idempotency key are unknown, because the "
+                    + "cluster was restored from a backup that lacks this number"
                 : "not issued",
             _ => $"issued {occurrences} times",
         };
@@ -82,8 +87,8 @@ internal sealed class RegisterReconciliation
     }
 
     /// <summary>
-    /// Classifies the documents that are not in the register: their numbers are archived, are older than the register,
-    /// or were never issued.
+    /// Determines why each remaining document number is missing from the register. The number was archived, comes
+    /// before the start of the register, or was never issued.
     /// </summary>
     /// <param name="periodFilter">The only period that was compared; null for all.</param>
     public void ClassifyUnmatchedNumbers(RegisterInfo register, string? periodFilter)

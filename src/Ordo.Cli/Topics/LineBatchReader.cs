@@ -9,7 +9,7 @@ namespace Ordo.Cli.Topics;
 /// </summary>
 internal sealed class LineBatchReader(Stream input, int maxLines)
 {
-    private const int MaxBatchBytes = 256 * 1024; // A batch must fit in one command.
+    private const int MaxBatchBytes = 256 * 1024; // A batch must fit in one publish request.
 
     // The buffer holds the longest message and its line ending.
     private readonly byte[] _buffer = new byte[TopicRules.MaxMessageBytes + 2];
@@ -40,7 +40,8 @@ internal sealed class LineBatchReader(Stream input, int maxLines)
     }
 
     /// <summary>
-    /// Returns the length of the next batch of complete lines. A single line may exceed the byte limit.
+    /// Returns the length in bytes of the next batch of complete lines. Only a batch with a single line may exceed
+    /// <see cref="MaxBatchBytes"/>.
     /// </summary>
     private int GetCompleteLinesLength(out int lineCount)
     {

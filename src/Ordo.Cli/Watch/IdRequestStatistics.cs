@@ -31,7 +31,8 @@ internal sealed class IdRequestStatistics(TimeProvider clock)
     public TimeSpan Elapsed => clock.GetElapsedTime(_startedAt);
 
     /// <summary>
-    /// The IDs per second during the last second. In the first second, the rate is measured from the start.
+    /// How many IDs arrived per second, measured over the last second. During the first second, the rate covers the
+    /// time since the start.
     /// </summary>
     public double RecentIdsPerSecond
     {

@@ -1,6 +1,9 @@
 namespace Ordo.Client;
 
-/// <summary>The name prefixes on which a user has each permission. An empty prefix matches all names.</summary>
+/// <summary>
+/// The permissions of a user. Each permission lists prefixes of sequence and topic names. For example, "shop." matches
+/// "shop.invoices". An empty prefix matches all names.
+/// </summary>
 public sealed record UserPermissions
 {
     /// <summary>The name prefixes of the sequences and topics that the user may read.</summary>
@@ -30,15 +33,16 @@ public sealed record UserInfo(string Name, bool HasToken, UserPermissions Permis
 /// <summary>The usage and the limit of one quota.</summary>
 /// <param name="User">The user to whom the usage and the limit apply, or null for the whole cluster.</param>
 /// <param name="Resource">What is limited, such as <c>sequences</c>, <c>keys</c> or <c>messages</c>.</param>
-/// <param name="Count">The number of records in use.</param>
-/// <param name="MaxCount">The maximum number of records.</param>
+/// <param name="Count">How many items of the resource exist, such as how many sequences.</param>
+/// <param name="MaxCount">How many items the quota allows.</param>
 /// <param name="Bytes">The memory in use, in bytes.</param>
 /// <param name="MaxBytes">The maximum memory, in bytes.</param>
 public sealed record QuotaInfo(string? User, string Resource, long Count, long MaxCount, long Bytes, long MaxBytes);
 
 /// <summary>
-/// A fence that blocks a sequence, or one of its periods, after a restore. The fence keeps the sequence from repeating
-/// numbers that were issued after the backup. An admin removes it with a <see cref="FenceRelease"/>.
+/// A block that stops a sequence, or one of its periods, from issuing numbers after a restore. The block is called a
+/// fence. Without it, the sequence could repeat numbers that were issued after the backup. An admin removes it with a
+/// <see cref="FenceRelease"/>.
 /// </summary>
 /// <param name="Sequence">
 /// The blocked sequence, or null if the fence blocks every sequence name that is not in the backup.

@@ -3,8 +3,8 @@ using Ordo.Protocol.V1;
 namespace Ordo.Client;
 
 /// <summary>
-/// Tells a restored cluster which numbers were issued after its backup was taken. Until it has this information, its
-/// sequences are fenced, which means that they issue no numbers.
+/// Tells a restored cluster which numbers were issued after its backup was taken. To avoid duplicates, the cluster
+/// blocks its sequences until it has this information. Such a block is called a fence.
 /// </summary>
 /// <remarks>The cluster cannot verify the information. If it is wrong, numbers can be issued twice.</remarks>
 public sealed class FenceRelease
@@ -13,17 +13,17 @@ public sealed class FenceRelease
 
     private FenceRelease(ReleaseFenceRequest request) => _request = request;
 
-    /// <summary>States that nothing was issued after the backup.</summary>
+    /// <summary>Tells the restored cluster that no numbers were issued after the backup was taken.</summary>
     public static FenceRelease AssumeComplete { get; } = new(new ReleaseFenceRequest());
 
     /// <summary>
-    /// Lets a restored sequence issue numbers in periods (years, months or days) that are not in the backup. If you
-    /// pass this value to <see cref="OrdoAdmin.ReleaseAllFencesAsync"/>, it instead unblocks all sequence names that
-    /// are not in the backup. It never unblocks a sequence or period that is in the backup.
+    /// Unblocks periods or sequences that are not in the backup. With <see cref="OrdoAdmin.ReleaseFenceAsync"/>, it
+    /// lets one sequence start new periods, such as the next year. With <see cref="OrdoAdmin.ReleaseAllFencesAsync"/>,
+    /// it allows new sequence names. It never unblocks a sequence or period that is in the backup.
     /// </summary>
     public static FenceRelease AllowNew { get; } = new(new ReleaseFenceRequest { AllowNew = true });
 
-    /// <summary>States that a sequence has never issued a number.</summary>
+    /// <summary>Tells the restored cluster that a sequence has never issued a number.</summary>
     public static FenceRelease NeverUsed { get; } = new(new ReleaseFenceRequest { NeverUsed = true });
 
     /// <summary>Specifies the highest ID that is already in use. The sequence continues after that ID.</summary>
@@ -37,8 +37,8 @@ public sealed class FenceRelease
     }
 
     /// <summary>
-    /// Specifies the last numbers in use for a sequence with a format. Each period for which a number is given
-    /// continues after that number.
+    /// Specifies where a restored sequence with a format continues. For example, pass R-2026-00017 to make the period
+    /// 2026 continue with R-2026-00018.
     /// </summary>
     /// <param name="lastNumbers">
     /// For each period that you want to unblock, the highest formatted number that is already in use.
@@ -53,8 +53,8 @@ public sealed class FenceRelease
     }
 
     /// <summary>
-    /// Lets a sequence continue after skipping a number of IDs, which leaves a gap. Sequences with a format must not
-    /// have gaps, so they stay blocked.
+    /// Makes a restored sequence skip <paramref name="count"/> IDs and then continue. The skipped IDs can leave a gap.
+    /// Sequences with a format must not have gaps, so they stay blocked.
     /// </summary>
     /// <param name="count">
     /// The number of IDs to skip. It must be positive, and at least the number of IDs that were issued after the

@@ -20,8 +20,8 @@ internal static class MemberAddress
     }
 
     /// <summary>
-    /// Parses an address from a member's description of the cluster. Such an address has no scheme, so this method uses
-    /// the scheme of <paramref name="sourceAddress"/>.
+    /// Parses an address from the cluster status. Such an address lacks "http" or "https". This method copies the
+    /// scheme from <paramref name="sourceAddress"/>, the address of the member that sent the status.
     /// </summary>
     public static bool TryParse(string text, Uri sourceAddress, out Uri address) =>
         TryParse($"{sourceAddress.Scheme}://{text}", out address);

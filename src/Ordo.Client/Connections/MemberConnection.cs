@@ -3,8 +3,8 @@ namespace Ordo.Client.Connections;
 /// <summary>The client's current connection, and the recent health of its member. It is thread-safe.</summary>
 internal sealed class MemberConnection(Uri address, MemberChannel channel)
 {
-    // The client switches to another member only when consecutive "unavailable" replies reach both the count and the
-    // duration below. A member that is only briefly overloaded therefore keeps its clients.
+    // The client switches to another member after 3 or more consecutive "unavailable" replies that span at least 100
+    // ms. A member that is only briefly overloaded therefore keeps its clients.
     private const int UnavailableResponseThreshold = 3;
     private static readonly TimeSpan UnavailableDurationThreshold = TimeSpan.FromMilliseconds(100);
 

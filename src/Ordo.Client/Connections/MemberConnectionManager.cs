@@ -70,15 +70,15 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     }
 
     /// <summary>
-    /// The member's reply to Describe (the cluster status call), if the latest connection attempt found a cluster that
-    /// is not bootstrapped yet. Otherwise, null. The client does not stay connected to such a member, so it returns
-    /// this saved reply when the application asks for the status.
+    /// The cluster status from the latest connection attempt, or null unless that cluster was still bootstrapping. The
+    /// client does not stay connected to a bootstrapping member. It returns this saved reply when the application asks
+    /// for the status.
     /// </summary>
     public DescribeReply? BootstrappingDescribeReply { get; private set; }
 
     /// <summary>
-    /// The error for all calls once the client has found that its endpoints belong to several clusters, or to the wrong
-    /// cluster. Null until then.
+    /// The error that every call gets if the endpoints belong to several clusters or to the wrong cluster. Null if the
+    /// client has found no such mismatch.
     /// </summary>
     public OrdoRejectedException? ClusterMismatchError { get; private set; }
 
@@ -94,8 +94,8 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         _transport.ShutdownReason is { } reason ? new OrdoUnavailableException(reason) : ClusterMismatchError;
 
     /// <summary>
-    /// Whether the client is connected, or may soon try to connect. It is false while every known member is excluded or
-    /// has a long backoff.
+    /// Whether the client is connected, or may soon try to connect. It is false while every known member belongs to
+    /// another cluster or has a long backoff.
     /// </summary>
     public bool IsConnectedOrCanTrySoon
     {
@@ -224,7 +224,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
 
         if (connectTask is not null)
         {
-            await connectTask.ConfigureAwait(false); // It returns null once the client is closing.
+            await connectTask.ConfigureAwait(false); // The task returns null once the client is closing.
         }
 
         if (DetachCurrentConnection() is { } connection)
@@ -235,8 +235,9 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
 
     private MemberConnection? DetachCurrentConnection()
     {
-        // The lock ensures that no connection leaks. A concurrent connection attempt has either already stored its
-        // connection, which is returned here, or will see that the client is closing and close the connection itself.
+        // The lock prevents a concurrent connection attempt from leaking its connection. If the attempt took the lock
+        // first, this method returns its connection. Otherwise, the attempt sees that the client is closing and closes
+        // the connection itself.
         lock (_lock)
         {
             var connection = _currentConnection;

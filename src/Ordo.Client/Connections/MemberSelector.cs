@@ -8,19 +8,20 @@ internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
 {
     private static readonly TimeSpan InitialBackoff = TimeSpan.FromMilliseconds(20);
 
-    // The number of consecutive TLS or authentication failures after which an address counts as untrusted. One failure
-    // is not enough, because a host name can resolve to several members, of which only one has a bad certificate.
+    // The client distrusts an address after this many consecutive TLS or authentication failures. One failure is not
+    // enough. A host name can resolve to several members, and perhaps only one has a bad certificate.
     private const int TrustFailureThreshold = 3;
 
-    // All clients of a crashed member lose their connections at the same time. This spreads out their reconnections.
+    // All clients of a crashed member lose their connections at the same time. A random delay spreads out their
+    // reconnections.
     private static readonly TimeSpan MaxReconnectJitter = TimeSpan.FromMilliseconds(20);
 
     private readonly Dictionary<Uri, MemberHealth> _healthByAddress = [];
     private TimeSpan _reconnectNotBefore;
 
     /// <summary>
-    /// Why the first member was excluded, or null if any member is still usable. A member is excluded when it belongs
-    /// to another cluster.
+    /// The error text to report if all known members belong to another cluster. The text describes the first member.
+    /// Null if any member is still usable.
     /// </summary>
     public string? AllMembersExcludedReason =>
         _healthByAddress.Count > 0 && _healthByAddress.Values.All(entry => entry.ExclusionReason is not null)
@@ -28,7 +29,8 @@ internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
             : null;
 
     /// <summary>
-    /// Whether TLS or authentication keeps failing at every member that is not excluded. Waiting is unlikely to help.
+    /// Whether TLS or authentication keeps failing at every member. If so, waiting is unlikely to help. Members of
+    /// other clusters do not count.
     /// </summary>
     public bool AreAllMembersUntrusted =>
         _healthByAddress
@@ -39,7 +41,10 @@ internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
 
     public void AddMember(Uri address) => _healthByAddress.TryAdd(address, new MemberHealth());
 
-    /// <summary>Returns the next member to try and the delay before trying it, or null if all are excluded.</summary>
+    /// <summary>
+    /// Returns the next member to try and the delay before trying it. Returns null if all known members belong to
+    /// another cluster.
+    /// </summary>
     public (Uri Address, TimeSpan Delay)? SelectNext(TimeSpan now)
     {
         Uri? best = null;
@@ -77,7 +82,8 @@ internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
     }
 
     /// <summary>
-    /// Records a lost or abandoned connection, and delays the next attempt on any member by a short random time.
+    /// Records that a connection was lost or closed. The client then waits a short random time before it connects to
+    /// any member.
     /// </summary>
     public void RecordDisconnect(Uri address, TimeSpan now)
     {

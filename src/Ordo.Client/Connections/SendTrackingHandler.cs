@@ -10,7 +10,10 @@ internal sealed class SendTrackingHandler(HttpMessageHandler innerHandler) : Del
 {
     private static readonly AsyncLocal<SendTracker?> CurrentTracker = new();
 
-    /// <summary>Starts tracking the next call in the caller's asynchronous flow.</summary>
+    /// <summary>
+    /// Returns a tracker for the caller's next request. An <see cref="AsyncLocal{T}"/> passes the tracker to this
+    /// handler.
+    /// </summary>
     public static SendTracker BeginTracking() => CurrentTracker.Value = new SendTracker();
 
     protected override Task<HttpResponseMessage> SendAsync(

@@ -8,7 +8,7 @@ namespace Ordo.Client.Connections;
 /// ensures that each write takes effect at most once, however often it is retried.
 /// </summary>
 /// <param name="sessionless">
-/// The invoker to which all writes are forwarded if the client does not use sessions. Otherwise, null.
+/// Null if the client uses sessions. Otherwise, this class forwards all writes to the given invoker.
 /// </param>
 #pragma warning disable CA1001 // The semaphore needs no disposal, because its wait handle is never created.
 internal sealed class SessionWriteInvoker(UnaryCallInvoker invoker, SessionlessWriteInvoker? sessionless = null)

@@ -5,13 +5,12 @@ using Ordo.Protocol.V1;
 namespace Ordo.Client.Connections;
 
 /// <summary>
-/// Sends writes without a client session, so the cluster cannot use a session to deduplicate retries. This class
-/// handles operations that do not support sessions, such as membership changes. It handles all writes if
-/// <see cref="OrdoClientOptions.UseSessions"/> is off.
+/// Sends writes without a client session. This class handles operations that do not support sessions, such as
+/// membership changes. It handles all writes if <see cref="OrdoClientOptions.UseSessions"/> is off.
 /// </summary>
 /// <remarks>
-/// The cluster cannot recognize a second copy of such a write. So a write is sent again only if the earlier attempts
-/// certainly had no effect, or if a second copy is harmless.
+/// The cluster normally uses the session to detect a repeated write. This class therefore resends a write only if the
+/// earlier attempts certainly had no effect, or if a second copy is harmless.
 /// </remarks>
 internal sealed class SessionlessWriteInvoker(
     UnaryCallInvoker invoker,
@@ -39,8 +38,7 @@ internal sealed class SessionlessWriteInvoker(
     ) => InvokeAsync(method, request, needsLeader: true, cancellationToken);
 
     /// <summary>
-    /// Sends a request to issue IDs or publish messages as a unary call, and passes the result or the error to the
-    /// waiting caller.
+    /// Requests IDs or publishes messages in one unary call. Passes the result or the error to the waiting caller.
     /// </summary>
     public async Task CompleteAsync(PendingRequest request)
     {
@@ -162,8 +160,8 @@ internal sealed class SessionlessWriteInvoker(
         var isIdempotent = IsIdempotent(request);
         var isOutcomeUnknown = false;
 
-        // Only an idempotent request can be resent to another member after a stall. Any other request waits for the
-        // full call timeout, because giving up earlier would gain nothing.
+        // If a member does not respond within StallTimeout, the client resends an idempotent request to another member.
+        // Other requests are unsafe to resend, so they wait for the full CallTimeout.
         var attemptTimeout = isIdempotent ? settings.StallTimeout : settings.CallTimeout;
         try
         {

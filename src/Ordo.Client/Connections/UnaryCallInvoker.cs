@@ -267,9 +267,8 @@ internal sealed class UnaryCallInvoker(
                 catch (OrdoOutcomeUnknownException)
                     when (failure.ReasonCode != ProtocolMapper.ResponseDiscardedReasonCode)
                 {
-                    // This write cannot be retried, but report the failure so that later calls use another member. A
-                    // timeout counts as the member's fault if the member had at least StallTimeout to respond, even if
-                    // the caller's deadline ended the attempt.
+                    // This write cannot be retried. Still report the failure, so that later calls use another member.
+                    // Blame the member for a timeout only if it had at least StallTimeout to respond.
                     ReportCallFailure(connection, failure, isCallerDeadline: attemptTimeout < settings.StallTimeout);
                     throw;
                 }
@@ -362,8 +361,8 @@ internal sealed class UnaryCallInvoker(
 
     private void ReportSuccessUnlessLocalRead(MemberConnection connection, object? request)
     {
-        // A member can serve local reads without a quorum, so a successful local read does not prove that the member is
-        // healthy.
+        // A member answers a local read from its own state, without contacting a quorum. A successful local read
+        // therefore does not prove that the member is healthy.
         if (
             request
             is not (
@@ -380,8 +379,8 @@ internal sealed class UnaryCallInvoker(
     }
 
     /// <summary>
-    /// Reports a failed attempt to the connection manager. A transport failure closes the connection. An error reply
-    /// only counts toward the threshold for failing over.
+    /// Reports a failed attempt to the connection manager. A transport failure closes the connection. Error replies
+    /// close it only after several in a row.
     /// </summary>
     public void ReportCallFailure(MemberConnection connection, MemberCallException failure, bool isCallerDeadline)
     {
@@ -397,7 +396,9 @@ internal sealed class UnaryCallInvoker(
         }
     }
 
-    /// <summary>Waits before a stream that has no deadline is opened again.</summary>
+    /// <summary>
+    /// Waits for the retry backoff. Streams without a deadline call this method before they reconnect.
+    /// </summary>
     public Task DelayBeforeRetryAsync(int retryCount, CancellationToken cancellationToken) =>
         Task.Delay(settings.RetryPolicy.GetDelay(retryCount), settings.Clock, cancellationToken);
 }

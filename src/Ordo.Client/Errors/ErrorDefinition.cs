@@ -31,7 +31,7 @@ internal enum ErrorKind
     /// <summary>The request may have taken effect.</summary>
     OutcomeUnknown,
 
-    /// <summary>A read was rejected, and the error says where the reader can resume.</summary>
+    /// <summary>The requested offset is out of range. The error says where the reader can resume.</summary>
     OffsetOutOfRange,
 }
 
@@ -53,9 +53,9 @@ internal enum ErrorVariant
     ClosingSession,
 
     /// <summary>
-    /// The error occurred while an admin was unblocking a restored sequence by stating its last used number. If
-    /// recording all numbers up to the stated one would exceed the register quota, the number is probably mistyped. A
-    /// retry would not help, so the HTTP status is 409 instead of 503.
+    /// After a restore, an admin tells Ordo the last number that a sequence issued. Ordo then adds the missing numbers
+    /// to the register. This variant applies if they would exceed the register quota. The admin probably mistyped the
+    /// number, so a retry would not help. The HTTP status is therefore 409 instead of 503.
     /// </summary>
     ReleasingFence,
 }

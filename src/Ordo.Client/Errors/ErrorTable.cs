@@ -8,7 +8,7 @@ namespace Ordo.Client;
 /// <remarks>The server and the client share this table, so they cannot disagree about an error.</remarks>
 internal static class ErrorTable
 {
-    /// <summary>The gRPC trailer that holds the wire code.</summary>
+    /// <summary>The gRPC trailer that holds the error code as text, such as <c>sequence-not-found</c>.</summary>
     public const string CodeTrailer = "ordo-reason";
 
     // These gRPC trailers tell a reader where to resume after OffsetOutOfRange.
@@ -19,10 +19,10 @@ internal static class ErrorTable
     private static readonly Dictionary<string, OrdoErrorCode> CodesByWireCode = Enum.GetValues<OrdoErrorCode>()
         .ToDictionary(code => Get(code).WireCode, StringComparer.Ordinal);
 
-    // The switches have no default arm, so a missing entry is a compile error (CS8509). CS8524 only concerns integers
-    // that are not members of the enum.
+    // The switches have no default arm, so a missing entry is a compile error (CS8509). CS8524 is disabled because it
+    // only warns about integers that the enum does not define.
 #pragma warning disable CS8524
-    /// <summary>Returns the row of an error code.</summary>
+    /// <summary>Returns an error code's definition, which includes its HTTP and gRPC statuses.</summary>
     public static ErrorDefinition Get(OrdoErrorCode code) =>
         code switch
         {
@@ -108,7 +108,10 @@ internal static class ErrorTable
             OrdoErrorCode.CrossOrigin => NotStored("cross-origin", 403, PermissionDenied),
         };
 
-    /// <summary>Returns an error code's definition. The variant may override the HTTP and gRPC statuses.</summary>
+    /// <summary>
+    /// Returns an error code's definition. A variant gives the same code different HTTP or gRPC statuses in a special
+    /// case. For example, <c>UserQuota</c> changes the HTTP status to 429.
+    /// </summary>
     public static ErrorDefinition Get(OrdoErrorCode code, ErrorVariant variant) =>
         variant switch
         {
@@ -136,7 +139,7 @@ internal static class ErrorTable
         };
 #pragma warning restore CS8524
 
-    /// <summary>Finds the error code for a wire code such as <c>sequence-not-found</c>.</summary>
+    /// <summary>Finds the enum value for an error code in text form, such as <c>sequence-not-found</c>.</summary>
     public static bool TryParse(string wireCode, out OrdoErrorCode code) =>
         CodesByWireCode.TryGetValue(wireCode, out code);
 
@@ -148,8 +151,8 @@ internal static class ErrorTable
         new(wireCode, httpStatus, grpcStatus, ErrorKind.Rejected, IsStoredInSession: true);
 
     /// <summary>
-    /// Defines a rejection that the cluster does not save for retries. This applies to temporary conditions such as
-    /// quotas, to checks before execution such as authentication, and to reads.
+    /// Defines a rejection that the cluster does not save for retries. Examples are an exhausted quota, a failed
+    /// authentication and a rejected read.
     /// </summary>
     private static ErrorDefinition NotStored(string wireCode, int httpStatus, StatusCode grpcStatus) =>
         new(wireCode, httpStatus, grpcStatus, ErrorKind.Rejected);

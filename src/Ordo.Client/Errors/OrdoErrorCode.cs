@@ -21,7 +21,7 @@ public enum OrdoErrorCode
     /// <summary>The client has no valid token or certificate.</summary>
     Unauthenticated = 4,
 
-    /// <summary>Too many failed authentication attempts from the client's address.</summary>
+    /// <summary>Authentication has failed too often from the client's address.</summary>
     TooManyAuthenticationFailures = 5,
 
     /// <summary>The user lacks the required permission.</summary>
@@ -30,7 +30,9 @@ public enum OrdoErrorCode
     /// <summary>The user does not exist.</summary>
     UserNotFound = 7,
 
-    /// <summary>The change would leave no user with the admin permission on all names.</summary>
+    /// <summary>
+    /// At least one user must keep the admin permission for the whole cluster. The change would leave no such user.
+    /// </summary>
     LastAdmin = 8,
 
     /// <summary>The cluster has the maximum number of users.</summary>
@@ -40,12 +42,11 @@ public enum OrdoErrorCode
     SessionNotFound = 10,
 
     /// <summary>
-    /// The client numbers the requests in its session, and this request's number is too far ahead of the oldest request
-    /// that still awaits a response.
+    /// The client sent too many newer requests in its session while an older request was still waiting for a response.
     /// </summary>
     SessionWindowExceeded = 11,
 
-    /// <summary>The session has used this request number for a different request.</summary>
+    /// <summary>The client gave two different requests the same request number within one session.</summary>
     RequestNumberReused = 12,
 
     /// <summary>
@@ -75,7 +76,9 @@ public enum OrdoErrorCode
     /// <summary>The quota for client sessions is exhausted.</summary>
     SessionQuotaExceeded = 20,
 
-    /// <summary>The quota for the responses that client sessions store is exhausted.</summary>
+    /// <summary>
+    /// The quota for stored responses is exhausted. The cluster stores responses so that it can answer retries.
+    /// </summary>
     ResponseQuotaExceeded = 21,
 
     /// <summary>The sequence does not exist.</summary>
@@ -91,38 +94,42 @@ public enum OrdoErrorCode
     ConfigurationMismatch = 25,
 
     /// <summary>
-    /// The cluster was restored from a backup. To avoid duplicates, the sequence issues no IDs until an admin specifies
-    /// where it continues, for example with <c>ordo seq release</c>.
+    /// The cluster was restored from a backup. To avoid duplicates, the sequence issues no IDs until an admin chooses
+    /// the next ID, for example with <c>ordo seq release</c>.
     /// </summary>
     FencedAfterRestore = 26,
 
-    /// <summary>The sequence has no format.</summary>
+    /// <summary>The request needs a sequence with a number format, but this sequence issues plain IDs.</summary>
     NotARegister = 27,
 
-    /// <summary>The sequence has a format, and the request has no document date.</summary>
+    /// <summary>
+    /// The request has no document date, such as an invoice date. A sequence with a format requires one.
+    /// </summary>
     DateMissing = 28,
 
     /// <summary>The register has no such period.</summary>
     PeriodNotFound = 29,
 
-    /// <summary>The period of the document date is closed.</summary>
+    /// <summary>The document date falls in a closed period. A closed period issues no more numbers.</summary>
     PeriodClosed = 30,
 
     /// <summary>The register has not issued this number.</summary>
     NumberNotFound = 31,
 
     /// <summary>
-    /// A request to unblock a formatted sequence after a restore has no last used numbers, or they do not match the
-    /// format. Specify the numbers as they are printed, such as <c>R-2026-00042</c>.
+    /// The last used document numbers are missing from the request, or do not match the sequence's format. After a
+    /// restore from a backup, the sequence needs them to avoid issuing duplicates. Write them as they appear on the
+    /// documents, such as <c>R-2026-00042</c>.
     /// </summary>
     NumberRequired = 32,
 
     /// <summary>
-    /// Several periods have issued this ID, so it does not identify one number. Use the formatted number.
+    /// The ID occurs in several periods. For example, 42 could mean <c>R-2026-00042</c> or <c>R-2027-00042</c>. Specify
+    /// the formatted number.
     /// </summary>
     NumberAmbiguous = 33,
 
-    /// <summary>The number is void, or a number that was issued for the idempotency key is void.</summary>
+    /// <summary>The request refers to a voided number, either directly or through an idempotency key.</summary>
     NumberVoided = 34,
 
     /// <summary>The number has been archived and is no longer in the register.</summary>
@@ -131,7 +138,9 @@ public enum OrdoErrorCode
     /// <summary>The register cannot be removed, because it has numbers that are not archived.</summary>
     RegisterNotEmpty = 36,
 
-    /// <summary>The register has changed since it was read.</summary>
+    /// <summary>
+    /// Numbers were voided or archived after the client started to read the register. Read the register again.
+    /// </summary>
     RegisterChanged = 37,
 
     /// <summary>The new format could produce a number that the register has already issued.</summary>
@@ -146,16 +155,18 @@ public enum OrdoErrorCode
     /// <summary>The topic does not exist.</summary>
     TopicNotFound = 40,
 
-    /// <summary>The message was trimmed, or has not been published yet.</summary>
+    /// <summary>The message was deleted from the topic, or has not been published yet.</summary>
     MessageNotFound = 41,
 
     /// <summary>The topic has no such consumer.</summary>
     ConsumerNotFound = 42,
 
-    /// <summary>The message would not get the expected offset.</summary>
+    /// <summary>The publisher specified an expected offset, but the topic's next offset is different.</summary>
     OffsetMismatch = 43,
 
-    /// <summary>A read cannot continue at its cursor. See <see cref="OrdoOffsetOutOfRangeException"/>.</summary>
+    /// <summary>
+    /// The topic cannot be read from the requested position. See <see cref="OrdoOffsetOutOfRangeException"/>.
+    /// </summary>
     OffsetOutOfRange = 44,
 
     /// <summary>The topic has no such checkpoint.</summary>
@@ -166,7 +177,9 @@ public enum OrdoErrorCode
     /// </summary>
     CheckpointOutdated = 46,
 
-    /// <summary>Another upload of a checkpoint started before this one was complete.</summary>
+    /// <summary>
+    /// The checkpoint was not saved, because another checkpoint upload started before this upload finished.
+    /// </summary>
     CheckpointIncomplete = 47,
 
     /// <summary>The readiness check of the member failed.</summary>
@@ -175,7 +188,7 @@ public enum OrdoErrorCode
     /// <summary>The request must be sent to the leader.</summary>
     NotLeader = 49,
 
-    /// <summary>No other member became the leader in time.</summary>
+    /// <summary>The leadership transfer failed, because no other member became the leader in time.</summary>
     LeaderTransferFailed = 50,
 
     /// <summary>

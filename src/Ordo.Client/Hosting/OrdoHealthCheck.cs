@@ -4,7 +4,8 @@ using Ordo.Client.Requests;
 namespace Ordo.Client.Hosting;
 
 /// <summary>
-/// Checks that a member reports a leader or a healthy backend, and that no replica of the client is stuck.
+/// Checks that a member reports a leader or a healthy etcd backend. Also checks that the client's replicas can apply
+/// commands.
 /// </summary>
 internal sealed class OrdoHealthCheck(IOrdoClient client) : IHealthCheck
 {

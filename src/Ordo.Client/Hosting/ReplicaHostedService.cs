@@ -25,8 +25,8 @@ internal sealed partial class ReplicaHostedService<TState>(Replica<TState> repli
     public Replica<TState> Replica => replica;
 
     /// <summary>
-    /// Starts the replica, and waits up to <c>StartTimeout</c> for it to catch up. An unlimited wait could deadlock,
-    /// because the quorum may need members in hosts that start only after this host.
+    /// Starts the replica, and waits up to <c>StartTimeout</c> for it to catch up. An unlimited wait could deadlock.
+    /// For example, the quorum may need a member in a second application that starts only after this one.
     /// </summary>
     public async Task StartAsync(CancellationToken cancellationToken)
     {

@@ -1,6 +1,6 @@
 namespace Ordo.Client;
 
-// Inspecting and maintaining the register of a sequence that has a format.
+// These methods read and maintain the register, which lists the numbers that a formatted sequence has issued.
 public partial interface ISequence
 {
     /// <summary>Looks up an idempotency key, even if its numbers have been voided.</summary>
@@ -21,7 +21,7 @@ public partial interface ISequence
     );
 
     /// <summary>Reads the entries of the register. All pages show the register as it was at the same moment.</summary>
-    /// <remarks>The client's timeout applies to each page instead of the whole read.</remarks>
+    /// <remarks>The client's timeout applies to each page separately.</remarks>
     /// <param name="filter">The entries to read, or null for all that are not archived.</param>
     /// <param name="readLevel">The consistency of the read.</param>
     /// <param name="cancellationToken">Cancels the enumeration.</param>

@@ -55,7 +55,10 @@ public sealed record RegisterFilter
     /// <summary>The latest document date.</summary>
     public DateOnly? ToDate { get; init; }
 
-    /// <summary>A single formatted number, or its ID if only one period has issued that ID.</summary>
+    /// <summary>
+    /// One formatted number, such as <c>R-2026-00042</c>. The plain ID, <c>42</c>, also works if it occurs in only one
+    /// period.
+    /// </summary>
     public string? Number { get; init; }
 }
 
@@ -71,8 +74,12 @@ public sealed record RegisterEntryPage(IReadOnlyList<RegisterEntry> Entries, ulo
 /// <param name="Number">The formatted number.</param>
 /// <param name="Period">The name of its period.</param>
 /// <param name="Id">Its ID within the period.</param>
-/// <param name="DocumentDate">The date of the document, or null if it was lost in a restore.</param>
-/// <param name="IssuedAt">When the number was issued, or null if that was lost in a restore.</param>
+/// <param name="DocumentDate">
+/// The date of the document, or null if the cluster was restored from a backup that lacks this number.
+/// </param>
+/// <param name="IssuedAt">
+/// When the number was issued, or null if the cluster was restored from a backup that lacks this number.
+/// </param>
 /// <param name="IdempotencyKey">The idempotency key of the request, or null.</param>
 /// <param name="VoidedAt">When the number was voided, or null.</param>
 /// <param name="VoidReason">Why the number is void, or null if it is not void.</param>

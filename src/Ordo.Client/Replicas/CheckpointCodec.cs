@@ -35,7 +35,9 @@ internal sealed class CheckpointCodec<TState>
     }
 
     /// <summary>Creates a checkpoint, and verifies that decoding it restores an equal state.</summary>
-    /// <exception cref="NotSupportedException">The state cannot be saved, or it would not be restored.</exception>
+    /// <exception cref="NotSupportedException">
+    /// The state cannot be saved, or the decoded copy differs from the original.
+    /// </exception>
     public byte[] EncodeAndVerify(TState state, IEnumerable<StoredCommandResult> results) =>
         CombineStateAndResults(EncodeAndVerifyState(state), results);
 
@@ -44,7 +46,9 @@ internal sealed class CheckpointCodec<TState>
         [.. JsonSerializer.SerializeToUtf8Bytes(results), ResultsStateSeparator, .. state];
 
     /// <summary>Serializes a state, and verifies that a checkpoint with these bytes restores an equal state.</summary>
-    /// <exception cref="NotSupportedException">The state cannot be saved, or it would not be restored.</exception>
+    /// <exception cref="NotSupportedException">
+    /// The state cannot be saved, or the decoded copy differs from the original.
+    /// </exception>
     public byte[] EncodeAndVerifyState(TState state)
     {
         var data = _serializer.Serialize(state);
@@ -71,7 +75,9 @@ internal sealed class CheckpointCodec<TState>
             var separatorIndex = checkpoint.Span.IndexOf(ResultsStateSeparator);
             if (separatorIndex < 0)
             {
-                throw new JsonException("The checkpoint is not in the format that replicas write.");
+                throw new JsonException(
+                    "The checkpoint has an unknown format. It is corrupt, or it was not saved " + "by a replica."
+                );
             }
 
             var results = JsonSerializer.Deserialize<StoredCommandResult[]>(checkpoint.Span[..separatorIndex]) ?? [];

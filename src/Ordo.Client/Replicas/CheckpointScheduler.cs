@@ -46,7 +46,7 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
         }
         catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.ConfigurationMismatch)
         {
-            // The topic already exists with another retention, which stays in effect.
+            // The topic already exists with different retention settings. Keep those settings.
         }
     }
 
@@ -87,7 +87,7 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
             _lastSaveFailure = null;
             ScheduleNext(offset, state.Length);
         }
-#pragma warning disable CA1031 // The replica itself is sound, and without a checkpoint no message is trimmed.
+#pragma warning disable CA1031 // A failed save loses nothing. The topic keeps commands until a save succeeds.
         catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
 #pragma warning restore CA1031
         {
@@ -122,7 +122,10 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
             _ => failure is OrdoException,
         };
 
-    /// <summary>Schedules the next checkpoint with jitter, so that usually only one replica saves it.</summary>
+    /// <summary>
+    /// Schedules the next checkpoint at a slightly random offset, so that the replicas do not all save one at the same
+    /// time.
+    /// </summary>
     private void ScheduleNext(long offset, long stateBytes)
     {
         (_lastCheckpointOffset, _bytesSinceCheckpoint, _stateSizeInBytes) = (offset, 0, stateBytes);
@@ -141,7 +144,7 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
         EventId = 16,
         Level = LogLevel.Error,
         Message = "Cannot save a checkpoint for the replica of {Topic}. The topic cannot delete old messages until "
-            + "a checkpoint saves the state that results from them. {Reason}"
+            + "a replica saves a new checkpoint. {Reason}"
     )]
     private static partial void LogCheckpointFailed(ILogger logger, Exception cause, string topic, string reason);
 

@@ -37,7 +37,7 @@ internal abstract class CommandDispatcher<TState>
 
     public abstract Type ResultType { get; }
 
-    /// <summary>Serializes a command, and verifies that the replicas will read the same data.</summary>
+    /// <summary>Serializes a command, and verifies that deserializing the JSON produces an equal command.</summary>
     /// <exception cref="ArgumentException">The JSON would lose data. The message names the field.</exception>
     public byte[] SerializeAndVerifyCommand<TCommand>(TCommand command, JsonSerializerOptions options)
     {

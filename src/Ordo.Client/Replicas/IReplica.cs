@@ -80,8 +80,8 @@ public interface IReplica<out TState> : IAsyncDisposable
     /// <typeparam name="TResult">The result type of the state.</typeparam>
     /// <param name="command">The command, which is sent as JSON.</param>
     /// <param name="idempotencyKey">
-    /// An idempotency key of 1 to 200 visible ASCII characters, or null. For 7 days, the same command with the same key
-    /// is applied only once, whichever process submits it. A retry returns a copy of the original result.
+    /// An idempotency key of 1 to 200 visible ASCII characters, or null. For 7 days, any process can retry the command
+    /// with this key, and the command is still applied only once. A retry returns a copy of the original result.
     /// </param>
     /// <param name="cancellationToken">Ends the wait. The command may still be applied.</param>
     /// <returns>What <see cref="IReplicatedState{TCommand, TResult}.Apply"/> returned for the command.</returns>
@@ -178,7 +178,7 @@ public static class ReplicaExtensions
     /// <param name="cancellationToken">Ends the wait for the current state.</param>
     /// <returns>The replica, which keeps up with the topic until it is disposed.</returns>
     /// <exception cref="ArgumentException">
-    /// The serializer does not restore the initial state, or the state does not implement
+    /// A new state changes when it is serialized and deserialized, or the state does not implement
     /// <see cref="IReplicatedState{TCommand, TResult}"/> exactly once.
     /// </exception>
     /// <exception cref="OrdoRejectedException">Access was denied, or the stored state cannot be loaded.</exception>

@@ -20,15 +20,15 @@ internal sealed partial class Replica<TState>(
     where TState : class, new()
 {
     /// <summary>
-    /// If a command has no idempotency key, its content type is this prefix plus a command ID. The replica that
-    /// submitted the command uses the ID to find the waiting caller.
+    /// The prefix of the message's content type for a command without an idempotency key. A command ID follows the
+    /// prefix. The replica that submitted the command uses the ID to find the waiting caller.
     /// </summary>
     private const string CommandContentTypePrefix = "application/json; id=";
 
     /// <summary>
-    /// If a command has an idempotency key, its content type is this prefix plus the key's hash. The content type must
-    /// not identify the replica, because another replica may retry the command. The cluster rejects a retry that
-    /// differs from the original message.
+    /// The prefix of the message's content type for a command with an idempotency key. The key's hash follows the
+    /// prefix. The content type must not identify the replica, because another replica may retry the command. The
+    /// cluster rejects a retry that differs from the original message.
     /// </summary>
     private const string KeyedCommandContentTypePrefix = "application/json; key=";
 
@@ -56,9 +56,11 @@ internal sealed partial class Replica<TState>(
     private Task _applyLoopTask = Task.CompletedTask;
     private TState? _state;
     private TopicCursor _nextMessageCursor;
-    private long _minReadableOffset; // After a reload, reads fail until the cursor is back at this offset.
+
+    // Reloading a checkpoint can move the state back in time. Reads fail until the replica reaches this offset again.
+    private long _minReadableOffset;
     private long _lastCommandNumber;
-    private long _applyingSinceMs; // Zero while no command is being applied.
+    private long _applyingSinceMs; // When the replica started to apply the current command, or 0 between commands.
     private volatile bool _hasJoined;
     private volatile Exception? _lastTopicFailure; // Why the apply loop cannot read the topic, or null if it can.
     private volatile StallInfo? _currentStall;
@@ -133,8 +135,8 @@ internal sealed partial class Replica<TState>(
                 && _currentStall is { OccurredWhileLoadingCheckpoint: false } stall
             )
         {
-            // A command in the topic threw an exception, which has already been logged. Finish joining with the state
-            // just before that command, so that the application can at least read.
+            // A command in the topic threw an exception, which has already been logged. Finish starting the replica
+            // with the state just before that command, so that the application can at least read.
             await WaitUntilAppliedAsync(stall.Cursor with { Offset = stall.Cursor.Offset - 1 })
                 .WaitAsync(cancellationToken)
                 .ConfigureAwait(false);
@@ -245,7 +247,8 @@ internal sealed partial class Replica<TState>(
 
         if (!_hasJoined)
         {
-            throw CreateNotJoinedException(); // Publishing now could create the topic without its retention settings.
+            // The replica may not have created the topic yet. Publishing would create it with the wrong retention.
+            throw CreateNotJoinedException();
         }
     }
 
@@ -339,8 +342,8 @@ internal sealed partial class Replica<TState>(
         _pendingResultsByCommandId[id] = applied;
         try
         {
-            // Check only after adding the command to the pending results. If the replica is disposed or gets stuck
-            // after this check, it then finds the command and fails it, so the caller cannot wait forever.
+            // Check only after adding the command to the pending results. Disposal and a stuck replica both fail all
+            // pending results. In the opposite order, they could miss this command, and its caller would wait forever.
             ThrowIfCannotSubmit();
             await topic
                 .PublishAsync(json, CommandContentTypePrefix + id, cancellationToken: cancellationToken)
@@ -424,7 +427,8 @@ internal sealed partial class Replica<TState>(
                 _lastTopicFailure = failure;
                 if (failure is OrdoRejectedException rejection)
                 {
-                    // Waiting does not help after a rejection, such as a missing permission.
+                    // A rejection, such as a missing permission, does not go away by itself. Fail the waiting calls
+                    // now.
                     FailAppliedOffsetWaiters(rejection);
                 }
             }
@@ -500,7 +504,8 @@ internal sealed partial class Replica<TState>(
             )
         )
         {
-            _currentStall = null; // The replica no longer needs the command or checkpoint that failed.
+            // The replica is no longer stuck. The loaded state does not need the command or checkpoint that failed.
+            _currentStall = null;
         }
     }
 
@@ -621,7 +626,9 @@ internal sealed partial class Replica<TState>(
         {
             var reason = $"The command at offset {message.Offset} was skipped by an admin, so it has no result.";
             pending.TrySetException(new OrdoResultExpiredException(message.Offset, reason));
-            _ = pending.Task.Exception; // If publishing also fails, the caller never observes the exception.
+
+            // Mark the exception as observed. If publishing also fails, the caller never awaits this task.
+            _ = pending.Task.Exception;
         }
     }
 
@@ -717,9 +724,9 @@ internal sealed partial class Replica<TState>(
 
     private string FormatStallMessage(StallInfo stall) =>
         stall.OccurredWhileLoadingCheckpoint
-            ? $"The replica of {topic.Name} cannot load its saved state into this application's version of the class "
-                + $"{typeof(TState).Name}. The replica therefore cannot start at offset {stall.Cursor.Offset}. "
-                + $"{stall.Cause.Message}"
+            ? $"The replica of {topic.Name} cannot load its saved state into this application's version of the "
+                + $"class {typeof(TState).Name}. The replica therefore cannot start at offset {stall.Cursor.Offset} "
+                + $"of the topic. {stall.Cause.Message}"
             : $"The replica of {topic.Name} is stuck at offset {stall.Cursor.Offset}: {stall.Cause.Message} Deploy a "
                 + "version of your application that can apply the command at that offset. If no replica has applied "
                 + $"the command, you can skip it instead (ordo topic skip {topic.Name} {stall.Cursor.Offset}).";

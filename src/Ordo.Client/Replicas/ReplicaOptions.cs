@@ -23,9 +23,9 @@ public sealed record ReplicaOptions
         };
 
     /// <summary>
-    /// The approximate number of commands between checkpoints, from 1 to 1,000,000. The default is 10,000. A checkpoint
-    /// is saved earlier if the commands since the last one are large. That limit is 8 MiB in total or half the size of
-    /// the state, whichever is larger.
+    /// The approximate number of commands between checkpoints, from 1 to 1,000,000. The default is 10,000. Large
+    /// commands cause an earlier checkpoint. The replica saves one when the new commands total 8 MiB or half the size
+    /// of the state, whichever is larger.
     /// </summary>
     public int CheckpointInterval { get; init; } = 10_000;
 
@@ -38,8 +38,8 @@ public sealed record ReplicaOptions
 
     /// <summary>
     /// How long the host waits at startup for a replica from <c>AddReplica</c> to catch up. After this time, the host
-    /// starts anyway and the replica continues in the background. Until the replica has caught up, reading and
-    /// submitting commands throw, and its health check fails. The default is 10 seconds. Use
+    /// starts anyway and the replica continues in the background. Until the replica has caught up, its health check
+    /// fails, and <c>Read</c> and <c>SubmitAsync</c> throw. The default is 10 seconds. Use
     /// <see cref="Timeout.InfiniteTimeSpan"/> to wait without a limit.
     /// </summary>
     public TimeSpan StartTimeout { get; init; } = TimeSpan.FromSeconds(10);

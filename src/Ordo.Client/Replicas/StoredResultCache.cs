@@ -49,8 +49,7 @@ internal sealed class StoredResultCache(Func<FieldSerializer> createSerializer, 
     }
 
     /// <summary>
-    /// Keeps the next result that is added for this key available until <see cref="Unpin"/>, even if the cache exceeds
-    /// its limits.
+    /// Protects the next result for this idempotency key from eviction, until <see cref="Unpin"/> is called.
     /// </summary>
     public void Pin(string keyHash)
     {
@@ -119,7 +118,7 @@ internal sealed class StoredResultCache(Func<FieldSerializer> createSerializer, 
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            result = null; // For example, a different version of the application serialized the result.
+            result = null; // Deserialization can fail if a different version of the application serialized the result.
             return false;
         }
     }

@@ -33,7 +33,7 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
     public long? ExpectedOffset { get; private set; }
 
     /// <summary>
-    /// The phrase that describes the request's possible effect in an "outcome unknown" error message.
+    /// Text for an "outcome unknown" error message, such as "IDs may have been issued".
     /// </summary>
     public string OutcomeUnknownPhrase =>
         Payload is null or Protocol.V1.Issue ? "IDs may have been issued" : "the messages may have been published";
@@ -41,14 +41,17 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
     /// <summary>The message of the last "unavailable" reply, or null.</summary>
     public string? LastUnavailableMessage { get; set; }
 
-    /// <summary>The request's number in its session.</summary>
+    /// <summary>
+    /// The serial number that identifies this request within its client session. Retries use the same number.
+    /// </summary>
     public ulong RequestNumber { get; set; }
 
     public long Deadline { get; set; }
     public long StartedAt { get; private set; }
 
     /// <summary>
-    /// How many attempts may have been executed: those that were sent, minus those known to have had no effect.
+    /// Counts the attempts to send this request that the cluster may have executed. An attempt no longer counts once
+    /// the client learns that it had no effect.
     /// </summary>
     public int UnresolvedAttemptCount { get; set; }
 
@@ -103,7 +106,7 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
         (UnresolvedAttemptCount, RetryCount, RetryAt, WasSent, LastUnavailableMessage) = (0, 0, 0, false, null);
     }
 
-    /// <summary>Lets the caller's token end the wait.</summary>
+    /// <summary>Registers a callback that ends the caller's wait when the token is canceled.</summary>
     public void RegisterCancellation(SessionStream stream)
     {
         if (CancellationToken.CanBeCanceled)
@@ -133,7 +136,9 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
         if (_outcomeSourceAfterCancel is { } abandoned)
         {
             abandoned.TrySetException(failure);
-            _ = abandoned.Task.Exception; // A caller that has canceled need not observe the outcome.
+
+            // Mark the exception as observed, because a caller that has canceled may never await this task.
+            _ = abandoned.Task.Exception;
         }
         else
         {

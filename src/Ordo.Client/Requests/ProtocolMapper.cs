@@ -14,7 +14,10 @@ internal static class ProtocolMapper
     /// <summary>The error code for an attempt that had no effect and will have none later.</summary>
     public const string UnavailableReasonCode = "unavailable";
 
-    /// <summary>The error code for a response that the session no longer stores. The outcome is unknown.</summary>
+    /// <summary>
+    /// The error code for a retry that arrives after the cluster has deleted the original response. The outcome is
+    /// unknown.
+    /// </summary>
     public const string ResponseDiscardedReasonCode = "response-discarded";
 
     public static Protocol.V1.ReadLevel ToProtoLevel(ReadLevel readLevel) =>
@@ -99,8 +102,8 @@ internal static class ProtocolMapper
     /// member, an unknown outcome or an expired session.
     /// </summary>
     /// <remarks>
-    /// A gRPC status without an Ordo error code comes from the transport, so it is not a rejection. The only exception
-    /// is <c>Unimplemented</c>, which means that the member does not support the method.
+    /// A gRPC status without an Ordo error code comes from the transport, so it is not a rejection. However,
+    /// <c>Unimplemented</c> does count as a rejection. It means that the member does not support the method.
     /// </remarks>
     public static OrdoRejectedException? ToRejectedExceptionOrNull(StatusCode status, string reason, string detail)
     {

@@ -9,8 +9,8 @@ namespace Ordo.Client.Requests;
 internal sealed class RequestFrameBuilder
 {
     /// <summary>
-    /// Topic messages are batched into one frame up to this total size. A single larger request is still sent, but no
-    /// other topic messages are added to its frame. Members accept frames about twice this size.
+    /// The maximum total size of the topic messages in one frame, in bytes. A single larger request is still sent, but
+    /// no other topic messages are added to its frame. Members accept frames about twice this size.
     /// </summary>
     private const int MaxPayloadBytes = 512 * 1024;
 
@@ -45,7 +45,9 @@ internal sealed class RequestFrameBuilder
         var item = _reusableItems[index];
         item.Number = request.RequestNumber;
         item.Name = request.SequenceOrTopicName;
-        item.Count = request.RequestedIdCount == 1 ? 0 : (uint)request.RequestedIdCount; // The default, 0, means 1.
+
+        // The member treats a count of 0 as 1. Sending 0 saves space, because protobuf omits default values.
+        item.Count = request.RequestedIdCount == 1 ? 0 : (uint)request.RequestedIdCount;
         item.MustExist = request.MustExist;
         item.Key = request.IdempotencyKey ?? "";
         item.TraceParent = request.TraceParent ?? "";

@@ -5,7 +5,7 @@ namespace Ordo.Client.Requests;
 /// <summary>Reuses request objects, so that a request for an ID does not allocate one.</summary>
 internal sealed class RequestPool
 {
-    // This covers the concurrent requests of a busy client. Any further objects are left to the garbage collector.
+    // The pool keeps enough objects for a busy client. When the pool is full, it discards returned objects.
     private const int MaxIdleRequests = 4096;
 
     private readonly ConcurrentQueue<PendingRequest> _idleRequests = new();

@@ -4,13 +4,18 @@ namespace Ordo.Client.Requests;
 /// <remarks>It is not thread-safe. The lock of its <see cref="SessionStream"/> protects it.</remarks>
 internal sealed class RequestWindow
 {
-    /// <summary>How many consecutive request numbers can be in use, starting at the lowest pending one.</summary>
+    /// <summary>
+    /// The size of the window. For example, while request 1 is pending, the client can send requests up to number
+    /// 1,024.
+    /// </summary>
     /// <remarks>The cluster stores at most this many responses for one session.</remarks>
     public const int Capacity = 1024;
 
     private readonly PendingRequest?[] _requests = new PendingRequest?[Capacity];
 
-    /// <summary>The lowest pending number, or <see cref="NextRequestNumber"/> if the window is empty.</summary>
+    /// <summary>
+    /// The request number of the oldest pending request, or <see cref="NextRequestNumber"/> if the window is empty.
+    /// </summary>
     public ulong LowestPendingRequestNumber { get; private set; } = 1;
 
     public ulong NextRequestNumber { get; private set; } = 1;

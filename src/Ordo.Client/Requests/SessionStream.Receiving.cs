@@ -64,8 +64,11 @@ internal sealed partial class SessionStream
         (PendingRequest Request, IdRange Ids, Exception? Failure)[] completed;
         lock (_lock)
         {
-            _isReceiveLoopRunning = false; // The next request restarts the loop, which must find an empty queue.
-            completed = [.. _undeliveredOutcomes]; // These arrived before the fault.
+            // The next request restarts the loop, so empty the queue of outcomes before releasing the lock.
+            _isReceiveLoopRunning = false;
+
+            // These outcomes arrived before the loop failed, so their callers still get them.
+            completed = [.. _undeliveredOutcomes];
             _undeliveredOutcomes.Clear();
             pending = RemoveFailedRequestsLocked(
                 (_, request, _) =>
@@ -132,7 +135,7 @@ internal sealed partial class SessionStream
         }
         catch (ObjectDisposedException disposed)
         {
-            // The connection was closed after a failure or a stall.
+            // The client closed the connection, because the member failed or stopped responding.
             throw new MemberCallException(StatusCode.Unavailable, "The connection was closed.", disposed);
         }
 
@@ -184,7 +187,10 @@ internal sealed partial class SessionStream
         return false;
     }
 
-    /// <summary>Counts a failure to open the session as a failed attempt of each request that needs it.</summary>
+    /// <summary>
+    /// Handles a failure to open the session. Each pending request uses up one retry, and fails if it has no retries or
+    /// time left.
+    /// </summary>
     private void FailRequestsThatCannotWaitForSession(string reason)
     {
         List<(PendingRequest Request, Exception Failure)>? failed;
@@ -239,8 +245,8 @@ internal sealed partial class SessionStream
     }
 
     /// <summary>
-    /// Clears the state of a gRPC stream that has ended. If the client session has ended too, this method fails the
-    /// requests that may have been executed, because a new session could not deduplicate their retries.
+    /// Clears the state of a gRPC stream that has ended. If the client session has ended too, a new session cannot
+    /// deduplicate retries of its requests. This method then fails every request that may have been executed.
     /// </summary>
     /// <param name="wasDrained">
     /// Whether the member ended the stream with an "unavailable" error. Before doing so, a member replies to every
@@ -449,7 +455,7 @@ internal sealed partial class SessionStream
             _settings.Clock.GetTimestamp() + (long)(delay.TotalSeconds * _settings.Clock.TimestampFrequency);
     }
 
-    /// <summary>Fails all pending requests if no member can ever be used again.</summary>
+    /// <summary>Fails all pending requests after a permanent connection error.</summary>
     /// <remarks>
     /// A TLS or authentication error may be temporary. It fails only the requests that were certainly not executed, and
     /// the other requests keep waiting for their results.

@@ -67,7 +67,8 @@ internal sealed partial class SessionStream
     }
 
     /// <summary>
-    /// After a failed write, returns whether a new stream is already open. The receive loop reports the failure.
+    /// Decides whether the send loop continues after a failed write. Returns true if a new stream has replaced the
+    /// failed one. The receive loop reports the failure.
     /// </summary>
     private bool ContinueSendingIfStreamReplaced(IClientStreamWriter<NextFrame> failedStream)
     {

@@ -7,7 +7,8 @@ namespace Ordo.Client.Requests;
 /// </summary>
 internal sealed class SessionStreamPool
 {
-    private const int MaxStreams = 64; // A member accepts at most 65,536 pending requests.
+    // 64 streams of 1,024 requests reach a member's limit of 65,536 pending requests.
+    private const int MaxStreams = 64;
 
     /// <summary>How often the timer checks for expired requests and for retries that are due.</summary>
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(20);
@@ -142,8 +143,8 @@ internal sealed class SessionStreamPool
             return;
         }
 
-        // Stop the timer, clear the flag, and then check again. A request that arrived while the flag was still set did
-        // not start the timer, and would otherwise never time out.
+        // Stop the timer, clear its running flag, and then check again for pending requests. A request that arrived
+        // while the flag was still set did not start the timer, and would otherwise never time out.
         _tickTimer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         Interlocked.Exchange(ref _timerRunningFlag, 0);
         if (_streams.Any(stream => !stream.IsIdle) && Interlocked.Exchange(ref _timerRunningFlag, 1) == 0)

@@ -90,7 +90,7 @@ public interface ITopic
     /// processes the message. After a restart, resume from that cursor.
     /// </remarks>
     /// <param name="from">
-    /// The first message to read. Its offset can be at most that of the next message to be published. The default is
+    /// The first message to read. If the last message has offset 10, you can start at 11 but no later. The default is
     /// the first retained message. A read from the start waits for a missing topic to be created, unless this handle
     /// was created with <c>mustExist</c>.
     /// </param>
@@ -124,7 +124,9 @@ public interface ITopic
     /// <returns>The page. It is empty if no message arrived in time.</returns>
     /// <exception cref="ArgumentException">An argument is outside its limits.</exception>
     /// <exception cref="OrdoRejectedException">The topic does not exist.</exception>
-    /// <exception cref="OrdoOffsetOutOfRangeException">The read cannot continue at the cursor.</exception>
+    /// <exception cref="OrdoOffsetOutOfRangeException">
+    /// The topic cannot be read from the requested position.
+    /// </exception>
     /// <exception cref="OrdoUnavailableException">
     /// No member answered in time. The consumer's offset may have been stored nevertheless.
     /// </exception>
@@ -170,8 +172,9 @@ public interface ITopic
 
     /// <summary>Permanently removes the messages before an offset, even if consumers have not read them.</summary>
     /// <remarks>
-    /// Messages after the oldest stored checkpoint are kept, because replicas need them. If the topic requires a
-    /// checkpoint and has none yet, all messages are kept. The call needs the admin permission.
+    /// Messages after the oldest stored checkpoint are kept, because replicas need them. If
+    /// <see cref="TopicRetention.RequireCheckpoint"/> is set and no checkpoint exists yet, all messages are kept. The
+    /// call needs the admin permission.
     /// </remarks>
     /// <param name="before">The first message to keep, from offset 1 up to the next message to be published.</param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
@@ -221,7 +224,9 @@ public interface ITopic
     /// <summary>Makes replicas skip a message that they cannot apply.</summary>
     /// <remarks>If any replica has already applied the message, the replicas diverge.</remarks>
     /// <param name="offset">The offset of the message.</param>
-    /// <param name="topicId">The ID of the topic that the offset belongs to, or 0 for any topic of this name.</param>
+    /// <param name="topicId">
+    /// The expected <see cref="TopicInfo.Id"/>, which changes when the topic is recreated. Use 0 to skip this check.
+    /// </param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
     /// <returns>A task that completes when the message is marked as skipped.</returns>
     /// <exception cref="ArgumentException">The offset is below 1.</exception>
@@ -237,7 +242,7 @@ public interface ITopic
     /// <remarks>The topic keeps its last two checkpoints and the messages between them.</remarks>
     /// <param name="checkpoint">
     /// The state, of at most 64 MiB, and the offset of the last message that was applied to it. The offset must not be
-    /// below that of the newest checkpoint. If you set the topic ID, the call is rejected if the topic has since been
+    /// below that of the newest checkpoint. Set the topic ID to make the call fail if the topic has since been
     /// recreated or restored.
     /// </param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
@@ -277,12 +282,16 @@ public readonly record struct NewMessage(ReadOnlyMemory<byte> Data, string Conte
 /// </param>
 public readonly record struct TopicCursor(long Offset, ulong TopicId = 0)
 {
-    /// <summary>Creates a cursor that is not bound to a topic ID.</summary>
+    /// <summary>
+    /// Creates a cursor from an offset alone. Such a cursor cannot detect that the topic was recreated.
+    /// </summary>
     /// <param name="offset">The offset of the next message.</param>
     /// <returns>The cursor.</returns>
     public static implicit operator TopicCursor(long offset) => FromInt64(offset);
 
-    /// <summary>Creates a cursor that is not bound to a topic ID.</summary>
+    /// <summary>
+    /// Creates a cursor from an offset alone. Such a cursor cannot detect that the topic was recreated.
+    /// </summary>
     /// <param name="offset">The offset of the next message.</param>
     /// <returns>The cursor.</returns>
     public static TopicCursor FromInt64(long offset) => new(offset);
@@ -314,9 +323,12 @@ public sealed record TopicMessage(
     public string Text => System.Text.Encoding.UTF8.GetString(Data.Span);
 }
 
-/// <summary>The limits beyond which the oldest messages of a topic are trimmed. Null means no limit.</summary>
+/// <summary>
+/// Limits how much a topic stores. When the topic exceeds a limit, the cluster deletes its oldest messages. Null means
+/// no limit.
+/// </summary>
 /// <param name="MaxMessages">The maximum number of messages.</param>
-/// <param name="MaxBytes">The maximum size of the messages in bytes. The newest message is always kept.</param>
+/// <param name="MaxBytes">The maximum total size of the messages in bytes. The newest message is always kept.</param>
 /// <param name="MaxAge">The maximum age of a message, as measured by the cluster's clock.</param>
 /// <param name="RequireCheckpoint">
 /// Whether a message is trimmed only after a checkpoint was saved at or after its offset. Replicas need this setting,

@@ -310,7 +310,8 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
             topicId ??= part.TopicId;
             if (part.TopicId != topicId)
             {
-                break; // The topic was recreated or restored, and this part belongs to another checkpoint.
+                // The topic was recreated or restored during the download, so this data is from a different checkpoint.
+                break;
             }
 
             state.Write(part.Data.Span);

@@ -17,6 +17,6 @@ public sealed record TopicRetentionUpdate
     /// <summary>How long a message is retained, or <see cref="TimeSpan.Zero"/> for no limit.</summary>
     public TimeSpan? MaxAge { get; init; }
 
-    /// <summary>Whether a message is retained until a checkpoint was saved at or after its offset.</summary>
+    /// <summary>Whether the topic keeps each message until a checkpoint includes the message's effect.</summary>
     public bool? RequireCheckpoint { get; init; }
 }

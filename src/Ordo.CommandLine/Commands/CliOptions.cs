@@ -11,7 +11,7 @@ public static class CliOptions
         new("--json") { Description = "Print JSON, and nothing else, on standard output." };
 
     /// <summary>Creates an integer option, whose value is null if it is omitted.</summary>
-    /// <param name="description">The help text, including any default. The range is appended.</param>
+    /// <param name="description">The help text, including any default. This method appends the allowed range.</param>
     public static Option<long?> IntegerOption(string name, string description, long min, long max) =>
         new(name)
         {
@@ -21,7 +21,7 @@ public static class CliOptions
         };
 
     /// <summary>Creates a positional integer argument.</summary>
-    /// <param name="description">The help text. The range is appended.</param>
+    /// <param name="description">The help text. This method appends the allowed range.</param>
     public static Argument<int> IntegerArgument(string name, string description, int min, int max) =>
         new(name)
         {
@@ -60,7 +60,10 @@ public static class CliOptions
             CustomParser = result => ParseSeconds(result, name, min, max),
         };
 
-    /// <summary>Creates a parser from a function that returns an error message, or null for a valid value.</summary>
+    /// <summary>
+    /// Creates a parser that checks a value with <paramref name="validate"/>. That function returns an error message,
+    /// or null if the value is valid.
+    /// </summary>
     public static Func<ArgumentResult, string?> CreateValidatingParser(Func<string?, string?> validate) =>
         result =>
         {

@@ -11,7 +11,7 @@ public static class ProgramName
 
     public static string AsInvoked { get; } = ReadInvokedName();
 
-    /// <summary>The absolute path, or null if the program was invoked without a path.</summary>
+    /// <summary>The absolute path of this program, or null if the program was invoked without a path.</summary>
     public static string? FullPath { get; } =
         AsInvoked.Contains('/', StringComparison.Ordinal) ? Path.GetFullPath(AsInvoked) : null;
 

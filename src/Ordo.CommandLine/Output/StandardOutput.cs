@@ -13,7 +13,7 @@ public sealed class OutputClosedException() : IOException("Standard output was c
 /// </remarks>
 public static class StandardOutput
 {
-    private const int BufferSizeInChars = 16 * 1024; // This holds a few thousand IDs.
+    private const int BufferSizeInChars = 16 * 1024; // The buffer holds a few thousand IDs.
 
     /// <summary>Replaces <see cref="Console.Out"/> with a writer that flushes after each call.</summary>
     public static void InstallAsConsoleOut()

@@ -64,7 +64,9 @@ public sealed class ChildProcess : IDisposable
     /// <summary>Completes when the child has exited and all its output has been read.</summary>
     public Task<ChildExit> ExitTask { get; }
 
-    /// <summary>The first line of output, with which many commands signal that they are ready.</summary>
+    /// <summary>
+    /// Completes with the child's first line of output. Many commands print that line when they are ready.
+    /// </summary>
     /// <exception cref="ChildStartupFailedException">The child exited without printing a line.</exception>
     public Task<string> FirstOutputLineTask => _firstOutputLineSource.Task;
 

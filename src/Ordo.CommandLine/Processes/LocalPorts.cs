@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Ordo.CommandLine;
 
-/// <summary>A port cannot be listened on. The message is one line and says what to do.</summary>
+/// <summary>The process cannot listen on a port. The one-line message tells the user what to do.</summary>
 public sealed class ListenException(string message) : CommandException(message);
 
 /// <summary>Finds free TCP ports on this machine, and explains why a port cannot be used.</summary>
@@ -46,7 +46,7 @@ public static class LocalPorts
         }
     }
 
-    /// <summary>Returns the error to report if a port cannot be listened on, or null if it can.</summary>
+    /// <summary>Checks whether this process can listen on a port. Returns the error, or null on success.</summary>
     /// <param name="displayName">The text that identifies the address in the error message.</param>
     public static ListenException? CheckCanListen(IPEndPoint address, string displayName) =>
         GetBindError(address) switch

@@ -62,7 +62,7 @@ public interface ILogBackend
 
     /// <summary>Adds the I/O of this step to the effects, and fills <see cref="CommittedEntries"/>.</summary>
     /// <param name="effects">The effects of this step.</param>
-    /// <param name="metadata">The metadata that the member stores with its next log record. It may be updated.</param>
+    /// <param name="metadata">The metadata for the member's next log record. The backend may change it.</param>
     void CollectEffects(MemberEffects effects, ref MemberMetadata metadata);
 
     /// <summary>Reports that the member has applied a no-op entry.</summary>
@@ -94,7 +94,7 @@ public interface ILogBackend
     /// <summary>Proposes a cluster configuration. Returns false if the backend cannot accept a change now.</summary>
     bool TryProposeConfiguration(ClusterConfiguration configuration);
 
-    /// <summary>Whether another member is known to have almost all entries.</summary>
+    /// <summary>Whether this member knows that the given member has nearly caught up with the log.</summary>
     bool IsMemberCaughtUp(MemberId member);
 
     /// <summary>
@@ -105,8 +105,8 @@ public interface ILogBackend
 }
 
 /// <summary>
-/// Creates the <see cref="ILogBackend"/> of a member. The factory also describes the properties of the backend that the
-/// member needs to know before the backend is created.
+/// Creates the <see cref="ILogBackend"/> of a member. The factory also describes the backend, for example where it
+/// stores the log. The member needs these facts before it creates the backend.
 /// </summary>
 public interface ILogBackendFactory
 {
@@ -124,7 +124,10 @@ public interface ILogBackendFactory
     /// <summary>Why leadership can never be transferred with this backend, or null if it can.</summary>
     string? LeaderTransferRejection { get; }
 
-    /// <summary>Explains to an operator that a read barrier was not confirmed in time, and what to check.</summary>
+    /// <summary>
+    /// Returns the error message for a linearizable read that the backend did not confirm in time. The message tells
+    /// the operator what to check.
+    /// </summary>
     string DescribeBarrierTimeout(TimeSpan timeout);
 
     /// <summary>
@@ -200,7 +203,10 @@ public readonly record struct LogBackendHealth(
     public string? Problem => CommandRejection ?? Outage;
 }
 
-/// <summary>I/O that only one backend understands. The member passes it to that backend's driver unchanged.</summary>
+/// <summary>
+/// An I/O request that is specific to one backend, such as a call to etcd. The member passes it unchanged to the
+/// backend's driver, which performs the I/O.
+/// </summary>
 public abstract record LogBackendRequest;
 
 /// <summary>An input that only one backend understands. The member passes it to that backend unchanged.</summary>

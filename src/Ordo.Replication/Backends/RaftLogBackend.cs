@@ -15,8 +15,8 @@ internal sealed class RaftLogBackend : ILogBackend
 {
     /// <summary>
     /// The maximum number of buffered <see cref="ForwardedCommands"/> messages. At this limit, a leader proposes the
-    /// buffered commands without waiting for a larger batch. A new leader that cannot propose yet drops further
-    /// messages instead.
+    /// buffered commands without waiting for a larger batch. If the leader is new and cannot propose yet, it drops
+    /// further messages.
     /// </summary>
     private const int MaxBufferedForwardMessages = 128;
 
@@ -320,8 +320,8 @@ internal sealed class RaftLogBackend : ILogBackend
         Raft.OnPeerConnected(peer);
         if (peer == _lastKnownLeader.Leader)
         {
-            // Commands may have been lost with the old connection. Forget the leader, so that the pending commands are
-            // forwarded again as after a leader change.
+            // Commands may have been lost with the old connection. Forget the leader to simulate a leader change. This
+            // member then forwards its pending commands again.
             _lastKnownLeader = default;
         }
     }

@@ -37,7 +37,9 @@ public static class RaftInspection
         /// <summary>Whether the member runs on the Raft backend.</summary>
         public bool UsesRaft => member.LogBackend is RaftLogBackend;
 
-        /// <summary>The Raft state machine of a member that runs on the Raft backend. Do not change it.</summary>
+        /// <summary>
+        /// The Raft state machine of a member that runs on the Raft backend. Callers must not modify its state.
+        /// </summary>
         public RaftMachine Raft => ((RaftLogBackend)member.LogBackend).Raft;
     }
 }

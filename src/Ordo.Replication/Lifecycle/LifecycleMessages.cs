@@ -7,7 +7,7 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
 
     private string BootstrapSetting => $"{options.SettingPrefix}bootstrap";
 
-    /// <summary>Explains to a client why a member that is not stopping accepts no requests.</summary>
+    /// <summary>Explains to a client why the member accepts no requests. Shutdown has a separate message.</summary>
     public string DescribeRejection(BootstrapMachine bootstrap, string? corruption) =>
         bootstrap.State switch
         {
@@ -26,13 +26,12 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
                 "The data directory of this member is an older copy that lacks acknowledged entries, so the member "
                     + "does not vote. Put its newest directory back.",
             BootstrapState.Corrupt or BootstrapState.Replaced => (
-                $"{corruption} This member waits until the other members form a quorum and remove its corrupt data "
-                + "directory from the cluster configuration. This member then rejoins with an empty directory."
+                $"{corruption} This member waits until the other members form a quorum and let it rejoin with an "
+                + "empty directory."
             ).TrimStart(),
             BootstrapState.Removed =>
-                "This member was removed from the cluster, or its member ID now belongs to a replacement with a "
-                    + "different data directory. To have this member join again, start it with an empty directory "
-                    + $"and {BootstrapSetting} off.",
+                "This member was removed from the cluster, or another server replaced it. To let this member join "
+                    + $"again, turn {BootstrapSetting} off and start it with an empty directory.",
             BootstrapState.DuplicateCluster => DescribeDuplicateCluster(bootstrap),
             _ => throw new MemberInvariantException($"Unknown bootstrap state {bootstrap.State}."),
         };
@@ -70,8 +69,9 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
             ),
             BootstrapState.Removed => new(
                 LifecycleEvent.Removed,
-                "This member was removed from its cluster, or its member ID now belongs to a replacement that does "
-                    + $"not use {Directory}. To have this member join again, start it with an empty directory."
+                "This member was removed from its cluster, or another server replaced it. The cluster no longer "
+                    + $"accepts the data in {Directory}. To let this member join again, start it with an empty "
+                    + "directory."
             ),
             BootstrapState.DuplicateCluster => new(
                 LifecycleEvent.DuplicateCluster,
@@ -117,15 +117,15 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
     {
         if (bootstrap.IsWaitingForLeader)
         {
-            return "The cluster has already been bootstrapped, and this member can join only while the "
-                + "cluster has a leader. Start the members that were part of the cluster before. They can "
-                + "elect a leader once a quorum is running.";
+            return "The cluster has already been bootstrapped, and this member can join only while the cluster has "
+                + "a leader. Start the cluster's existing members. They can elect a leader once a quorum is "
+                + "running.";
         }
 
         var reason = bootstrap.IsDiscoveringCluster
             ? "this member is still checking for an existing cluster. Retry after a moment."
-            : "this member is waiting for its peers. Each peer must run with an empty data directory and the same TLS "
-                + "settings, and must not have found an existing cluster.";
+            : "this member is waiting for its peers. Each peer must run with an empty data directory and the same "
+                + "TLS settings. A peer that has found an existing cluster does not help bootstrap a new one.";
         var notReady = string.Join(", ", bootstrap.UnreadyMembers);
         var waitingFor = notReady.Length > 0 ? $" Members that are not ready: {notReady}." : "";
         return $"The cluster is being bootstrapped: {reason}{waitingFor}";

@@ -40,7 +40,7 @@ public sealed record LifecycleOptions
     /// <summary>The version of the program, which peers show in the cluster status.</summary>
     public string ServerVersion { get; init; } = "";
 
-    /// <summary>The name of the data directory in messages.</summary>
+    /// <summary>How log and error messages refer to the data directory.</summary>
     public string DataDirectory { get; init; } = "data";
 
     /// <summary>
@@ -132,7 +132,7 @@ public abstract record LifecycleEffect
     private LifecycleEffect() { }
 
     /// <summary>Connect to the peers in a configuration, and close the connections of all other members.</summary>
-    /// <param name="Configuration">The configuration, or null to connect to the configured members.</param>
+    /// <param name="Configuration">The cluster configuration, or null to use the members in the settings.</param>
     public sealed record ConnectToPeers(ClusterConfiguration? Configuration) : LifecycleEffect;
 
     /// <summary>Dial all peers again, because this member's handshake has changed.</summary>
@@ -149,7 +149,7 @@ public abstract record LifecycleEffect
     /// <summary>Create the member, and call <see cref="MemberLifecycle.OnMemberStarted"/> once it runs.</summary>
     public sealed record StartMember(DirectoryIdentity Identity) : LifecycleEffect;
 
-    /// <summary>Queue an input for the member. It is dropped while the storage is not open.</summary>
+    /// <summary>Queue an input for the member. The host drops the input if the storage is not open.</summary>
     public sealed record PostInput(MemberInput Input) : LifecycleEffect;
 
     /// <summary>Stop the member, answer every request that it has accepted, and close the storage.</summary>
@@ -180,5 +180,5 @@ public enum LifecycleEvent
 
 /// <summary>The result of a handshake, from the view of the member that received it.</summary>
 /// <param name="Rejection">Why the connection must be closed, or null if messages may flow on it.</param>
-/// <param name="IsStopping">Whether the rejection only says that this member is stopping.</param>
+/// <param name="IsStopping">Whether this member rejects the connection only because it is shutting down.</param>
 public readonly record struct HandshakeResult(HandshakeRejection? Rejection, bool IsStopping = false);

@@ -36,7 +36,7 @@ public sealed class MemberDirectory : IDisposable
 
     /// <summary>Locks and opens the directory of a member. A new directory gets a random ID.</summary>
     /// <param name="disk">The directory.</param>
-    /// <param name="path">Its name, for messages.</param>
+    /// <param name="path">The directory's path, as shown in error messages.</param>
     /// <param name="member">The member that the directory must belong to.</param>
     /// <param name="environment">The source of IDs, random numbers and the time.</param>
     /// <param name="settingPrefix">
@@ -86,7 +86,7 @@ public sealed class MemberDirectory : IDisposable
 
     /// <summary>Opens the log and the snapshots.</summary>
     /// <param name="options">The options of the log.</param>
-    /// <param name="modules">The modules of the state, or null for those of this build.</param>
+    /// <param name="modules">The state machine's modules, or null for the default modules.</param>
     /// <exception cref="MemberInvariantException">
     /// The log is gone. Without it, the member could vote a second time in a term or forget acknowledged entries.
     /// </exception>
@@ -119,7 +119,7 @@ public sealed class MemberDirectory : IDisposable
     }
 
     /// <summary>
-    /// Moves all files into a quarantine folder, and gives the directory a new identity without a cluster.
+    /// Moves all files into a quarantine folder. The directory gets a new ID and no longer belongs to a cluster.
     /// </summary>
     /// <returns>The name of that folder.</returns>
     public string QuarantineAndReset()

@@ -13,9 +13,9 @@ namespace Ordo.Replication;
 /// overlap. <see cref="Status"/> and <see cref="Progress"/> can be read at any time from any thread.
 /// </para>
 /// <para>
-/// The directory's identity records which member and cluster the data belongs to. A change to it is written through
-/// <see cref="MemberDirectory"/> before the method returns, so a peer never learns of an identity that a crash could
-/// undo.
+/// The directory's identity records which member and cluster the data belongs to. A method that changes the identity
+/// saves it through <see cref="MemberDirectory"/> before returning. A peer therefore never learns of an identity that a
+/// crash could undo.
 /// </para>
 /// </remarks>
 public sealed class MemberLifecycle
@@ -33,7 +33,7 @@ public sealed class MemberLifecycle
     /// <summary>How long a stopping process waits for its disk. A hung disk must not prevent the exit.</summary>
     public static readonly TimeSpan StorageCloseTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Nothing signals that a disk has space again, so the write is retried at this interval.</summary>
+    /// <summary>How often a write to a full disk is retried. No event signals that the disk has space again.</summary>
     private static readonly TimeSpan DiskFullRetryDelay = TimeSpan.FromMilliseconds(250);
 
     private readonly MemberDirectory _directory;
@@ -108,7 +108,9 @@ public sealed class MemberLifecycle
 
     private bool IsShuttingDown => _phase >= MemberPhase.Draining;
 
-    /// <summary>Whether handshakes can no longer cause disk writes or new connections.</summary>
+    /// <summary>
+    /// Whether the member is stopping or has stopped. A handshake then causes no disk write and no new connection.
+    /// </summary>
     private bool IsClosedToPeers => _phase >= MemberPhase.Stopping;
 
     /// <summary>
@@ -195,8 +197,8 @@ public sealed class MemberLifecycle
         if (handshake.MaxFeatureLevel < Progress.ClusterFeatureLevel)
         {
             rejection = new HandshakeRejection(
-                $"Member {handshake.From} runs a version of Ordo that is too old. That version supports only the "
-                    + $"features up to level {handshake.MaxFeatureLevel}, but this cluster uses level "
+                $"Member {handshake.From} runs a version of Ordo that is too old. Its highest feature level (the "
+                    + $"version of Ordo's command set) is {handshake.MaxFeatureLevel}, but this cluster uses level "
                     + $"{Progress.ClusterFeatureLevel}. Update Ordo on that member."
             );
         }
@@ -229,11 +231,13 @@ public sealed class MemberLifecycle
         }
     }
 
-    /// <summary>Reports <see cref="MemberEffects.NewConfiguration"/>.</summary>
+    /// <summary>
+    /// Reports that the member has applied a new cluster configuration. See
+    /// <see cref="MemberEffects.NewConfiguration"/>.
+    /// </summary>
     public void OnConfigurationApplied(ClusterConfiguration configuration, Instant now)
     {
-        // The directory may have been reset since the configuration was applied. The directory then belongs to no
-        // cluster, and the late report is ignored.
+        // Ignore a report that arrives after the data directory was reset. A reset directory belongs to no cluster.
         if (_bootstrap.Identity.Configuration is not null)
         {
             UpdateBootstrap(now, () => _bootstrap.ApplyNewerConfiguration(configuration));
@@ -320,7 +324,7 @@ public sealed class MemberLifecycle
         }
     }
 
-    /// <summary>Stops the process without draining, because the member cannot continue.</summary>
+    /// <summary>Stops the process after a fatal error, without waiting for pending requests to complete.</summary>
     public void Fail(Exception failure, Instant now)
     {
         if (_hasFailed || _phase == MemberPhase.Stopped)
@@ -333,7 +337,10 @@ public sealed class MemberLifecycle
         Effects.Enqueue(new LifecycleEffect.ReportFailure(failure));
     }
 
-    /// <summary>Passes an event to the bootstrap machine, makes the result durable, and then acts on it.</summary>
+    /// <summary>
+    /// Passes an event to the bootstrap state machine. Saves any change to the directory's identity, and then acts on
+    /// the new state.
+    /// </summary>
     private void UpdateBootstrap(Instant now, Action update)
     {
         if (IsClosedToPeers)
@@ -347,7 +354,8 @@ public sealed class MemberLifecycle
         var hasStateChanged = _bootstrap.State != previousState;
         if (_bootstrap.State == BootstrapState.DuplicateCluster)
         {
-            // A duplicate cluster must stop issuing numbers at once, even if the write below is slow.
+            // This cluster was bootstrapped by mistake beside an existing one. Stop issuing numbers now, because the
+            // write below may be slow.
             _status = CreateStatus();
         }
 
@@ -381,15 +389,15 @@ public sealed class MemberLifecycle
 
         if (hasStateChanged && _bootstrap.State == BootstrapState.DuplicateCluster)
         {
-            // Reconnect, so that new handshakes notify the other members that this cluster is a duplicate and must
-            // stop.
+            // This cluster was bootstrapped by mistake beside an existing one. Reconnect, so that the new handshakes
+            // tell the other members to stop.
             Effects.Enqueue(new LifecycleEffect.ReconnectToPeers(ClosesInboundConnections: true));
         }
 
         FollowBootstrapState(now);
     }
 
-    /// <summary>Whether the state implies that the directory's admission to a cluster is already durable.</summary>
+    /// <summary>Whether a member in this state has already recorded on disk that it joined a cluster.</summary>
     private static bool WasAdmitted(BootstrapState state) =>
         state
             is BootstrapState.Bootstrapped
@@ -398,9 +406,9 @@ public sealed class MemberLifecycle
                 or BootstrapState.Removed;
 
     /// <summary>
-    /// Returns whether the member has found that its directory is an outdated copy or that its cluster was bootstrapped
-    /// by mistake beside an existing one. These findings must be saved, because a restarted member might not detect
-    /// them again.
+    /// Returns whether the member must save a problem that it might not detect again after a restart. There are two
+    /// such problems. The data directory may be an outdated copy, or the cluster may have been bootstrapped by mistake
+    /// beside an existing one.
     /// </summary>
     private bool HasVerdictToSave() => _bootstrap.State is BootstrapState.RolledBack or BootstrapState.DuplicateCluster;
 
@@ -445,8 +453,8 @@ public sealed class MemberLifecycle
     }
 
     /// <summary>
-    /// Records this process start in the directory's identity file. Only afterward can the member compare its history
-    /// with the starts that its peers remember, which detects an outdated directory.
+    /// Records this process start in the directory's identity file. This must happen before the member checks for an
+    /// outdated directory. That check compares the starts in the file with the starts that the peers remember.
     /// </summary>
     private void SaveIncarnation(Instant now)
     {
@@ -527,8 +535,8 @@ public sealed class MemberLifecycle
         _corruption = null;
         Progress.OnDirectoryReset();
 
-        // The open connections were established with the identity of the old directory, so close both the inbound and
-        // the outbound connections.
+        // The reset gave the data directory a new ID. Peers learn that ID from the handshake of a new connection, so
+        // close all connections and reconnect.
         Effects.Enqueue(new LifecycleEffect.ReconnectToPeers(ClosesInboundConnections: true));
     }
 

@@ -20,7 +20,10 @@ public sealed class MemberProgress
     private volatile bool _isLogEmpty;
     private LogIndex _lastUserChangeIndex;
 
-    /// <summary>The stored progress of the member's peers, or null until the member has read its log.</summary>
+    /// <summary>
+    /// The member's metadata, which includes the last log record that each peer has flushed. Null until the member has
+    /// read its log.
+    /// </summary>
     public MemberMetadata? Metadata => _metadata;
 
     /// <summary>The last log record that the member has flushed, or 0 until it has read its log.</summary>
@@ -36,7 +39,9 @@ public sealed class MemberProgress
     /// <summary>Whether <see cref="Users"/> has ever contained a user in this process.</summary>
     public bool HasAppliedUser => _hasAppliedUser;
 
-    /// <summary>Whether <see cref="Users"/> contains every change that the member found in its own log.</summary>
+    /// <summary>
+    /// Whether <see cref="Users"/> reflects all user changes that were in the member's log at startup.
+    /// </summary>
     public bool HasRecoveredUsers => _hasRecoveredUsers;
 
     /// <inheritdoc cref="LogBackendHealth.IsAvailable"/>
@@ -78,8 +83,8 @@ public sealed class MemberProgress
         _users = member.State.AccessControl.Users;
         _hasAppliedUser |= _users.Count > 0;
 
-        // Do not wait for an index beyond the end of the log. A new leader may have truncated the entry that contained
-        // the last user change.
+        // The user list is recovered once the last user change in the log is applied. A new leader may have truncated
+        // that entry, so applying the whole log is also enough.
         _hasRecoveredUsers |= member.AppliedIndex >= LogIndex.Min(_lastUserChangeIndex, lastIndex);
     }
 

@@ -4,7 +4,9 @@ using Ordo.Storage;
 
 namespace Ordo.Replication;
 
-/// <summary>A restore that is writing the data directory of the first member of a new cluster.</summary>
+/// <summary>
+/// An unfinished restore from a backup. A restore creates a new cluster by writing its first member's data directory.
+/// </summary>
 /// <remarks>
 /// A marker file is the first thing that is written and the last that is removed. While it exists, no member starts in
 /// the directory, so an interrupted restore cannot be mistaken for an empty directory and bootstrapped.
@@ -30,9 +32,11 @@ public sealed class PendingRestore : IDisposable
         $"A restore into {path} did not finish. Run the same 'ordo restore' or 'ordo cluster recover' command again. "
         + "Do not bootstrap a new cluster instead, because it would issue the same numbers again.";
 
-    /// <summary>Locks and marks a directory that is empty or contains an interrupted restore.</summary>
+    /// <summary>
+    /// Locks a directory and writes the marker file. The directory must be empty or contain an interrupted restore.
+    /// </summary>
     /// <param name="disk">The directory.</param>
-    /// <param name="path">Its name, for messages.</param>
+    /// <param name="path">The directory's path, as shown in error messages.</param>
     /// <param name="environment">The source of random numbers and the time.</param>
     /// <exception cref="MemberInvariantException">The directory contains something else.</exception>
     /// <exception cref="StorageException">Another process uses the directory.</exception>
@@ -51,7 +55,9 @@ public sealed class PendingRestore : IDisposable
         }
     }
 
-    /// <summary>Writes the member's files. Those of an interrupted restore are quarantined first.</summary>
+    /// <summary>
+    /// Writes the member's files. First moves any files left by an interrupted restore into a quarantine folder.
+    /// </summary>
     /// <param name="firstMember">
     /// The member that starts with the restored data. The other members join later with empty directories.
     /// </param>
@@ -99,7 +105,10 @@ public sealed class PendingRestore : IDisposable
         _disk.FlushDirectory();
     }
 
-    /// <summary>Makes the directory empty again, unless this or an earlier restore may have written to it.</summary>
+    /// <summary>
+    /// Cancels the restore by deleting the marker file and the lock file. Does nothing if the directory may already
+    /// contain restored data.
+    /// </summary>
     /// <returns>Whether the directory is empty now.</returns>
     public bool TryCancel()
     {

@@ -11,7 +11,7 @@ namespace Ordo.Replication;
 /// </remarks>
 /// <param name="lifecycle">The life cycle of the member.</param>
 /// <param name="getTime">Reads the member's monotonic clock.</param>
-/// <param name="timeout">How long the barrier may take.</param>
+/// <param name="timeout">How long to wait for a quorum to confirm the read.</param>
 /// <param name="onCompleted">Receives the result, exactly once.</param>
 public sealed class ReadinessProbe(
     MemberLifecycle lifecycle,
@@ -54,5 +54,5 @@ public sealed class ReadinessProbe(
 
 /// <summary>The result of a <see cref="ReadinessProbe"/>.</summary>
 /// <param name="NotReadyReason">Why the member is not ready, or null if it is.</param>
-/// <param name="HasTimedOut">Whether the read barrier did not pass in time.</param>
+/// <param name="HasTimedOut">Whether the probe's linearizable read timed out.</param>
 public readonly record struct Readiness(string? NotReadyReason, bool HasTimedOut = false);

@@ -19,7 +19,7 @@ public enum FrameReadStatus
 /// </summary>
 public static class PeerFrameCodec
 {
-    public const int HeaderBytes = 8; // Length and checksum.
+    public const int HeaderBytes = 8; // The header holds the payload's length and checksum.
 
     /// <summary>
     /// The maximum payload size of a frame. It allows for a 512 KiB batch, a final 1 MiB command and all headers.

@@ -13,7 +13,7 @@ namespace Ordo.Replication.Wire;
 /// </remarks>
 public static class PeerMessageCodec
 {
-    /// <summary>The number of commands of the minimum size that fit in a frame.</summary>
+    /// <summary>The most commands that fit in one frame, assuming that each has the minimum size.</summary>
     private const int MaxForwardedCommands = PeerFrameCodec.MaxPayloadBytes / 2;
 
     private enum MessageKind : byte

@@ -5,7 +5,8 @@ namespace Ordo.Replication.Wire;
 
 /// <summary>Encodes consecutive Raft entries for append messages and log records.</summary>
 /// <remarks>
-/// The count is followed by the term, kind and command of each entry. Indexes are omitted because they are consecutive.
+/// The encoding starts with the entry count, followed by the term, kind and command of each entry. Indexes are omitted
+/// because they are consecutive.
 /// </remarks>
 internal static class RaftEntryCodec
 {

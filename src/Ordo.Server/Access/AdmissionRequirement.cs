@@ -4,7 +4,9 @@ using Ordo.StateMachine;
 
 namespace Ordo.Server.Access;
 
-/// <summary>Requires that <see cref="Caller.AdmitAsync"/> admits the caller of an endpoint.</summary>
+/// <summary>
+/// Checks the caller's credentials and permission with <see cref="Caller.AdmitAsync"/> before an endpoint runs.
+/// </summary>
 /// <remarks>
 /// Each operation also checks the permission, but only after the request body has been read. This earlier check keeps a
 /// client without permission from filling the member's buffers. The permission is needed on the sequence or topic in

@@ -5,7 +5,7 @@ using Ordo.Server.Operations;
 
 namespace Ordo.Server.Access;
 
-/// <summary>Limits how often one client address can fail authentication without being slowed down.</summary>
+/// <summary>Slows down a client address that fails authentication too often.</summary>
 /// <remarks>
 /// Valid credentials are never throttled. Many clients can share the address of a proxy, and one of them must not be
 /// able to lock out the others.
@@ -14,7 +14,7 @@ internal sealed class AuthenticationThrottle : IDisposable
 {
     public const int MaxFailureBurstPerAddress = 50;
 
-    /// <summary>How long the response to a failure beyond the limit is delayed.</summary>
+    /// <summary>How long the member delays each authentication error once an address has exceeded its limit.</summary>
     public static readonly TimeSpan ThrottleDelay = TimeSpan.FromSeconds(1);
 
     private readonly PartitionedRateLimiter<IPAddress> _limiter = PartitionedRateLimiter.Create<IPAddress, IPAddress>(

@@ -10,7 +10,7 @@ namespace Ordo.Server.Access;
 
 /// <summary>Provides a member's user list, against which each <see cref="Caller"/> is authenticated.</summary>
 /// <param name="firstAdminToken">The token of the first admin of a new cluster, or empty.</param>
-/// <param name="deadline">How long a request may wait until the users are known.</param>
+/// <param name="deadline">How long a request may wait for the member to load its user list.</param>
 internal sealed class Authenticator(
     MemberHost host,
     string firstAdminToken,

@@ -19,7 +19,8 @@ namespace Ordo.Server.Access;
 /// </remarks>
 internal sealed class Caller
 {
-    private const string CommonNameOid = "2.5.4.3"; // RFC 4519, section 2.3.
+    // The object identifier of a certificate's common name (RFC 4519, section 2.3).
+    private const string CommonNameOid = "2.5.4.3";
 
     /// <summary>Null only for <see cref="System"/>.</summary>
     private readonly Authenticator? _authenticator;
@@ -213,15 +214,15 @@ internal sealed class Caller
         return UnauthenticatedError with
         {
             Message =
-                "The certificate is not accepted, because its validity period began before the user "
-                + $"'{user.Name}' was revoked at {UnixTime.ToIsoString(user.CertificatesValidAfterMs)}. Issue "
-                + "a certificate whose validity period begins after that time.",
+                $"The certificate is not accepted, because it is too old. The user '{user.Name}' was revoked at "
+                + $"{UnixTime.ToIsoString(user.CertificatesValidAfterMs)}, which invalidated all earlier "
+                + "certificates for that name. Issue a certificate whose validity period begins after that time.",
         };
     }
 
     /// <summary>
-    /// Finds the user that the certificate names. If an earlier user with that name was revoked, the certificate's
-    /// validity must begin after the revocation.
+    /// Finds the user that the certificate names. A revoked user's name can be reused. In that case, only certificates
+    /// whose <c>NotBefore</c> time is after the revocation are accepted.
     /// </summary>
     private AccessUser? FindUserByCertificate(IReadOnlyList<AccessUser> users)
     {

@@ -7,7 +7,9 @@ using Ordo.Server.Operations;
 
 namespace Ordo.Server.Access;
 
-/// <summary>Answers a request that authorization has denied, with problem details or with a gRPC status.</summary>
+/// <summary>
+/// Writes the response to a denied request. REST clients get problem details, and gRPC clients get a status.
+/// </summary>
 internal sealed class DenialResultHandler : IAuthorizationMiddlewareResultHandler
 {
     private const string GrpcContentType = "application/grpc";

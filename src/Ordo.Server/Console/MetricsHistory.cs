@@ -145,7 +145,7 @@ internal sealed class MetricsHistory : IDisposable
     }
 }
 
-/// <summary>The series that the charts show, oldest sample first.</summary>
+/// <summary>The data points of the status page's charts, oldest first.</summary>
 internal sealed record MetricsHistoryResponse(
     double IntervalMs,
     IEnumerable<double?> Ids,

@@ -151,7 +151,9 @@ internal sealed partial class EmbeddedMember(
             Transport.BeginShutdown($"The member in this process has failed: {reason}");
             Transport.EndStreams();
             LogMemberFailed(Id, LineSanitizer.Sanitize(reason));
-            Environment.ExitCode = 1; // Lets a service manager distinguish this failure from a requested stop.
+
+            // A nonzero exit code tells a service manager such as systemd that the application has failed.
+            Environment.ExitCode = 1;
             lifetime.StopApplication();
         }
     }

@@ -11,7 +11,9 @@ internal static class EmbeddedOptionsLoader
 
     private static readonly SettingErrorFormatter Errors = new(KeyPrefix);
 
-    /// <summary>The keys of the client library, which reads the same section.</summary>
+    /// <summary>
+    /// The names of the client library's settings. The client and the member share the <c>Ordo</c> section.
+    /// </summary>
     private static readonly HashSet<string> ClientKeys = new(
         typeof(OrdoClientOptions).GetProperties().Select(property => property.Name),
         StringComparer.OrdinalIgnoreCase
@@ -21,7 +23,8 @@ internal static class EmbeddedOptionsLoader
     /// <exception cref="ConfigurationException">A key is unknown, or a value is not allowed.</exception>
     public static OrdoMemberOptions Read(IConfiguration section)
     {
-        // Some configuration providers give a parent key an empty value of its own, so only leaves are checked.
+        // Check only keys without children. Some configuration providers also list a section such as "cluster" as a key
+        // with an empty value, which would be rejected as an unknown setting.
         var leafKeys = section
             .AsEnumerable(makePathsRelative: true)
             .Where(pair => pair.Value is not null && !section.GetSection(pair.Key).GetChildren().Any())

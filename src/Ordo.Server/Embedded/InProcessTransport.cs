@@ -14,7 +14,7 @@ internal sealed class InProcessTransport : IClientTransport
 {
     private static readonly Uri Address = new("ordo://in-process");
 
-    /// <summary>The longest time that a waiting call needs to notice that the member has started.</summary>
+    /// <summary>The longest delay between a client's attempts to connect while the member is starting.</summary>
     private static readonly TimeSpan MaxConnectBackoff = TimeSpan.FromMilliseconds(250);
 
     private volatile Attachment? _attachment;
@@ -54,13 +54,14 @@ internal sealed class InProcessTransport : IClientTransport
     public void Detach() => Interlocked.Exchange(ref _attachment, null)?.Detached.Cancel();
 
     /// <summary>
-    /// Makes the client fail its calls instead of retrying them. If this method is called again, the errors still
-    /// report the reason from the first call.
+    /// Makes the client fail its calls instead of retrying them. Only the first shutdown reason appears in the errors.
     /// </summary>
     /// <remarks>An open connection keeps working, so that the client can still close its sessions.</remarks>
     public void BeginShutdown(string reason) => Interlocked.CompareExchange(ref _shutdownReason, reason, null);
 
-    /// <summary>Ends all streams, each after the member has replied to the requests that it accepted.</summary>
+    /// <summary>
+    /// Ends all streams. Each stream first sends the replies to the requests that it has already accepted.
+    /// </summary>
     public void EndStreams() => _attachment?.Stopping.Cancel();
 
     public ITransportConnection Connect(Uri address) =>

@@ -3,7 +3,10 @@ using Ordo.Client;
 
 namespace Ordo.Server.Embedded;
 
-/// <summary>Healthy while the embedded member is ready and no replica of its client is stuck.</summary>
+/// <summary>
+/// Reports healthy if the embedded member can serve requests and none of the application's replicas is stuck on a topic
+/// message.
+/// </summary>
 internal sealed class MemberHealthCheck(EmbeddedMember member, IOrdoClient? client) : IHealthCheck
 {
     public async Task<HealthCheckResult> CheckHealthAsync(

@@ -50,7 +50,10 @@ internal sealed class RequestHandoff<T>
         return writer.Task;
     }
 
-    /// <summary>Releases the previous request and returns the next one, or null after <see cref="Close"/>.</summary>
+    /// <summary>
+    /// Lets the writer reuse the previous request object, and returns the next request. Returns null after
+    /// <see cref="Close"/>.
+    /// </summary>
     public ValueTask<T?> ReadAsync()
     {
         TaskCompletionSource<T?>? reader;
@@ -94,7 +97,10 @@ internal sealed class RequestHandoff<T>
         writer?.SetResult(false);
     }
 
-    /// <summary>Ends the stream and releases the last request. Call it when the reader has finished.</summary>
+    /// <summary>
+    /// Ends the stream, and lets the writer reuse the last request object. Call this method when the reader has
+    /// finished.
+    /// </summary>
     public void FinishReading()
     {
         Close();

@@ -27,7 +27,8 @@ internal static class GrpcServiceRegistration
             grpc.IgnoreUnknownServices = true; // The REST front end answers all other paths.
         });
 
-        // AddGrpcReflection finds descriptors only through generated base classes, which operations do not use.
+        // List the services for gRPC reflection explicitly. AddGrpcReflection finds only services that derive from a
+        // generated base class, and Ordo's services do not.
         ServiceDescriptor[] descriptors =
         [
             .. OperationCatalog.Services,

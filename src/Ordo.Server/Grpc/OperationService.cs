@@ -23,7 +23,7 @@ internal sealed class OperationService(OperationHost host)
         where TRequest : class
         where TReply : class
     {
-        // A client that does not read must not keep the member from stopping.
+        // Cancel writes when the member stops. Otherwise a client that has stopped reading could block the shutdown.
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, host.Stopping);
         try
         {

@@ -25,8 +25,9 @@ internal static class AccessEndpoints
             .WithName("setUser")
             .WithSummary("Create a user, or replace its permissions")
             .WithDescription(
-                "The first user that you create must have the admin permission on all sequences and topics. To "
-                    + "grant it, include an empty string in the 'admin' list of name prefixes."
+                "The first user that you create must have the admin permission on all sequences and topics. "
+                    + "To grant it, include an empty string in `admin`. That field lists name prefixes, and an "
+                    + "empty prefix matches every name."
             );
         routes
             .MapDelete("/v1/access/{user}", RevokeAsync)

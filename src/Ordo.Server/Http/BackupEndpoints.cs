@@ -13,8 +13,9 @@ using Ordo.Server.Operations;
 namespace Ordo.Server.Http;
 
 /// <summary>
-/// The routes that take backups and manage fences. After a restore, a fence stops a sequence from issuing IDs until an
-/// operator releases it, because IDs issued after the backup could otherwise repeat.
+/// The routes that take backups and unblock sequences after a restore. A backup lacks the IDs that were issued after it
+/// was taken. To avoid repeating those IDs, Ordo blocks restored sequences until an operator unblocks them. The code
+/// calls such a block a fence.
 /// </summary>
 internal static class BackupEndpoints
 {
@@ -46,10 +47,7 @@ internal static class BackupEndpoints
             .Calls(BackupOperations.ReleaseFence)
             .WithMetadata(quotaError)
             .WithName("releaseSequences")
-            .WithSummary(
-                "Unblock all sequences that the latest restore blocked from issuing IDs, even those missing "
-                    + "from the backup"
-            );
+            .WithSummary("Unblock the sequences that the latest restore blocked to prevent duplicate IDs");
     }
 
     private static async Task BackupAsync(RestCall call) =>
@@ -99,9 +97,9 @@ internal static class BackupEndpoints
 }
 
 [Description(
-    "A restore blocks sequences so that they cannot repeat IDs that were issued after the backup. This "
-        + "request unblocks them by stating where numbering continues. Set at most one field. If no IDs were issued "
-        + "after the backup, send an empty object to continue after the backup's last ID."
+    "Unblocks sequences after a restore. The backup may lack the most recent IDs, so Ordo blocks every "
+        + "sequence to prevent duplicates. Set one field to tell Ordo where numbering continues. If Ordo issued no "
+        + "IDs after the backup, send an empty object."
 )]
 internal sealed record ReleaseBody(
     [property: Union(
@@ -113,15 +111,16 @@ internal sealed record ReleaseBody(
     [property:
         IntegerRange(0),
         Description(
-            "The number of IDs to skip. It must be at least the number of IDs that were issued after the backup."
+            "How many IDs to skip after the last ID in the backup. To avoid duplicates, skip at least as many "
+                + "IDs as the sequence issued after the backup."
         )
     ]
         long Advance = 0,
     [property: Description(
-        "A restore also blocks sequences and periods (years, months or days) that are missing from the "
-            + "backup, because they may have issued IDs since. Set this field to true to unblock only the missing "
-            + "periods of the named sequence, or only the missing sequences if the request names none. Before you "
-            + "do, send `above` for each one that did issue IDs."
+        "Set this field to true to allow new sequences or periods after a restore. Ordo blocks them because "
+            + "it cannot tell a new one from one that the restore lost. First use `above` to report the last number "
+            + "of each lost sequence or period. Then send this field to /v1/cluster/release to allow new sequences, "
+            + "or to /v1/sequences/NAME/release to allow new periods."
     )]
         bool? AllowNew = null,
     [property: Description(
@@ -153,16 +152,16 @@ internal sealed record ReleaseBody(
     }
 
     /// <summary>
-    /// Returns whether a flag is set, and rejects an explicit false. A body with only a false flag would act like the
-    /// empty body {}, which lets the sequences issue IDs again without any restriction.
+    /// Returns true if the flag is true, and false if it is omitted. Throws if the flag is false. Otherwise
+    /// <c>{"neverUsed": false}</c> would act like <c>{}</c>, and could unblock a restored sequence by accident.
     /// </summary>
     private static bool RequireTrueOrAbsent(string name, bool? flag) =>
         flag == false ? throw BindingException.InvalidValue(name, "false", "true, or omit the field") : flag.HasValue;
 }
 
 [Description(
-    "The sequences that are blocked from issuing IDs after a restore. If `newNames` is not null, every "
-        + "sequence name that is missing from the backup is blocked too."
+    "The sequences that Ordo has blocked to prevent duplicate IDs after a restore. If `newNames` is not null, "
+        + "Ordo also blocks all sequences that are not in the backup."
 )]
 internal sealed record FenceListResponse(IEnumerable<FenceResponse> Fences, FenceResponse? NewNames)
 {
@@ -174,20 +173,20 @@ internal sealed record FenceListResponse(IEnumerable<FenceResponse> Fences, Fenc
 }
 
 [Description(
-    "A block, called a fence, that a restore places on a sequence to prevent duplicate numbers. It applies to "
-        + "the whole sequence or to one year, month or day. It stays until an admin states where numbering "
+    "A fence blocks a sequence, or one of its periods, after a restore. It prevents duplicates, because the "
+        + "backup may lack the most recent numbers. An admin removes the fence by telling Ordo where numbering "
         + "continues."
 )]
 internal sealed record FenceResponse(
     string? Sequence,
     [property: Description(
-        "The first day of the year, month or day for which a restore has blocked numbering. It is set only if "
-            + "the block is limited to one such period."
+        "The first day of the blocked period, such as 2026-01-01 for the year 2026. It is set only if this "
+            + "entry describes a single period."
     )]
         string? PeriodStart,
     [property: Description(
-        "If true, the request that unblocks this sequence after a restore must give the last issued number in "
-            + "the field `above`."
+        "If true, Ordo needs the last issued number before it can unblock this sequence. Send that number as "
+            + "`above` to /v1/sequences/NAME/release."
     )]
         bool NeedsLastNumber,
     string BackupTime

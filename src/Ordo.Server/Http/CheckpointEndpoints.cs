@@ -37,8 +37,9 @@ internal static class CheckpointEndpoints
             .WithName("saveCheckpoint")
             .WithSummary("Save the request body (up to 64 MiB) as a checkpoint of the application's state")
             .WithDescription(
-                "Prefer to pass a message's `cursor` value as `offset`. Ordo then rejects the checkpoint if "
-                    + "the topic was recreated or restored after you read the message."
+                "Set `offset` to the `cursor` value of the last message that you applied. A plain offset also "
+                    + "works, but a cursor is safer. With a cursor, Ordo rejects the checkpoint if the topic has "
+                    + "since been recreated or restored."
             );
     }
 
@@ -57,7 +58,8 @@ internal static class CheckpointEndpoints
     }
 
     /// <summary>
-    /// Submits the request body as a series of parts. The checkpoint takes effect only when a final command seals it.
+    /// Saves the request body as a checkpoint, with one command for each part of the body. Readers see the checkpoint
+    /// only after a final command marks it as complete.
     /// </summary>
     private static async Task<NoContentResult> SaveAsync(
         string name,
@@ -66,8 +68,8 @@ internal static class CheckpointEndpoints
         RestCall call
     )
     {
-        // Find the last message that the checkpoint includes. A plain offset (topic ID 0) names that message itself,
-        // but a cursor points to the message after it.
+        // Find the offset of the checkpoint's last message. If the client sent a plain offset, TopicId is 0 and Next is
+        // that offset. If the client sent a cursor, Next is one higher.
         var position = Cursor.ParseCursorOrOffset(nameof(offset), offset);
         var lastOffset = position.TopicId == 0 ? position.Next : position.Next - 1;
         var upload = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));

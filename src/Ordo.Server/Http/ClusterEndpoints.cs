@@ -120,7 +120,7 @@ internal sealed record MemberResponse(
         new(member.Id, member.Role, member.Voter, member.Applied, member.Address, member.Version);
 }
 
-[Description("The ID of the new leader, in the field `to`. If you omit it, the current leader chooses one.")]
+[Description("Selects the new leader. Set `to` to a member ID, or omit it to let the current leader choose.")]
 internal sealed record TransferLeaderBody([property: IntegerRange(1, MemberId.MaxValue)] long? To = null);
 
 [Description("The new leader.")]

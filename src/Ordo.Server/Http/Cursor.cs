@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace Ordo.Server.Http;
 
-/// <summary>A position in a topic. Its text is the topic's ID, a hyphen, and the last offset that was read.</summary>
+/// <summary>A position in a topic. Its text form is <c>{topic ID}-{last offset read}</c>.</summary>
 /// <remarks>
-/// A recreated or restored topic reuses offsets but has a new ID, so the REST API never asks a client to continue from
-/// an offset alone. Pages, messages, events and checkpoints all use this one form, and clients treat it as opaque.
+/// An offset alone is ambiguous, because a recreated or restored topic reuses offsets. Such a topic gets a new ID, so
+/// the server can recognize an outdated cursor. All REST responses use the same form. Clients must not parse it.
 /// </remarks>
 /// <param name="TopicId">The ID of the topic, or 0 if the client sent a plain offset.</param>
 /// <param name="Next">The offset of the next message.</param>
@@ -13,7 +13,7 @@ internal readonly record struct Cursor(ulong TopicId, long Next)
 {
     public const string CursorOrOffset = "the cursor of an earlier response, or an offset of at least 1";
 
-    /// <param name="name">The parameter or field, for the error message.</param>
+    /// <param name="name">The name of the parameter or JSON field. Error messages quote this name.</param>
     public static Cursor Parse(string name, string text) =>
         TryParse(text) ?? throw BindingException.InvalidValue(name, text, "the cursor of an earlier response");
 

@@ -51,7 +51,7 @@ internal static class MessageEndpoints
             .MapPost("/v1/topics/{name}/messages/{offset}/skip", SkipAsync)
             .Calls(MessageOperations.Skip)
             .WithName("skipMessage")
-            .WithSummary("Make the application's replicas of its state skip a message that they cannot apply");
+            .WithSummary("Make replicas skip a message that they cannot apply");
     }
 
     private static async Task<JsonResult<PublishResponse>> PublishAsync(
@@ -135,8 +135,8 @@ internal static class MessageEndpoints
         [
             NotEmpty,
             Description(
-                "The name of a consumer, which is a reader whose position the cluster stores. If `from` is "
-                    + "also set, all messages before `from` are marked as processed by this consumer."
+                "The name of a consumer. The cluster remembers how far each consumer has read. If you also "
+                    + "set `from`, the cluster records that the consumer has processed all earlier messages."
             )
         ]
             string? consumer,
@@ -302,7 +302,7 @@ internal sealed record MessageResponse(
     }
 }
 
-/// <summary>Where a reader can continue after its cursor was rejected.</summary>
+/// <summary>Tells a client where to continue reading a topic when the requested position is not available.</summary>
 internal sealed record ResumeResponse(long Checkpoint, long Next, string Cursor)
 {
     public static ResumeResponse From(ResumePoint resume) =>

@@ -12,7 +12,10 @@ namespace Ordo.Server.Http;
 /// ASP.NET Core's built-in support is not used, because it cannot send comments or events that have only an ID.
 /// </remarks>
 /// <param name="start">The position that the client asked for.</param>
-/// <param name="onStarted">Receives the error of the first frame, or null, before the headers are sent.</param>
+/// <param name="onStarted">
+/// A callback that runs before the headers are sent. It receives the error if the subscription failed to start, and
+/// null otherwise.
+/// </param>
 internal sealed class MessageEventStream(
     IAsyncEnumerable<OperationResult<MessageFrame>> frames,
     Cursor start,
@@ -88,14 +91,18 @@ internal sealed class MessageEventStream(
         response.Headers["X-Accel-Buffering"] = "no"; // Without this header, nginx buffers the events.
     }
 
-    /// <summary>Writes the events of a frame. Returns false if it is an error, which ends the stream.</summary>
+    /// <summary>
+    /// Writes one event for each message in <paramref name="frame"/>. Returns false if the frame holds an error. The
+    /// caller must then end the stream.
+    /// </summary>
     private static bool TryWriteEvents(IBufferWriter<byte> output, OperationResult<MessageFrame> frame)
     {
         if (frame.IsError)
         {
             if (frame.Error.Resume is { } resumePoint)
             {
-                // A client that reconnects with this event's ID continues with the messages that are available.
+                // The requested position is not available, so send a valid cursor as the event ID. A browser continues
+                // from that cursor when it reconnects.
                 var resume = ResumeResponse.From(resumePoint);
                 WriteEvent(output, $"event: {frame.Error.Definition.WireCode}\nid: {resume.Cursor}\n", resume);
             }
@@ -135,8 +142,8 @@ internal sealed class MessageEventStream(
             return false;
         }
 
-        // Send an event that has only a cursor as its ID. If the browser reconnects before the first message, it sends
-        // this cursor back, so the server can detect that the topic was recreated in between.
+        // Send the starting cursor as the ID of an event without data. A browser sends that ID back when it reconnects.
+        // The server can then detect a recreated topic, even if the browser has received no message.
         if (first.Value is { Messages.Count: 0, TopicId: not 0 } frame && start.TopicId == 0)
         {
             Encoding.ASCII.GetBytes($"id: {new Cursor(frame.TopicId, frame.Next)}\n\n", context.Response.BodyWriter);
@@ -145,7 +152,9 @@ internal sealed class MessageEventStream(
         return true;
     }
 
-    /// <summary>Sends the current frame and all that follow, with a comment whenever the stream is idle.</summary>
+    /// <summary>
+    /// Sends the subscription's messages until it ends. Sends keep-alive comments while no messages arrive.
+    /// </summary>
     private async Task SendFramesAsync(
         HttpContext context,
         IAsyncEnumerator<OperationResult<MessageFrame>> enumerator,

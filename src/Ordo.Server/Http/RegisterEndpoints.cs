@@ -30,9 +30,9 @@ internal static class RegisterEndpoints
             .WithName("readRegister")
             .WithSummary("Read a sequence's register of issued numbers, as JSON or CSV")
             .WithDescription(
-                $"The response header {PositionHeader} has the log position at which the register was read. To "
-                    + "remove the returned numbers from the register later, send that value as `position` to the "
-                    + "sequence's /archive route."
+                $"The response header {PositionHeader} identifies the version of the register that you read. "
+                    + "After you have saved the numbers elsewhere, you can remove them from Ordo. To do so, send "
+                    + "the header's value as `position` to /v1/sequences/NAME/archive."
             );
         routes
             .MapPost("/v1/sequences/{name}/void", VoidAsync)
@@ -58,7 +58,7 @@ internal static class RegisterEndpoints
 
     private static Task ReadAsync(
         string name,
-        [Description("Returns only the numbers of this year, month or day, such as 2026.")] string? period,
+        [Description("Returns only the numbers issued for the given period, such as 2026 or 2026-12.")] string? period,
         [Description("Returns only the numbers from this ID or document date onward.")] string? from,
         [Description("Returns only the numbers up to and including this ID or document date.")] string? to,
         [Description("Returns only this number, given as the full formatted number or as its ID.")] string? number,

@@ -48,9 +48,7 @@ internal static class SequenceEndpoints
             .MapPatch("/v1/sequences/{name}", UpdateAsync)
             .Calls(SequenceOperations.SetKeyRetention, RegisterOperations.SetFormat)
             .WithName("updateSequence")
-            .WithSummary(
-                "Change how long new idempotency keys are kept, or the number format for future years, months or days"
-            );
+            .WithSummary("Change a sequence's number format or the retention time of its idempotency keys");
         routes
             .MapDelete("/v1/sequences/{name}", RemoveAsync)
             .Calls(SequenceOperations.Remove)
@@ -223,7 +221,8 @@ internal static class SequenceEndpoints
     /// </returns>
     private static string GetExactKey(HttpRequest request, string? routedKey)
     {
-        const int SegmentsBeforeKey = 5; // Includes the empty segment before the first slash.
+        // Splitting the path at '/' yields an empty first segment, which this count includes.
+        const int SegmentsBeforeKey = 5;
         var path = request.HttpContext.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?', 2)[0];
         var segments = path.Split('/', SegmentsBeforeKey + 1);
         var key = segments.Length > SegmentsBeforeKey ? Uri.UnescapeDataString(segments[SegmentsBeforeKey]) : "";
@@ -311,14 +310,13 @@ internal sealed record CreateSequenceBody(
     [property: NotEmpty, Description("The month and day on which the fiscal year begins, such as 07-01 for July 1.")]
         string? YearBegins = null,
     [property: Description(
-        "Whether to prevent document dates from going backward until numbering restarts. If you request a "
-            + "date that is earlier than the previous number's date, the new number gets the previous number's date "
-            + "instead."
+        "If true, document dates never go backward within a period. For example, if the previous number is "
+            + "dated March 5 and you request March 3, the new number is also dated March 5."
     )]
         bool Chronological = false,
     [property: Description(
-        "Maps a year, month or day, such as 2026, to the ID at which its numbering begins. Numbering begins "
-            + "at `start` for any that you do not list."
+        "Sets the first ID of individual periods. For example, map 2026 to 500 to start that year at ID 500. "
+            + "All other periods begin at `start`."
     )]
         Dictionary<string, long>? Starts = null
 )
@@ -385,8 +383,8 @@ internal sealed record SequenceResponse(
     IEnumerable<FormatResponse>? Formats = null,
     IEnumerable<PeriodResponse>? Periods = null,
     [property: Description(
-        "The ID that a removed sequence with the same name would have issued next. Present only if this "
-            + "request created the sequence again after its removal."
+        "Present only if this request recreated a removed sequence. It is the ID that the removed sequence "
+            + "would have issued next."
     )]
         long? RemovedNext = null
 )
@@ -425,12 +423,11 @@ internal sealed record PeriodResponse(
     long Last,
     string? LastText,
     [property: Description(
-        "The lowest ID of this year, month or day that is still in the register. Any lower IDs were archived "
-            + "and removed."
+        "The lowest ID of this period that is still in the register. Any lower IDs were archived and removed."
     )]
         long KeptFrom,
     long Voids,
-    [property: Description("When this year, month or day was closed to new numbers, in UTC.")] string? Closed
+    [property: Description("When this period was closed to new numbers, in UTC.")] string? Closed
 )
 {
     public static PeriodResponse From(RegisterPeriod period) =>

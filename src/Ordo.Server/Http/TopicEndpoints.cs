@@ -185,14 +185,17 @@ internal static class TopicEndpoints
         );
 }
 
-[Description("The limits above which a topic's oldest messages are removed. A limit of 0 means no limit.")]
+[Description(
+    "The retention limits of a topic. When the topic exceeds a limit, Ordo removes its oldest messages. A "
+        + "limit of 0 means no limit."
+)]
 internal sealed record RetentionBody(
     [property: IntegerRange(0)] long? MaxMessages = null,
     [property: IntegerRange(0)] long? MaxBytes = null,
     [property: IntegerRange(0)] long? MaxAgeMs = null,
     [property: Description(
-        "If true, a message is kept, even beyond the retention limits, until an application has applied it "
-            + "and saved the resulting state as a checkpoint."
+        "If true, Ordo keeps each message until a checkpoint includes its effect, even if the topic exceeds "
+            + "its retention limits."
     )]
         bool? OnlyCovered = null
 )
@@ -277,7 +280,10 @@ internal sealed record TopicResponse(
     }
 }
 
-[Description("The limits above which a topic's oldest messages are removed. A limit of 0 means no limit.")]
+[Description(
+    "The retention limits of a topic. When the topic exceeds a limit, Ordo removes its oldest messages. A "
+        + "limit of 0 means no limit."
+)]
 internal sealed record RetentionResponse(long MaxMessages, long MaxBytes, long MaxAgeMs, bool OnlyCovered);
 
 [Description("Topics in ordinal order of their names.")]

@@ -43,7 +43,7 @@ internal sealed class DiskMetrics(string directory)
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            return default; // The storage layer detects and reports a missing directory or disk.
+            return default; // Ignore the error. The storage layer reports a missing directory or disk.
         }
     }
 }

@@ -21,13 +21,13 @@ internal static class ProcessMetrics
             "process.cpu",
             () => Environment.CpuUsage.TotalTime.TotalSeconds,
             "s",
-            "Processor time of the process."
+            "Processor time that the process has used, in seconds."
         );
         meter.CreateObservableGauge(
             "process.resident_memory",
             () => Environment.WorkingSet,
             "By",
-            "Resident memory of the process."
+            "Resident memory of the process, in bytes."
         );
         using var process = Process.GetCurrentProcess();
         var start = new DateTimeOffset(process.StartTime).ToUnixTimeSeconds();
@@ -53,7 +53,7 @@ internal static class ProcessMetrics
             "dotnet.gc.pause",
             () => GC.GetTotalPauseDuration().TotalSeconds,
             "s",
-            "Total time for which garbage collections paused the process."
+            "Total seconds for which garbage collections paused the process."
         );
         meter.CreateObservableGauge(
             "dotnet.gc.collections",

@@ -68,7 +68,8 @@ internal static class TelemetrySetup
         {
             MemberMetrics.MeterName => instrument.Meter == memberMeter,
             AspNetCoreMeterName => instrument.Meter.Scope == meterFactory,
-            RuntimeMeterName => instrument.Name != "dotnet.gc.collections", // ProcessMetrics uses the same name.
+            // Drop the runtime's garbage collection counter, because ProcessMetrics exports one with the same name.
+            RuntimeMeterName => instrument.Name != "dotnet.gc.collections",
             _ => true,
         };
 }

@@ -11,8 +11,9 @@ using static Ordo.Server.Operations.RequestFields;
 namespace Ordo.Server.Operations;
 
 /// <summary>
-/// Takes backups and manages fences. After a restore, a fence stops a sequence from issuing IDs until an operator
-/// releases it, because IDs issued after the backup could otherwise repeat.
+/// Takes backups, and unblocks sequences after a restore. A backup lacks the IDs that were issued after it was taken.
+/// To avoid repeating those IDs, Ordo blocks restored sequences until an operator unblocks them. The code calls such a
+/// block a fence.
 /// </summary>
 internal static class BackupOperations
 {
@@ -49,8 +50,8 @@ internal static class BackupOperations
         nameof(ReleaseFence)
     )
     {
-        // A command with an empty name applies to all sequences. Require a valid name unless the client has set All, so
-        // that a forgotten name cannot unblock every sequence.
+        // An empty name makes the command unblock every restored sequence. Accept an empty name only if request.All is
+        // true, so that a client cannot do this by accident.
         Validate = request => request.All ? null : SequenceRules.ValidateName(request.Name),
         ToCommand = request => new ReleaseFenceCommand(request.Name, request.AboveId, request.Advance)
         {
@@ -108,7 +109,8 @@ internal static class BackupOperations
         }
         finally
         {
-            chunks.Writer.TryComplete(); // If the client has left, this makes the thread's next write fail.
+            // Close the channel. If the client has disconnected, the backup thread then stops at its next write.
+            chunks.Writer.TryComplete();
         }
     }
 

@@ -92,7 +92,7 @@ internal static class CheckpointOperations
             yield break;
         }
 
-        // One part is in flight at a time, so one reservation for the largest part covers the whole download.
+        // The member sends one part at a time, so reserve only enough memory for the largest part.
         var parts = Enumerable
             .Range(0, checkpoint.Value.Parts.Count)
             .Select(index => ToPart(checkpoint.Value, index))

@@ -176,10 +176,10 @@ internal static class ClusterOperations
         OperationCall call
     )
     {
-        // Adding a member makes this member connect to an address that the client chose. A revoked admin must not be
-        // able to cause that, so first check the permission against a user list that a quorum has confirmed. Skip the
-        // check if this member knows no users, so that a missing quorum is reported by the change itself, with a more
-        // precise error. In both cases, the leader authorizes the change again.
+        // Adding a member opens a connection to an address that the client chose. A revoked admin must not be able to
+        // trigger that connection. So catch up with the leader first, and then check the permission. Skip this step if
+        // this member knows no user accounts. The membership change then gives a more precise error if there is no
+        // quorum. The leader always checks the permission again.
         var caller = call.Caller;
         if (
             caller.User is not null

@@ -19,7 +19,7 @@ internal static class CommandErrors
         return result.IsReplayedByIdempotencyKey ? error with { IsReplayed = true } : error;
     }
 
-    /// <param name="number">The number that the read asked for, or empty.</param>
+    /// <param name="number">The requested document number, such as R-2026-00001, or an empty string.</param>
     public static OperationError FromRegisterRead(CommandStatus status, string name, string number) =>
         Create(CommandResult.FromStatus(status), command: null, name, number);
 
@@ -79,8 +79,8 @@ internal static class CommandErrors
     {
         var message = $"The sequence '{name}' cannot issue {FormatIdCount(count)} without exceeding {long.MaxValue}.";
 
-        // Mention the remaining IDs only if there really are too few. A retried request can receive its original
-        // rejection after the sequence was recreated with enough IDs.
+        // Say how many IDs are left only if the request asked for more. The sequence may have enough by now: a retry
+        // receives the original rejection even if the sequence has since been recreated.
         var remaining = ((Int128)long.MaxValue - current?.LastId) / current?.Step;
         return remaining < count ? $"{message} It has {FormatIdCount((long)remaining.Value)} left." : message;
     }
@@ -140,8 +140,8 @@ internal static class CommandErrors
             ),
             CommandStatus.ResponseDiscarded => new(
                 OrdoErrorCode.ResponseDiscarded,
-                "The response to this request is no longer stored, because the client has already acknowledged the "
-                    + "response. Do not send this request number again."
+                "The response to this request is no longer stored. The client has already acknowledged "
+                    + "receiving it, so the cluster discarded it. Do not send this request number again."
             ),
             CommandStatus.RequestNumberReused => new(
                 OrdoErrorCode.RequestNumberReused,
@@ -171,11 +171,11 @@ internal static class CommandErrors
             ),
             CommandStatus.LastNumberRequired => new(
                 OrdoErrorCode.FencedAfterRestore,
-                $"'{name}' may have issued numbers that are not in the restored backup. To prevent duplicates, the "
-                    + $"sequence stays blocked until you give its last issued number. Run {FormatRelease(name)} "
-                    + "with that number. If numbering restarts every year, month or day, and one such period has "
-                    + "no numbers, give a formatted number with the ID 0, such as INV-2026-00000. If the sequence "
-                    + $"never issued any numbers, use --never-used {name}."
+                $"'{name}' may have issued numbers that are not in the restored backup. To prevent duplicates, "
+                    + $"the sequence stays blocked until you give its last issued number. Run {FormatRelease(name)} "
+                    + "with that number. For a period without any numbers, use the ID 0. For example, "
+                    + "INV-2026-00000 means that the sequence issued nothing for 2026. If the sequence never issued "
+                    + $"any numbers, use --never-used {name}."
             ),
             CommandStatus.SequenceAlreadyUsed => new(
                 OrdoErrorCode.ConfigurationMismatch,
@@ -209,10 +209,10 @@ internal static class CommandErrors
             CommandStatus.NumberVoided => NumbersVoided(IssuedRange.From(result)),
             CommandStatus.FormattedNumberRequired => new(
                 OrdoErrorCode.NumberRequired,
-                $"'{name}' issues formatted numbers. To unblock the sequence after the restore, give the last "
-                    + "issued number of each period (year, month or day) in use. Write each number in full, such "
-                    + "as INV-2026-00017. If the format changed after the backup was taken, make the same change "
-                    + "again first."
+                $"'{name}' issues formatted numbers, and the restored backup may lack the latest ones. To "
+                    + "unblock the sequence, give the last issued number of each period in use. Write each number "
+                    + "in full, such as INV-2026-00017. The numbers must match the sequence's format. If you "
+                    + "changed the format after the backup, repeat that change first."
             ),
             CommandStatus.NumberNotFound => new(
                 OrdoErrorCode.NumberNotFound,
@@ -326,8 +326,8 @@ internal static class CommandErrors
 
     private static OperationError Forbidden(Command command)
     {
-        // Name the admin permission for commands that create or configure a sequence or topic. Their RequiredPermission
-        // is only write, which suffices if the sequence or topic already exists with the same settings.
+        // Creating or changing a sequence or topic needs the admin permission, so the error must say "admin".
+        // RequiredPermission says "write" for these commands, but that suffices only if the command changes nothing.
         var isDeclaration = command is CreateSequenceCommand or CreateRegisterCommand or SetTopicCommand;
         return Caller.CreateForbiddenError(
             "The user",
@@ -344,10 +344,10 @@ internal static class CommandErrors
         {
             return new(
                 code,
-                "Unblocking the sequence after a restore adds a register entry for every missing number up to the "
-                    + "number that you gave. The new entries would exceed the quota for registers. Check the "
-                    + $"number for typos. If it is correct, free space with 'ordo seq register {name} --archive "
-                    + "FILE', and then retry.",
+                "The sequence stays blocked, because its register would exceed the quota for registers. Ordo "
+                    + "must add an entry for every number between the last one in the restored backup and the one "
+                    + "that you gave. Check the number for typos. If it is correct, free space with 'ordo seq "
+                    + $"register {name} --archive FILE', and then retry.",
                 ErrorVariant.ReleasingFence
             );
         }
@@ -370,8 +370,7 @@ internal static class CommandErrors
         var hint =
             nextId == long.MaxValue
                 ? ""
-                : $" To continue its numbering, use start {nextId} and the same "
-                    + "step (the increment between IDs) as before.";
+                : $" To continue where it stopped, create it with --start {nextId} and its original --step.";
         return new(OrdoErrorCode.SequenceRemoved, $"The sequence '{name}' was removed. Create it again.{hint}");
     }
 
@@ -380,11 +379,10 @@ internal static class CommandErrors
         {
             NextIdsCommand next => DescribeExhaustion(name, next.Count, current: null),
             ReleaseFenceCommand =>
-                $"This request would advance a sequence past the largest possible ID, {long.MaxValue}. The "
-                    + "sequences that were blocked after the restore stay blocked. Check the numbers in the "
-                    + "request.",
-            _ => $"'{name}' cannot issue the requested count of numbers for this document date, because the last "
-                + "number would exceed the largest possible ID.",
+                $"This request would advance a sequence past the largest possible ID, {long.MaxValue}. No "
+                    + "sequence was unblocked. Check the numbers in the request.",
+            _ => $"'{name}' cannot issue that many numbers for this document date. The last number would exceed the "
+                + "largest possible ID.",
         };
 
     private static string DescribeMismatch(in CommandResult result, Command? command, string name)
@@ -421,21 +419,20 @@ internal static class CommandErrors
             + "prevent duplicates, it has blocked new numbers.";
         if (period is { Template: var template })
         {
-            return $"{cause} In your own records, find the last number in use in the numbering period (year, month "
-                + $"or day) that contains {template.DocumentDateText}. Then run {release} with the full formatted "
-                + "number. If that period issued nothing after the backup, use "
-                + $"{template.Format(Math.Max(period.LastId, 0))} as the number. Repeat these steps for every "
-                + $"period in use. In the last command, add '--allow-new-periods {name}' so that future periods can "
-                + "start.";
+            return $"{cause} In your own records, find the last number in use for the period that contains "
+                + $"{template.DocumentDateText}. Then run {release} with the full formatted number. If that period "
+                + $"issued nothing after the backup, use {template.Format(Math.Max(period.LastId, 0))} as the "
+                + "number. Repeat these steps for every period in use. In the last command, add "
+                + $"'--allow-new-periods {name}' so that future periods can start.";
         }
 
         return command is IssueNumbersCommand
-            ? $"{cause} Create the sequence again with its original format. Then, for each numbering period (year, "
-                + $"month or day) in use, run {release} with the last number that was issued in that period."
+            ? $"{cause} Create the sequence again with its original format. Then find the last issued number of "
+                + $"each period in your own records. Run {release} with each of those numbers."
             : $"{cause} Find the last ID in use, and run 'ordo seq release --above {name}=ID'. If the sequence "
-                + $"never issued an ID, use '--never-used {name}' instead of --above. After you have used --above "
-                + "for every sequence created since the backup, use --allow-new-names to let new sequences issue "
-                + "IDs.";
+                + $"never issued an ID, use '--never-used {name}' instead of --above. New sequences are blocked too. "
+                + "To allow them, first use --above for every sequence created since the backup. Then use "
+                + "--allow-new-names.";
     }
 
     private static string FormatRelease(string name) => $"'ordo seq release --above {name}=NUMBER'";

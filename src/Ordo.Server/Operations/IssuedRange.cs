@@ -4,7 +4,8 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Operations;
 
 /// <summary>
-/// The IDs, numbers or offsets that a request received. Unary and stream replies are created from it.
+/// The range of IDs, document numbers or topic offsets that Ordo assigned to one request. Both unary and streaming
+/// operations build their replies from this range.
 /// </summary>
 internal readonly record struct IssuedRange(
     long First,

@@ -125,7 +125,7 @@ internal static class MessageOperations
         return !frame.IsError && call.ReserveMemory(frame.Value) is { } busy ? busy : frame;
     }
 
-    /// <summary>Waits at the end of a topic. Returns an empty frame if no message arrives in time.</summary>
+    /// <summary>Waits for a new message in a topic. Returns a reply without messages if none arrives in time.</summary>
     private static async Task<OperationResult<MessageFrame>> WaitForMessagesAsync(
         MessageRead read,
         TopicCursor cursor,
@@ -180,8 +180,8 @@ internal static class MessageOperations
         }
         else if (page is null && request.Next == 0 && read.Consumer is null)
         {
-            // The client did not request an offset and was not told a starting offset. Offset 0 selects the oldest
-            // message that exists at the next read, so the stream does not fail if messages are trimmed before then.
+            // The client expects no particular offset, so use 0, which means "the oldest available message". A fixed
+            // offset would fail the stream if retention deleted that message before the next read.
             cursor = cursor with { NextOffset = 0 };
         }
 
@@ -239,7 +239,8 @@ internal static class MessageOperations
             Offset = message.Offset,
             TimeMs = message.PublishedAtMs,
             Type = message.ContentType,
-            Data = UnsafeByteOperations.UnsafeWrap(message.Data), // The state never overwrites a stored message.
+            // No copy is needed, because the state machine never overwrites a stored message.
+            Data = UnsafeByteOperations.UnsafeWrap(message.Data),
             Skipped = message.IsSkippedByReplicas,
         };
 }

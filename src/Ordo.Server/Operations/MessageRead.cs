@@ -4,8 +4,8 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Operations;
 
 /// <summary>
-/// Begins a topic read or a subscription. It determines the starting offset, and stores that offset if the request
-/// names a consumer.
+/// Finds the offset at which a topic read or subscription starts. If the request names a consumer, the cluster stores
+/// the offset as that consumer's position.
 /// </summary>
 /// <param name="Cursor">
 /// The requested start. Offset 0 selects the consumer's stored offset, or the oldest message if no offset is stored.
@@ -91,9 +91,8 @@ internal sealed record MessageRead(string Topic, TopicCursor Cursor, string? Con
 
         var page = state.Topics.ReadPage(Topic, cursor, Limit);
 
-        // An offset without a topic ID could belong to an earlier topic of the same name. Consumers are removed with
-        // their topic, so an unknown consumer suggests that the topic was recreated. Reject the read in that case if it
-        // would skip messages.
+        // Reject the read if an unknown consumer would skip messages and has sent no topic ID. The topic may have been
+        // deleted and recreated, which also deletes its consumers. The offset would then refer to the old topic.
         var wouldSkip = isNewConsumer && Cursor.TopicId == 0 && Cursor.NextOffset > topic!.FirstRetainedOffset;
         if (wouldSkip && page is null or { Kind: TopicPageKind.Messages })
         {

@@ -147,7 +147,10 @@ internal static class RegisterOperations
     public static IssueNumbersCommand ToIssueCommand(string name, Issue? issue, string key) =>
         new(name, ParseDate(issue?.Date) ?? default, ToCount(issue?.Count ?? 0), NullIfEmpty(key));
 
-    /// <summary>Adds the formats and periods to a sequence, if it has a register.</summary>
+    /// <summary>
+    /// Adds the register's details, such as its number formats, to the reply that describes a sequence. Does nothing if
+    /// the sequence has no register.
+    /// </summary>
     public static Sequence AddDetails(Sequence sequence, IStateView state)
     {
         if (state.Registers.DescribeRegister(sequence.Name) is { } register)

@@ -5,7 +5,10 @@ using Ordo.StateMachine;
 
 namespace Ordo.Server.Operations;
 
-/// <summary>Serves one stream of batched requests. Each item of each frame becomes its own command.</summary>
+/// <summary>
+/// Serves one stream of batched requests. A frame is one gRPC message, and an item is one request or reply in a frame.
+/// Each request becomes its own command.
+/// </summary>
 /// <remarks>
 /// This is the hot path. One loop receives and submits items without waiting for their results. The event loop adds
 /// each result to the current reply frame. A second loop sends that frame, so replies that complete during a write are
@@ -89,8 +92,8 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
             if (frame.Items.Count > MaxItemsPerRequestFrame)
             {
                 return OperationError.Invalid(
-                    $"A frame has {frame.Items.Count} items. Send at most {MaxItemsPerRequestFrame} in each frame "
-                        + "(one NextFrame message of the gRPC stream)."
+                    $"A frame has {frame.Items.Count} items. Send at most {MaxItemsPerRequestFrame} in each "
+                        + "NextFrame message."
                 );
             }
 

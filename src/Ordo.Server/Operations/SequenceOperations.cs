@@ -27,7 +27,10 @@ internal static class SequenceOperations
         ],
     };
 
-    /// <summary>Any user may open the stream. Each item is authorized like the matching unary operation.</summary>
+    /// <summary>
+    /// A stream of batched requests. Any user may open it. Each request needs the same permission as it would in a
+    /// separate call.
+    /// </summary>
     public static readonly DuplexOperation<NextFrame, NextReplyFrame> NextStream = new(
         Sequences.Descriptor,
         nameof(NextStream),

@@ -27,14 +27,20 @@ internal sealed class ClusterFile(IEnumerable<ClusterFileMember> members)
     /// <summary>The name of the file in a cluster's data directory.</summary>
     public const string FileName = "ordo.json";
 
-    /// <summary>The default base port. Member i owns the ten ports that start at base + 10 × i.</summary>
+    /// <summary>
+    /// The default port from which the members' ports are calculated. Each member gets ten ports. For example, member 1
+    /// gets 7410 to 7419, and member 2 gets 7420 to 7429.
+    /// </summary>
     public const int DefaultBasePort = 7400;
 
     /// <summary>The maximum number of members. The log stores a member ID in one byte.</summary>
     public const int MaxMembers = 255;
 
     private const int PortRangeSizePerMember = 10;
-    private const int PeerPortOffset = 2; // Offset 1 is reserved for the ZooKeeper protocol.
+
+    // The peer port is the API port + 2. The port between them is reserved for the ZooKeeper protocol.
+    private const int PeerPortOffset = 2;
+
     private const int MaxPort = 65_535;
 
     /// <summary>The members, ordered by ID.</summary>
@@ -98,7 +104,7 @@ internal sealed class ClusterFile(IEnumerable<ClusterFileMember> members)
                     cluster = new { name = Guid.NewGuid(), members = Members },
                     backend = "etcd",
                     etcd = new { servers = etcdServers, prefix = etcdPrefix ?? new EtcdBackendOptions().KeyPrefix },
-                }; // The cluster ID is derived from the name.
+                }; // Members derive the cluster ID from cluster.name.
             JsonSerializer.Serialize(writer, content, JsonSerializerOptions.Web);
             writer.Flush();
             file.WriteByte((byte)'\n');

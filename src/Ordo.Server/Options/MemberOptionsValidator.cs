@@ -133,8 +133,8 @@ internal sealed class MemberOptionsValidator(SettingScope scope, SettingErrorFor
         };
 
     /// <summary>
-    /// Returns an error if a password or certificate is configured for a remote etcd whose address does not use TLS.
-    /// The password would cross the network in clear text, and certificates would silently be ignored.
+    /// Returns an error if the member would reach a remote etcd without TLS although a password or certificate is set.
+    /// The password would cross the network in clear text, and the member would silently ignore the certificate.
     /// </summary>
     private string? CheckEtcdUsesTls(OrdoMemberOptions options)
     {

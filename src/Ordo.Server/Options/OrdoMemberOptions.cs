@@ -172,7 +172,9 @@ public sealed record OrdoMemberOptions : MemberSettings
 
     internal EtcdBackendOptions EtcdOptions { get; set; } = new();
 
-    /// <summary>Whether an etcd on another machine may be reached without TLS although credentials are set.</summary>
+    /// <summary>
+    /// Whether the member may connect to a remote etcd without TLS even if an etcd password or certificate is set.
+    /// </summary>
     [Setting(SettingKeys.EtcdInsecure)]
     internal bool AllowsInsecureEtcd { get; set; }
 

@@ -149,8 +149,8 @@ internal sealed class ServerConfiguration
     }
 
     /// <summary>
-    /// Selects the keys that must be known settings. Keys that come only from environment variables are exempt, because
-    /// other programs also use variables that start with <c>ORDO_</c>.
+    /// Returns whether the key is set in the file or on the command line. Only such keys are reported as unknown
+    /// settings. Environment variables are not reported, because other programs also use the prefix <c>ORDO_</c>.
     /// </summary>
     private bool IsSetInFileOrOnCommandLine(string key) =>
         _root.Providers.Any(provider =>

@@ -35,7 +35,9 @@ internal sealed class Setting<TRoot>
 
     public SettingScope Scope { get; }
 
-    /// <summary>Describes the allowed values. It is empty if every text is allowed.</summary>
+    /// <summary>
+    /// A description of the allowed values for error messages. Empty if the setting accepts any string.
+    /// </summary>
     public string AllowedValues { get; }
 
     /// <summary>Returns the settings of the object that <paramref name="getOwner"/> selects.</summary>
@@ -44,7 +46,7 @@ internal sealed class Setting<TRoot>
         typeof(TOwner)
             .GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
             .Where(property => property.IsDefined(typeof(SettingAttribute)))
-            .OrderBy(property => property.MetadataToken) // The order of declaration.
+            .OrderBy(property => property.MetadataToken) // Sorts the properties in declaration order.
             .Select(property => new Setting<TRoot>(property, getOwner));
 
     public bool Accepts(object? value) => _rules.All(rule => rule.IsValid(value));
@@ -64,7 +66,7 @@ internal sealed class Setting<TRoot>
         }
         catch (InvalidOperationException)
         {
-            return false; // The binder's own message does not name the allowed values.
+            return false; // The caller reports the error, because this exception does not list the allowed values.
         }
 
         _property.SetValue(_getOwner(root), value);

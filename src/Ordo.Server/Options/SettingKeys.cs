@@ -1,6 +1,6 @@
 namespace Ordo.Server.Options;
 
-/// <summary>The keys of those settings that code refers to, usually in an error message.</summary>
+/// <summary>Constants for the setting keys that the code mentions, usually in error messages.</summary>
 internal static class SettingKeys
 {
     public const string Member = "member";

@@ -17,8 +17,8 @@ internal static class Settings
     ];
 
     /// <summary>
-    /// Returns the settings of a scope. Top-level keys come first, in declaration order. Nested keys follow, sorted by
-    /// name.
+    /// Returns the settings that one kind of member accepts, either standalone or embedded. Top-level keys come first,
+    /// in declaration order. Nested keys follow, sorted by name.
     /// </summary>
     public static IEnumerable<Setting<OrdoMemberOptions>> In(SettingScope scope) =>
         All.Where(setting => setting.Scope.HasFlag(scope))

@@ -109,8 +109,8 @@ internal sealed record ClusterStatus(
         };
 
     /// <summary>
-    /// Changes a peer's reported role from leader to follower. It is called only for peers other than the current
-    /// leader, whose claims to lead are outdated.
+    /// Returns the follower role if a peer reported itself as leader. Call this method only for peers other than the
+    /// current leader. If such a peer claims to be the leader, its report is outdated.
     /// </summary>
     private static ConsensusRole CorrectStaleLeaderRole(ConsensusRole reportedRole) =>
         reportedRole == ConsensusRole.Leader ? ConsensusRole.Follower : reportedRole;

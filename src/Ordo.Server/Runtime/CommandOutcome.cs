@@ -37,7 +37,7 @@ internal sealed class ReadCompletionSource<T>(Func<IStateView, T> read)
         {
             TrySetResult(new ReadOutcome<T>(read(state), null, state.Position));
         }
-#pragma warning disable CA1031 // The caller receives the exception, which must not stop the event loop.
+#pragma warning disable CA1031 // Pass any exception to the caller, so that the event loop keeps running.
         catch (Exception failure)
 #pragma warning restore CA1031
         {

@@ -25,7 +25,7 @@ internal static class DataDirectories
     public static PendingRestore BeginRestore(IDisk disk, string path) =>
         PendingRestore.Begin(disk, path, SystemEnvironment);
 
-    /// <summary>Whether a restore into a directory has begun and has not finished.</summary>
+    /// <summary>Returns whether the directory holds a partially restored backup.</summary>
     public static bool HasPendingRestore(string path) => File.Exists(Path.Combine(path, PendingRestore.MarkerFileName));
 
     /// <summary>Writes the directories of a whole new cluster, as <c>ordo up</c> does.</summary>
@@ -43,7 +43,8 @@ internal static class DataDirectories
             var path = paths[identity.Member.Value];
             var disk = PosixDisk.CreateDirectory(path);
 
-            // A directory whose member has never started is left over from an interrupted attempt, and is overwritten.
+            // Overwrite an existing directory only if its member has never started. Such a directory is left over from
+            // an interrupted attempt to create the cluster.
             if (MemberDirectory.LoadAndValidateIdentity(disk, path) is { HasEverStarted: true })
             {
                 throw new MemberInvariantException(

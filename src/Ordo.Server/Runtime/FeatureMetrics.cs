@@ -29,18 +29,18 @@ internal sealed class FeatureMetrics : IStateListener
 
     public long TopicBytes => Volatile.Read(ref _topicBytes);
 
-    /// <summary>The used percentage of the cluster quota that is closest to its limit.</summary>
+    /// <summary>The usage of the fullest cluster quota, in percent.</summary>
     public long HighestQuotaUsedPercent => Volatile.Read(ref _highestQuotaUsedPercent);
 
     /// <summary>
-    /// The number of IDs that were issued through any member. It counts only the log entries that this process has
-    /// applied since it started.
+    /// How many IDs the whole cluster has issued. The count includes only the log entries that this process has applied
+    /// since it started.
     /// </summary>
     public long IssuedIdCount => Volatile.Read(ref _issuedIdCount);
 
     /// <summary>
-    /// The number of messages that were published through any member. It counts only the log entries that this process
-    /// has applied since it started.
+    /// How many messages the whole cluster has published. The count includes only the log entries that this process has
+    /// applied since it started.
     /// </summary>
     public long PublishedMessageCount => Volatile.Read(ref _publishedMessageCount);
 

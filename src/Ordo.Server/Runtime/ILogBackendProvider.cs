@@ -6,7 +6,8 @@ using Ordo.Storage;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// Supplies both parts of a log backend: the pure <see cref="ILogBackend"/> and the driver for its I/O.
+/// Supplies the two parts of a log backend. The <see cref="ILogBackend"/> makes the decisions and performs no I/O. The
+/// <see cref="ILogBackendDriver"/> performs the I/O.
 /// </summary>
 internal interface ILogBackendProvider
 {
@@ -15,14 +16,20 @@ internal interface ILogBackendProvider
     /// <summary>The servers of an external backend. Empty if the members replicate the log themselves.</summary>
     IReadOnlyList<string> Endpoints { get; }
 
-    /// <summary>Starts the driver for a member that has recovered its state and has not taken a step yet.</summary>
+    /// <summary>
+    /// Starts the driver. Call this method after the member has loaded its state from disk, and before its event loop
+    /// starts.
+    /// </summary>
     ILogBackendDriver StartDriver(LogBackendContext context);
 }
 
 /// <summary>Performs the I/O that an <see cref="ILogBackend"/> requests.</summary>
 internal interface ILogBackendDriver : IAsyncDisposable
 {
-    /// <summary>Starts the writes and sends of one step. The event loop calls it, so it must not block.</summary>
+    /// <summary>
+    /// Starts the I/O that the backend requested in one iteration of the event loop. This method runs on the event
+    /// loop, so it must not block.
+    /// </summary>
     void Execute(MemberEffects effects);
 }
 

@@ -10,7 +10,9 @@ namespace Ordo.Server.Runtime;
 internal sealed class LogJobQueue
 {
     private readonly object _lock = new(); // Monitor waits without spinning.
-    private readonly Queue<LogJob> _jobs = new(); // Holds at most one record and a few compactions.
+
+    // The queue needs no size limit. It holds at most one log write and a few log compactions.
+    private readonly Queue<LogJob> _jobs = new();
     private bool _isAddingCompleted;
 
     /// <summary>Whether no job is left and none will come.</summary>

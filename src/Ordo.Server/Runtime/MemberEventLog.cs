@@ -16,7 +16,10 @@ internal sealed partial class MemberEventLog(MemberHostOptions options, ILogger 
     ];
     private (LogStatus Status, bool IsAvailable)? _lastLogged;
 
-    /// <summary>Logs the changes of the last step. Returns whether the role or the availability has changed.</summary>
+    /// <summary>
+    /// Logs what changed in the last iteration of the event loop. Returns whether the member's role or the log's
+    /// availability has changed.
+    /// </summary>
     public bool LogChanges(Member member)
     {
         LogQuotaWarnings(member);

@@ -38,7 +38,7 @@ internal sealed class MemberEventLoop(
 
     private sealed record WakeUpInput : MemberInput;
 
-    /// <summary>Steps the member until the token is canceled or a step throws.</summary>
+    /// <summary>Runs the event loop until the token is canceled or a step throws an exception.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         await using var timer = new Timer(_ => inbox.Post(new WakeUpInput()));
@@ -151,9 +151,9 @@ internal sealed class MemberEventLoop(
     }
 
     /// <summary>
-    /// Fails the reads that wait for new messages if this member has been unable to receive log entries for two
-    /// election timeouts. Their clients would otherwise keep waiting here while other members already have the
-    /// messages.
+    /// Fails all waiting topic reads if this member is isolated. A member is isolated after two election timeouts in
+    /// which it could not receive log entries. Clients would otherwise keep waiting here for messages that other
+    /// members already have.
     /// </summary>
     private void FailWaitingReadsIfIsolated(Instant now)
     {

@@ -31,7 +31,9 @@ internal sealed class MemberHost : IAsyncDisposable
     /// <param name="loggerFactory">Creates the loggers.</param>
     /// <param name="disk">The data directory.</param>
     /// <param name="time">The clock for peer connections and log throttling.</param>
-    /// <param name="clock">The clock that cluster time follows, or null for the system clock.</param>
+    /// <param name="clock">
+    /// The clock by which idempotency keys and sessions expire, or null for the system clock.
+    /// </param>
     internal MemberHost(
         MemberHostOptions options,
         ILoggerFactory loggerFactory,
@@ -65,7 +67,7 @@ internal sealed class MemberHost : IAsyncDisposable
         _supervisor = new MemberSupervisor(_lifecycle, _services, loggerFactory, time);
         _gateway = new RequestGateway(_supervisor, Metrics);
         _membershipRequests = new MembershipRequests(_gateway, Peers, options, time);
-#pragma warning disable VSTHRD011 // The task runs on the thread pool, so it cannot wait for the context of a caller.
+#pragma warning disable VSTHRD011 // Task.Run avoids a deadlock on the caller's synchronization context.
         _shutdown = new Lazy<Task>(() => Task.Run(_supervisor.ShutDownAsync));
 #pragma warning restore VSTHRD011
     }
@@ -97,7 +99,7 @@ internal sealed class MemberHost : IAsyncDisposable
 
     public BootstrapState BootstrapState => _lifecycle.Status.BootstrapState;
 
-    /// <summary>Why a peer is being rejected, or null if none is.</summary>
+    /// <summary>Why this member currently rejects a peer's handshake, or null if it rejects no peer.</summary>
     public string? PeerRejectionReason => Peers.RejectionReason;
 
     /// <summary>
@@ -105,7 +107,7 @@ internal sealed class MemberHost : IAsyncDisposable
     /// </summary>
     public string? LeaderTransferRejection => _options.LogBackend.Factory.LeaderTransferRejection;
 
-    /// <summary>The longest election timeout. A readiness check waits this long for its read barrier.</summary>
+    /// <summary>The longest election timeout. A readiness check waits this long for a linearizable read.</summary>
     public TimeSpan ElectionTimeoutMax => _options.ElectionTimeoutMax;
 
     /// <summary>
@@ -122,14 +124,15 @@ internal sealed class MemberHost : IAsyncDisposable
     public Task StartupFinishedTask => _supervisor.Milestones.StartupFinished;
 
     /// <summary>
-    /// Completes when <see cref="Users"/> contains every change in this member's own log, or there is no log to read.
+    /// Completes when the member has replayed all user changes from its local log into <see cref="Users"/>. Also
+    /// completes if the member has no log to replay.
     /// </summary>
     public Task UsersRecoveredTask =>
         BootstrapState == BootstrapState.Bootstrapped ? _supervisor.Milestones.UsersRecovered : Task.CompletedTask;
 
     /// <summary>
-    /// Completes when this member's state contains a user. If no admin token is configured, the task is already
-    /// complete.
+    /// Completes when this member has applied the command that creates the first user. If no admin token is configured,
+    /// the task completes immediately.
     /// </summary>
     public Task FirstAdminCreatedTask =>
         _options.HasFirstAdmin ? _supervisor.Milestones.FirstUserApplied : Task.CompletedTask;
@@ -151,7 +154,9 @@ internal sealed class MemberHost : IAsyncDisposable
     /// <param name="options">The settings of the member. Their data directory is used only in messages.</param>
     /// <param name="loggerFactory">Creates the loggers.</param>
     /// <param name="disk">The data directory.</param>
-    /// <param name="clock">The clock by which keys and sessions expire. Timeouts always use the system clock.</param>
+    /// <param name="clock">
+    /// The clock by which idempotency keys and sessions expire. Timeouts always use the system clock.
+    /// </param>
     /// <exception cref="MemberStartException">The directory cannot be used.</exception>
     public static MemberHost Open(
         MemberHostOptions options,
@@ -265,7 +270,9 @@ internal sealed class MemberHost : IAsyncDisposable
         return hasTimedOut ? $"{reason} {PeerRejectionReason}".TrimEnd() : reason;
     }
 
-    /// <summary>Explains why the member accepts no requests. Call it only if the member is known not to run.</summary>
+    /// <summary>
+    /// Returns why the member rejects requests. Call this method only when the member is not running.
+    /// </summary>
     public string GetNotRunningReason() => _gateway.GetRejection() ?? Member.StoppingMessage;
 
     public async Task<ClusterStatus> GetClusterStatusAsync()
@@ -295,7 +302,7 @@ internal sealed class MemberHost : IAsyncDisposable
     /// <param name="address">The peer port of the new member, as <c>host:port</c>.</param>
     /// <param name="isLearner">Whether it stays a learner, instead of becoming a voter once it has caught up.</param>
     /// <param name="timeout">How long to wait for the change to be applied.</param>
-    /// <returns>The number of the new member, and the failure if it was not added.</returns>
+    /// <returns>The new member's ID, and the failure if the member was not added.</returns>
     public Task<(int Member, Failure? Failure)> AddMemberAsync(
         Principal principal,
         string address,

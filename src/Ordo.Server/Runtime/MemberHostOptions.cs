@@ -32,8 +32,8 @@ internal sealed record MemberHostOptions : MemberSettings
     public bool AllowsBootstrap { get; init; }
 
     /// <summary>
-    /// The name that identifies a new cluster, together with the member list. If it is empty, all members must connect
-    /// to each other before they bootstrap.
+    /// The name of the cluster to bootstrap. The name and the member list together identify the cluster. If the name is
+    /// empty, all members must connect to each other before they bootstrap.
     /// </summary>
     public string ClusterName { get; init; } = "";
 

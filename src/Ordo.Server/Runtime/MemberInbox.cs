@@ -8,7 +8,7 @@ namespace Ordo.Server.Runtime;
 internal sealed class MemberInbox(int maxPendingRequests)
 {
     /// <summary>
-    /// The additional capacity for peer messages and I/O results. It is added to the capacity for commands and reads.
+    /// Extra queue slots for peer messages and I/O results, in addition to the slots for commands and reads.
     /// </summary>
     private const int CapacityForInternalInputs = 32_768;
 

@@ -70,21 +70,21 @@ internal sealed class MemberMetrics : IDisposable
         _requestDurationHistogram = Meter.CreateHistogram(
             "ordo.request.duration",
             "s",
-            "Duration of client commands and linearizable reads at this member, across all APIs.",
+            "Seconds that this member took to answer each client command or linearizable read, across all APIs.",
             tags: null,
             DurationBuckets
         );
         _flushDurationHistogram = Meter.CreateHistogram(
             "ordo.flush.duration",
             "s",
-            "How long each flush of the log took.",
+            "How long each flush of the log took, in seconds.",
             tags: null,
             DurationBuckets
         );
         Meter.CreateObservableGauge(
             "ordo.build.info",
             () => CreateMeasurement(1, "version", ProductVersion.InformationalVersion),
-            description: "Always 1. The label is the version of Ordo."
+            description: "The label 'version' holds the version of Ordo. The value is always 1."
         );
         Meter.CreateObservableGauge(
             "ordo.running",
@@ -154,7 +154,8 @@ internal sealed class MemberMetrics : IDisposable
         Interlocked.Add(ref _flushTotalMicroseconds, microseconds);
         if (microseconds > Interlocked.Read(ref _flushMaxMicroseconds))
         {
-            Interlocked.Exchange(ref _flushMaxMicroseconds, microseconds); // Only the storage thread writes it.
+            // The check above cannot race with another write, because only the storage thread updates the maximum.
+            Interlocked.Exchange(ref _flushMaxMicroseconds, microseconds);
         }
 
         RecordCatchingListenerErrors(_flushDurationHistogram, duration.TotalSeconds);
@@ -217,7 +218,7 @@ internal sealed class MemberMetrics : IDisposable
         {
             histogram.Record(value, tags);
         }
-#pragma warning disable CA1031 // See above.
+#pragma warning disable CA1031 // An exception from a metrics listener must not stop the calling thread.
         catch (Exception failure)
 #pragma warning restore CA1031
         {
@@ -280,7 +281,7 @@ internal sealed class MemberMetrics : IDisposable
         );
         AddCounter(
             "ordo.ids",
-            "The number of IDs that the whole cluster issued in the log entries that this member has applied.",
+            "How many IDs the whole cluster has issued. This member counts each ID when it applies the ID's log entry.",
             _ => Features.IssuedIdCount
         );
         AddCounter(
@@ -310,13 +311,13 @@ internal sealed class MemberMetrics : IDisposable
             "ordo.flush",
             () => Interlocked.Read(ref _flushTotalMicroseconds) / MicrosecondsPerSecond,
             "s",
-            "Total duration of all log flushes."
+            "Total duration of all log flushes, in seconds."
         );
         Meter.CreateObservableGauge(
             "ordo.flush.max",
             () => Interlocked.Read(ref _flushMaxMicroseconds) / MicrosecondsPerSecond,
             "s",
-            "The duration of the longest log flush since the member started."
+            "The duration in seconds of the longest log flush since the member started."
         );
         AddCounter("ordo.event_loop.steps", "The number of iterations that the member's event loop has run.", () =>
             Interlocked.Read(ref _eventLoopStepCount)

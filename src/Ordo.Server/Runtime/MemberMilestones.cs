@@ -5,7 +5,7 @@ using Ordo.Storage;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>Turns the progress of a member's life cycle into tasks that front ends can await.</summary>
+/// <summary>Provides tasks that complete as a member reaches each stage of its startup and shutdown.</summary>
 internal sealed class MemberMilestones
 {
     private readonly TaskCompletionSource _bootstrapDecided = CreateSignal();
@@ -44,7 +44,8 @@ internal sealed class MemberMilestones
             _startupFinished.TrySetResult();
         }
 
-        // In these phases the storage is closed, so no more users will be loaded. Stop requests from waiting for them.
+        // Requests may be waiting for the user list to load. Let them continue, because the storage is closed in these
+        // phases and no more users will be loaded.
         if (status is { HasFinishedStartup: true, Phase: MemberPhase.WaitingForCluster or MemberPhase.Stopped })
         {
             _usersRecovered.TrySetResult();
@@ -87,9 +88,9 @@ internal sealed class MemberMilestones
         failure switch
         {
             OutOfMemoryException =>
-                "The member ran out of memory. It must hold all of the cluster's data in memory, so its memory "
-                    + "limit must be at least as high as that of the members that wrote the data. Raise the limit, "
-                    + "and restart the member. See 'Memory and quotas' in docs/guides/operations.md.",
+                "The member ran out of memory. Every member holds all of the cluster's data in memory. This "
+                    + "member therefore needs as high a memory limit as the members that wrote the data. Raise the "
+                    + "limit, and restart the member. See 'Memory and quotas' in docs/guides/operations.md.",
             RaftInvariantException
             or MemberInvariantException
             or StorageException

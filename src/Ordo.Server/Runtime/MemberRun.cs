@@ -37,7 +37,7 @@ internal sealed class MemberRun(MemberSupervisor supervisor, MemberServices serv
     public void StartMember(DirectoryIdentity identity) => _startSignal.TrySetResult(identity);
 
     /// <summary>
-    /// Ends the run. The cancellation callbacks run on another thread, because the caller holds a lock.
+    /// Signals the member to stop. The cancellation callbacks run on another thread, because the caller holds a lock.
     /// </summary>
     public void Stop() => _ = _stopSource.CancelAsync();
 
@@ -95,7 +95,7 @@ internal sealed class MemberRun(MemberSupervisor supervisor, MemberServices serv
         await ReportFailureOfAsync(eventLoop.RunAsync(_stopSource.Token));
         try
         {
-            // Callers are answered first, because closing the storage can hang on a broken disk.
+            // Fail the pending requests before closing the storage, because closing can hang on a broken disk.
             eventLoop.FailPendingRequests(Rejection);
             Inbox.Close(Rejection);
         }

@@ -7,12 +7,16 @@ namespace Ordo.Server.Runtime;
 /// <remarks>docs/reference/configuration.md describes each setting in detail.</remarks>
 public record MemberSettings
 {
-    /// <summary>The shortest time without a leader until an election (<c>election:timeoutMinMs</c>).</summary>
+    /// <summary>
+    /// The minimum time that a member waits for a leader before it starts an election (<c>election:timeoutMinMs</c>).
+    /// </summary>
     /// <remarks>20 ms to 60 s. Default 300 ms.</remarks>
     [Setting(SettingKeys.ElectionTimeoutMin), Milliseconds(20, 60_000)]
     public TimeSpan ElectionTimeoutMin { get; set; } = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>The longest time without a leader until an election (<c>election:timeoutMaxMs</c>).</summary>
+    /// <summary>
+    /// The maximum time that a member waits for a leader before it starts an election (<c>election:timeoutMaxMs</c>).
+    /// </summary>
     /// <remarks>20 ms to 120 s. Default 600 ms.</remarks>
     [Setting(SettingKeys.ElectionTimeoutMax), Milliseconds(20, 120_000)]
     public TimeSpan ElectionTimeoutMax { get; set; } = TimeSpan.FromMilliseconds(600);
@@ -34,7 +38,9 @@ public record MemberSettings
     [Setting("cluster:discoveryMs"), Milliseconds(0, 600_000)]
     public TimeSpan DiscoveryPeriod { get; set; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>The minimum bytes of log between two snapshots (<c>storage:snapshotEveryBytes</c>).</summary>
+    /// <summary>
+    /// The minimum growth of the log between two snapshots, in bytes (<c>storage:snapshotEveryBytes</c>).
+    /// </summary>
     /// <remarks>64 KiB to 1 GiB. Default 16 MiB.</remarks>
     [Setting("storage:snapshotEveryBytes"), Range(64L << 10, 1L << 30, ErrorMessage = "{1} to {2} bytes")]
     public long SnapshotEveryBytes { get; set; } = 16 * 1024 * 1024;
@@ -44,7 +50,9 @@ public record MemberSettings
     [Setting("storage:segmentBytes"), Range(9 << 20, 256 << 20, ErrorMessage = "{1} to {2} bytes"), MultipleOf(8)]
     public int SegmentBytes { get; set; } = 16 * 1024 * 1024;
 
-    /// <summary>The upper limit for the messages and checkpoints of all topics (<c>topics:maxBytes</c>).</summary>
+    /// <summary>
+    /// The maximum total size of all topic messages and checkpoints, in bytes (<c>topics:maxBytes</c>).
+    /// </summary>
     /// <remarks>
     /// 1 MiB to 1 GiB. Default 256 MiB. The cluster uses a lower limit if any member has a lower value for this
     /// setting, or too little memory.
@@ -54,13 +62,13 @@ public record MemberSettings
 
     /// <summary>The heap size in bytes that this member plans for (<c>quotas:memoryBytes</c>).</summary>
     /// <remarks>
-    /// The cluster's quotas follow from the smallest value among its members. The default, 0, means the heap limit of
-    /// the process. Set it if the member shares its process or its machine.
+    /// The cluster calculates its quotas from the smallest heap size of any member. The default, 0, means the heap
+    /// limit of the process. Set it if the member shares its process or its machine.
     /// </remarks>
     [Setting("quotas:memoryBytes"), Range(0, 1L << 40, ErrorMessage = "{1} to {2} bytes")]
     public long MemoryBytes { get; set; }
 
-    /// <summary>The value of <see cref="MemoryBytes"/>, with the default applied.</summary>
+    /// <summary>The value of <see cref="MemoryBytes"/>, or the heap limit of the process if that value is 0.</summary>
     public long EffectiveMemoryBytes => MemoryBytes > 0 ? MemoryBytes : GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 
     /// <summary>

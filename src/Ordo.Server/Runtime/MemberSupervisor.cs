@@ -41,7 +41,9 @@ internal sealed class MemberSupervisor : IAsyncDisposable
         Milestones.OnStatusChanged(lifecycle.Status);
     }
 
-    /// <summary>The life cycle. Change it only through <see cref="Update"/>.</summary>
+    /// <summary>
+    /// The state machine that decides when the member starts and stops. Change it only through <see cref="Update"/>.
+    /// </summary>
     public MemberLifecycle Lifecycle { get; }
 
     public MemberMilestones Milestones { get; } = new();
@@ -74,7 +76,7 @@ internal sealed class MemberSupervisor : IAsyncDisposable
     }
 
     /// <summary>
-    /// Reports an event to the life cycle at the current time, and carries out the resulting effects.
+    /// Passes an event and the current time to <see cref="Lifecycle"/>, and performs the actions that it requests.
     /// </summary>
     public void Update(Action<Instant> report)
     {
@@ -125,7 +127,9 @@ internal sealed class MemberSupervisor : IAsyncDisposable
     {
         if (!WaitForLifecycleWrite())
         {
-            Milestones.OnFailed(failure); // The owner of the member reacts by shutting it down.
+            // A hung disk write holds the lock, so Update below will block. Report the failure now, so that the code
+            // that hosts the member can shut it down.
+            Milestones.OnFailed(failure);
         }
 
         Update(now => Lifecycle.Fail(failure, now));

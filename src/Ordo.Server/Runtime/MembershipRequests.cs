@@ -4,9 +4,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>
-/// Submits an operator's changes of the members or the leader, and waits until they have taken effect.
-/// </summary>
+/// <summary>Submits membership changes and leadership transfers, and waits until they take effect.</summary>
 internal sealed class MembershipRequests(
     RequestGateway gateway,
     PeerHost peers,
@@ -27,8 +25,8 @@ internal sealed class MembershipRequests(
             return null;
         }
 
-        // Look up the full member ID, because callers pass only the member's number. The full ID also has a generation,
-        // which changes when the member's data directory is replaced.
+        // The caller passes a plain integer, such as 2 for member 2. Look up the full MemberId, which also has a
+        // generation. The generation changes when the member's data directory is replaced.
         var target = to is { } number ? info.Configuration[number]?.Id ?? new MemberId(number) : MemberId.None;
         gateway.Post(new TransferLeadershipInput(target));
         var canChange = to != options.SelfId && peers.Links.Count > 0;

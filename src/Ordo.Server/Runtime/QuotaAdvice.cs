@@ -3,7 +3,9 @@ using Ordo.StateMachine;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>Explains how to free a quota. Warnings in the log and error responses use the same text.</summary>
+/// <summary>
+/// Tells operators how to reduce the usage of a quota. Warnings in the log and error responses use the same text.
+/// </summary>
 internal static class QuotaAdvice
 {
     public static string GetAdviceText(QuotaResource resource) =>
@@ -16,9 +18,9 @@ internal static class QuotaAdvice
             QuotaResource.Registers => "Archive a large register with 'ordo seq register NAME --archive FILE'.",
             QuotaResource.Sessions => "Close sessions, or wait for idle ones to expire.",
             QuotaResource.Responses =>
-                "Client sessions store responses until the client confirms that it has received them. To confirm "
-                    + "responses, send the number of your oldest unanswered request with each request. Over HTTP, "
-                    + "use the Ordo-Lowest-Awaited header.",
+                "Client sessions store responses until the client confirms that it has received them. Over "
+                    + "HTTP, confirm them with the Ordo-Lowest-Awaited header. For example, the value 8 confirms "
+                    + "the responses to requests 1 to 7.",
             QuotaResource.Topics => "Remove topics that are no longer needed.",
             QuotaResource.Consumers => "Remove consumers that are no longer needed.",
             QuotaResource.Messages =>

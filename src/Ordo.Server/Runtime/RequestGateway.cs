@@ -15,7 +15,8 @@ internal sealed class RequestGateway(MemberSupervisor supervisor, MemberMetrics 
     {
         if (supervisor.Milestones.Stopped.IsCompleted)
         {
-            // This is checked first, because a hung disk write can keep the status below from being updated.
+            // Check for a stopped member before reading _lifecycle.Status. A hung disk write can leave that status
+            // outdated.
             return Member.StoppingMessage;
         }
 
@@ -40,7 +41,7 @@ internal sealed class RequestGateway(MemberSupervisor supervisor, MemberMetrics 
             return;
         }
 
-        // The inbox is full, unless the member has stopped in the meantime.
+        // The request was not queued. If the member still accepts requests, the cause is a full inbox.
         rejection ??= GetRejection();
         if (rejection is null)
         {
@@ -51,10 +52,10 @@ internal sealed class RequestGateway(MemberSupervisor supervisor, MemberMetrics 
         request.Reject(new Failure(FailureKind.Unavailable, rejection));
     }
 
-    /// <summary>Queues an input that expects no answer. It is dropped if the member does not run.</summary>
+    /// <summary>Queues an input that expects no answer. It is dropped if the member is not running.</summary>
     public void Post(MemberInput input) => supervisor.Inbox?.Post(input);
 
-    /// <summary>Returns a copy of the member's current state, or null if it does not run.</summary>
+    /// <summary>Returns the member's current status, such as its role, or null if the member is not running.</summary>
     public async Task<LocalMemberInfo?> GetInfoAsync()
     {
         var isStepping =
@@ -67,7 +68,8 @@ internal sealed class RequestGateway(MemberSupervisor supervisor, MemberMetrics 
         var response = new TaskCompletionSource<LocalMemberInfo?>(TaskCreationOptions.RunContinuationsAsynchronously);
         if (!inbox.TryPost(new MemberInfoRequest(response)))
         {
-            return supervisor.InfoAtLastRoleChange; // An overloaded member should still show its role.
+            // The inbox is full. Return the cached status, so that an overloaded member still reports its role.
+            return supervisor.InfoAtLastRoleChange;
         }
 
         await Task.WhenAny(response.Task, supervisor.Milestones.StopReason);

@@ -7,7 +7,10 @@ namespace Ordo.Server.Runtime;
 /// </remarks>
 internal sealed class SerialJobQueue
 {
-    /// <summary>Keeps the thread alive between consecutive parts of a snapshot.</summary>
+    /// <summary>
+    /// How long the idle thread waits for another job before it exits. The wait lets one thread handle consecutive
+    /// parts of a snapshot.
+    /// </summary>
     private static readonly TimeSpan WorkerIdleTimeout = TimeSpan.FromMilliseconds(20);
 
     private readonly Queue<Action> _jobs = new(); // The queue also serves as the lock.

@@ -3,7 +3,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>Delivers the events of a step to several listeners, one after the other.</summary>
+/// <summary>Delivers the state machine's events to several listeners, one after the other.</summary>
 internal sealed class StateListeners(params IStateListener[] listeners) : IStateListener
 {
     public void OnEvents(IReadOnlyList<StateEvent> events, IStateView state)

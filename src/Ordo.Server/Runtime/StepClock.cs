@@ -5,8 +5,8 @@ using Ordo.Replication;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// Reads the clocks for a step. A custom clock replaces the wall clock and drives the cluster time, but it does not
-/// affect timeouts.
+/// Reads the clocks for one iteration of the event loop. A custom clock replaces the wall clock, and controls when
+/// sessions and idempotency keys expire. It does not affect timeouts.
 /// </summary>
 internal sealed class StepClock(TimeProvider? customClock)
 {

@@ -6,7 +6,8 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// The timestamps from which the spans of commands are built. Flushes are recorded only while tracing is active.
+/// Stores the timestamps that are needed to build a command's trace spans. Log flushes are recorded only while tracing
+/// is active.
 /// </summary>
 internal sealed class MemberTraceTimings
 {
@@ -95,7 +96,8 @@ internal sealed class TracingCommandCallback(
         catch (Exception failure)
 #pragma warning restore CA1031
         {
-            _ = Task.FromException(failure); // Reports it through TaskScheduler.UnobservedTaskException.
+            // The discarded task reports the exception through TaskScheduler.UnobservedTaskException.
+            _ = Task.FromException(failure);
         }
 
         Activity.Current = current;

@@ -5,8 +5,9 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// Holds reads that wait for data, such as a read at the end of a topic. A read runs again when an event occurs whose
-/// <see cref="StateEvent.WaitKey"/> is the name that the read waits for. Only the event loop uses this class.
+/// Holds reads that wait for data, such as a read at the end of a topic. Each read waits on a key, such as the topic
+/// name. An event with the same <see cref="StateEvent.WaitKey"/> runs the read again. Only the event loop uses this
+/// class.
 /// </summary>
 internal sealed class WaitingReads : IStateListener
 {
@@ -70,8 +71,8 @@ internal sealed class WaitingReads : IStateListener
     }
 
     /// <summary>
-    /// Removes the keys whose reads have all been canceled or completed. Normally an event removes its key, so a key
-    /// for which no event ever occurs would leak.
+    /// Removes the dictionary entries that hold only canceled or completed reads. Normally, the next event for a topic
+    /// removes its entry. Without this cleanup, the entry of an idle topic would stay forever.
     /// </summary>
     private void RemoveAbandonedReads()
     {
@@ -121,7 +122,7 @@ internal sealed class WaitingReadCompletionSource<T>(string name, Func<IStateVie
                 waitingReads.Add(name, this);
             }
         }
-#pragma warning disable CA1031 // The caller receives the exception, which must not stop the event loop.
+#pragma warning disable CA1031 // Pass any exception to the caller, so that the event loop keeps running.
         catch (Exception failure)
 #pragma warning restore CA1031
         {

@@ -42,8 +42,9 @@ public interface IStateView
 
     /// <summary>Finds the result of an earlier request by its session or by its idempotency key.</summary>
     /// <remarks>
-    /// An installed snapshot may already include commands that the member is still waiting for. The member then calls
-    /// this method to get their results. Permissions are checked as if the principal were repeating the request now.
+    /// A member that catches up from a snapshot never executes the commands that the snapshot includes. Its clients may
+    /// still be waiting for some of those commands. The member calls this method to get the results. The method checks
+    /// the principal's current permissions.
     /// </remarks>
     /// <returns>False if the state does not have the result. The request may still have taken effect.</returns>
     bool TryFindStoredResult(
@@ -54,8 +55,8 @@ public interface IStateView
     );
 
     /// <summary>
-    /// Captures the state. This takes microseconds for a small state, and milliseconds for a state that has reached its
-    /// limits.
+    /// Takes an in-memory snapshot of the state. This takes microseconds for a small state, and milliseconds for the
+    /// largest allowed state.
     /// </summary>
     StateSnapshot CreateSnapshot();
 }

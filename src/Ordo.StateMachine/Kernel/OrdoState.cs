@@ -16,10 +16,10 @@ namespace Ordo.StateMachine;
 public sealed class OrdoState : IStateView
 {
     /// <summary>
-    /// The factor that converts the time of a restore, in Unix seconds, into the restored cluster's initial
-    /// <see cref="Position"/> (its command counter). No cluster applies this many commands per second, so the new
-    /// cluster does not reuse a position of the old cluster. Positions stay below 2⁵³, which JavaScript represents
-    /// exactly, until about the year 2240.
+    /// A cluster that is restored from a backup must not reuse a <see cref="Position"/> of the old cluster. The restore
+    /// therefore computes the new position from the Unix time in seconds, multiplied by this factor. No cluster applies
+    /// this many commands per second. Positions stay below 2⁵³ until about the year 2240, so JavaScript can represent
+    /// them exactly.
     /// </summary>
     private const int RestoredPositionsPerSecond = 1 << 20;
 
@@ -121,7 +121,9 @@ public sealed class OrdoState : IStateView
         AdvancePosition(ClusterTimeMs, CommandResult.Ok());
     }
 
-    /// <summary>Applies a command that is not in any log, with the system principal.</summary>
+    /// <summary>
+    /// Applies a command directly, without a log entry. The command runs on behalf of Ordo itself and not of a user.
+    /// </summary>
     /// <remarks>Call this only on the state of a backup that is being restored.</remarks>
     /// <param name="command">A valid command.</param>
     /// <param name="wallClockMs">The time of the restore, in Unix milliseconds.</param>
@@ -163,8 +165,8 @@ public sealed class OrdoState : IStateView
     }
 
     /// <summary>
-    /// Records a revocation of a user name. If a user with that name is created later, certificates from before the
-    /// revocation are not valid for that user. Existing users are not affected.
+    /// Revokes the existing client certificates for a user name. A user who is later created with that name cannot
+    /// authenticate with them. Existing users are not affected.
     /// </summary>
     /// <remarks>This is not a logged command. Call it only on the state of a backup that is being restored.</remarks>
     /// <param name="name">The user name, or null for all names.</param>
@@ -206,8 +208,9 @@ public sealed class OrdoState : IStateView
     }
 
     /// <summary>
-    /// Returns the process start ID (incarnation) and the number of a member's last applied command. Both are 0 if the
-    /// member has no applied command.
+    /// Identifies a member's last applied command. <c>Incarnation</c> identifies the run of the member's process that
+    /// submitted the command. <c>Number</c> is 1 for the first command of that run, 2 for the second, and so on. Both
+    /// are 0 if no command of the member has been applied.
     /// </summary>
     public (ulong Incarnation, ulong Number) GetLastAppliedCommandId(MemberId member)
     {
@@ -241,9 +244,7 @@ public sealed class OrdoState : IStateView
         return result;
     }
 
-    /// <summary>
-    /// Checks that the sender is authorized according to the current users, and then executes the command.
-    /// </summary>
+    /// <summary>Checks the sender's current permissions, and then executes the command.</summary>
     private CommandResult AuthorizeAndExecute(in EncodedCommand command, CommandContext context)
     {
         var definition = command.Definition;

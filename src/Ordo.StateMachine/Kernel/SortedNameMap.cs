@@ -35,7 +35,9 @@ internal sealed class SortedNameMap<T>
 
     public bool TryGet(string name, [NotNullWhen(true)] out T? value) => _byName.TryGetValue(name, out value);
 
-    /// <summary>Returns the value for the target name of an encoded command, or null.</summary>
+    /// <summary>
+    /// Looks up a name that is given as ASCII bytes, as in an encoded command. Returns null if the map lacks the name.
+    /// </summary>
     public T? Find(ReadOnlySpan<byte> name)
     {
         Span<char> text = stackalloc char[ResourceNameRules.MaxLength];

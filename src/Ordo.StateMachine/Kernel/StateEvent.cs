@@ -16,8 +16,8 @@ public abstract record StateEvent
     public ulong Position { get; internal set; }
 
     /// <summary>
-    /// The key that reads can wait on, such as a topic name. This event wakes the reads that wait on the same key. Null
-    /// if reads never wait for this kind of event.
+    /// Selects the waiting reads that this event wakes. For example, a read that waits for new messages uses the topic
+    /// name as its key. Null if this kind of event wakes no reads.
     /// </summary>
     public virtual string? WaitKey => null;
 }

@@ -14,7 +14,10 @@ namespace Ordo.Storage;
 /// </remarks>
 public interface IDisk
 {
-    /// <summary>The free space that the operating system reports. Another process may use it at any time.</summary>
+    /// <summary>
+    /// The free disk space in bytes, as the operating system reports it. Another process may fill that space at any
+    /// time.
+    /// </summary>
     long FreeBytes { get; }
 
     /// <summary>Returns the names of all files in ordinal order.</summary>
@@ -38,8 +41,8 @@ public interface IDisk
     void DeleteFile(string name);
 
     /// <summary>
-    /// Moves a file into a subdirectory, which is created if needed and which <see cref="ListFiles"/> ignores. The move
-    /// is durable after <see cref="FlushDirectory"/>.
+    /// Moves a file into a subdirectory, and creates the subdirectory if needed. <see cref="ListFiles"/> then no longer
+    /// lists the file. The move is durable after <see cref="FlushDirectory"/>.
     /// </summary>
     void QuarantineFile(string name, string folder);
 

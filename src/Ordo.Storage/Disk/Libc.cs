@@ -8,7 +8,7 @@ internal static partial class Libc
 {
     public const int FlockExclusiveFlag = 2;
     public const int FlockNonBlockingFlag = 4;
-    public const int OpenReadOnlyCloseOnExecFlags = 0x80000; // Without O_DIRECTORY, whose value differs by processor.
+    public const int OpenReadOnlyCloseOnExecFlags = 0x80000; // Omits O_DIRECTORY, whose value varies by CPU type.
     public const int OpenCreateFlag = 0x40;
 
     public const int ErrnoWouldBlock = 11; // EWOULDBLOCK: the lock is already held.

@@ -2,7 +2,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Storage;
 
-/// <content>Fault injection. The faults look like those of a real disk to the member under test.</content>
+/// <content>This file injects faults. The member under test sees them as faults of a real disk.</content>
 public sealed partial class MemoryDisk
 {
     private long _operationsUntilTotalFailure = long.MaxValue;
@@ -11,7 +11,10 @@ public sealed partial class MemoryDisk
     private int _writesUntilFailure = -1;
     private int _partialWriteBytes;
 
-    /// <summary>Fails one file or directory flush, after <paramref name="after"/> more have succeeded.</summary>
+    /// <summary>
+    /// Makes one file or directory flush fail. The parameter <paramref name="after"/> sets how many flushes succeed
+    /// first.
+    /// </summary>
     /// <remarks>
     /// The affected writes stay readable until <see cref="SimulatePowerLoss"/>. By default, they never become durable.
     /// If <paramref name="partialFlushRandom"/> is set, a random subset of them becomes durable.
@@ -23,7 +26,9 @@ public sealed partial class MemoryDisk
         _partialFlushRandom = partialFlushRandom;
     }
 
-    /// <summary>Fails one write partway through, after <paramref name="after"/> more have succeeded.</summary>
+    /// <summary>
+    /// Makes one write fail partway through. The parameter <paramref name="after"/> sets how many writes succeed first.
+    /// </summary>
     public void InjectWriteFailure(int after = 0, int partialBytes = 0)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(after);

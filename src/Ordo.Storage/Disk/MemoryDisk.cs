@@ -17,7 +17,8 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     private int _processIncarnationNumber;
 
     /// <summary>
-    /// The size of the disk. If it is set below the used space, no file can grow until enough data is deleted.
+    /// The size of the disk in bytes. If the size is set below the used space, no file can grow until enough data is
+    /// deleted.
     /// </summary>
     public long CapacityBytes { get; set; } = capacityBytes;
 
@@ -177,7 +178,8 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     private readonly record struct DirectoryEntryChange(string? NewName, MemoryFile File)
     {
         /// <summary>
-        /// Applies the change. A file keeps at most one name, even if a crash undid an earlier change.
+        /// Applies the change to a directory listing. First removes the file's current name, whatever it is, because a
+        /// simulated crash may have undone an earlier rename.
         /// </summary>
         public void ApplyTo(SortedDictionary<string, MemoryFile> names)
         {

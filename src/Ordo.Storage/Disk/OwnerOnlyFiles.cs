@@ -10,7 +10,9 @@ public static class OwnerOnlyFiles
     private const UnixFileMode OwnerReadWriteMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
     private const UnixFileMode OwnerReadWriteExecuteMode = OwnerReadWriteMode | UnixFileMode.UserExecute;
 
-    /// <summary>The files of a data directory that docs/internals/formats.md describes.</summary>
+    /// <summary>
+    /// The name patterns of the files that a member creates in its data directory. See docs/internals/formats.md.
+    /// </summary>
     private static readonly string[] DataFilePatterns =
     [
         "member",

@@ -25,7 +25,7 @@ public abstract class CorruptFileException : StorageException
         MessageWithoutAdvice = $"'{file}' is damaged at offset {offset}: {reason}.";
     }
 
-    /// <summary>The description of the damage, without the recovery advice.</summary>
+    /// <summary>The exception message without the instructions for repairing the member.</summary>
     public string MessageWithoutAdvice { get; }
 
     /// <summary>Where in the file the damage starts, in bytes.</summary>
@@ -33,7 +33,8 @@ public abstract class CorruptFileException : StorageException
 }
 
 /// <summary>
-/// A flushed part of the log is damaged. An incomplete last write (a torn tail) is discarded without an error.
+/// A flushed part of the log is damaged. A write that a crash interrupted does not cause this exception, because
+/// recovery discards such a write.
 /// </summary>
 public sealed class CorruptLogException(string file, long offset, string reason)
     : CorruptFileException(file, offset, reason);
@@ -82,8 +83,8 @@ public sealed class DirectoryLockedException(string directory)
 public sealed class FormatTooOldException(string file, uint foundVersion, uint supportedVersion)
     : StorageException(
         file,
-        $"'{file}' has format {foundVersion}, which an earlier version of Ordo wrote. This version reads only format "
-            + $"{supportedVersion} and has changed nothing. "
-            + "Run the earlier version on this directory, or start this version on an empty directory "
-            + "and create each sequence with a start value above the last number that the sequence issued."
+        $"'{file}' has format {foundVersion}, which an earlier version of Ordo wrote. This version reads only "
+            + $"format {supportedVersion} and has changed nothing. Run the earlier version on this directory, or "
+            + "start this version on an empty directory. With an empty directory, create each sequence again with a "
+            + "start value above its last issued number."
     );

@@ -24,7 +24,8 @@ public sealed record ScannedRecord(
 
 /// <summary>The log ends here, and the next record will be written here.</summary>
 /// <param name="TornTailBytes">
-/// The number of bytes from here through the segment's last nonzero byte. Opening the log zeros them.
+/// The number of bytes from here through the segment's last nonzero byte. An interrupted write leaves such bytes
+/// behind. The member overwrites them with zeros when it opens the log.
 /// </param>
 /// <param name="HasPartialRecord">
 /// Whether the next record has a valid header but an invalid payload, which indicates an interrupted write.

@@ -4,8 +4,8 @@ namespace Ordo.Storage;
 /// Reads a log from start to end, and distinguishes an interrupted last write (a torn tail) from corruption.
 /// </summary>
 /// <remarks>
-/// A record is written only after the previous record has been flushed. An invalid record was therefore flushed if a
-/// valid record or a later segment follows it. In that case, the cause is corruption and not an interrupted write.
+/// A record is written only after the previous record has been flushed. A crash can therefore interrupt only the last
+/// record. If a valid record or another segment follows an invalid record, the log is corrupt.
 /// </remarks>
 internal sealed class LogScanner
 {

@@ -13,7 +13,7 @@ namespace Ordo.Storage;
 /// </remarks>
 /// <param name="RecordNumber">The consecutive record number, starting at 1.</param>
 /// <param name="LastFlushedRecordNumber">
-/// The number of the newest record that was flushed before this one was written.
+/// The record number of the newest record that was flushed before this one was written.
 /// </param>
 internal readonly record struct RecordHeader(
     int PayloadLength,
@@ -24,7 +24,7 @@ internal readonly record struct RecordHeader(
 {
     public const int Size = 32;
     public const int Alignment = 8;
-    private const uint Magic = 0x4345524F; // "OREC"
+    private const uint Magic = 0x4345524F; // The ASCII bytes of "OREC".
 
     public int TotalRecordLength => GetTotalRecordLength(PayloadLength);
 

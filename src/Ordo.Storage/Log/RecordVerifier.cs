@@ -7,11 +7,11 @@ internal sealed class RecordVerifier(string file, SegmentHeader segment)
 {
     private readonly uint _checksumSeed = segment.RecordChecksumSeed;
     private RecordHeader _recordHeader;
-    private int _recordOffset; // The start of the current record.
-    private int _remainingRecordBytes = -1; // Negative between records.
+    private int _recordOffset; // The file offset of the current record.
+    private int _remainingRecordBytes = -1; // Negative until the next record's header has been read.
     private uint _runningChecksum;
 
-    /// <summary>The number of the first record that is not fully verified.</summary>
+    /// <summary>The record number of the first record that is not yet fully verified.</summary>
     public ulong NextRecordNumber { get; private set; } = segment.FirstRecordNumber;
 
     /// <summary>The file offset at which the next chunk must start.</summary>
@@ -20,8 +20,8 @@ internal sealed class RecordVerifier(string file, SegmentHeader segment)
     public bool IsInsideRecord => _remainingRecordBytes >= 0;
 
     /// <summary>
-    /// Verifies a chunk read at <see cref="NextReadOffset"/>, stopping before record
-    /// <paramref name="endRecordNumber"/>.
+    /// Verifies the next chunk of the file. The caller must have read the chunk at <see cref="NextReadOffset"/>. Only
+    /// records numbered below <paramref name="endRecordNumber"/> are verified.
     /// </summary>
     public void Verify(ReadOnlySpan<byte> bytes, ulong endRecordNumber)
     {

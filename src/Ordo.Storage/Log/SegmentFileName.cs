@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Ordo.Storage;
 
 /// <summary>
-/// Formats and parses the names of segments (<c>wal-GENERATION.log</c>) and spare files (<c>spare-NUMBER.log</c>). Each
-/// number has 16 hexadecimal digits.
+/// Formats and parses the names of segments (<c>wal-GENERATION.log</c>) and spare files (<c>spare-NUMBER.log</c>).
+/// GENERATION is the segment number. Both numbers have 16 hexadecimal digits.
 /// </summary>
 internal static class SegmentFileName
 {

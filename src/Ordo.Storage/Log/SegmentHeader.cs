@@ -4,13 +4,16 @@ using Ordo.Primitives;
 namespace Ordo.Storage;
 
 /// <summary>
-/// The header of a segment file. It is flushed before the file is renamed, so every segment has a complete header.
+/// The header of a segment file. The log flushes the header before it gives the file a segment name, so every segment
+/// has a complete header.
 /// </summary>
 /// <remarks>
 /// All records before <paramref name="FirstRecordNumber"/> were flushed before this header was written. If some of them
 /// are missing at the end of the previous segment, that segment is corrupt.
 /// </remarks>
-/// <param name="Generation">The consecutive segment number. A recycled file gets a new one.</param>
+/// <param name="Generation">
+/// The segment number. It increases by 1 for each new segment, even if the segment reuses an old file.
+/// </param>
 internal readonly record struct SegmentHeader(
     StorageIdentity Identity,
     ulong Generation,
@@ -18,7 +21,7 @@ internal readonly record struct SegmentHeader(
     long SegmentSizeBytes
 )
 {
-    /// <summary>The encoded length, and the offset of the first record.</summary>
+    /// <summary>The size of the header in bytes. The first record starts at this offset.</summary>
     public const int Size = 64;
 
     public const int FirstRecordNumberOffset = 48;

@@ -24,7 +24,9 @@ internal sealed class SpareSegmentPool : IDisposable
     private IDiskFile? _preallocatingFile;
     private int _preallocatedBytes;
 
-    /// <summary>Adopts existing spare files, and deletes those that are surplus or have the wrong size.</summary>
+    /// <summary>
+    /// Adds the spare files on disk to the pool. Deletes a file if it has the wrong size or the pool is full.
+    /// </summary>
     public SpareSegmentPool(IDisk disk, int segmentBytes)
     {
         _disk = disk;

@@ -6,7 +6,8 @@ namespace Ordo.Storage;
 public sealed record WalOptions
 {
     /// <summary>
-    /// The default payload limit. It holds several commands of the maximum size (1 MiB) and fits in one segment.
+    /// The default size limit of a record's payload. Such a payload holds several commands of the maximum size, 1 MiB,
+    /// and still fits in one segment.
     /// </summary>
     public const int DefaultMaxPayloadBytes = 8 * 1024 * 1024;
 
@@ -16,8 +17,8 @@ public sealed record WalOptions
     public const int MaxSegmentBytes = 1024 * 1024 * 1024;
 
     /// <summary>
-    /// The maximum number of obsolete segment files that are kept for reuse. The limit is meant to cover the segments
-    /// that the log fills between two snapshots, even when topics are large.
+    /// The maximum number of obsolete segment files that are kept for reuse. Each snapshot frees the segments written
+    /// since the previous snapshot. The pool should be able to hold them all, even when topics are large.
     /// </summary>
     /// <remarks>
     /// Reuse avoids filling a new file with zeros. The pool reaches this limit only if the log once had this many
@@ -32,7 +33,8 @@ public sealed record WalOptions
     public int MaxPayloadBytes { get; init; } = DefaultMaxPayloadBytes;
 
     /// <summary>
-    /// The space reserved for elections when the disk is full. The default holds several hundred term and vote records.
+    /// How many bytes of the log are reserved for Raft's term and vote records, so that elections work on a full disk.
+    /// The default holds several hundred such records.
     /// </summary>
     public int DiskFullReserveBytes { get; init; } = 64 * 1024;
 

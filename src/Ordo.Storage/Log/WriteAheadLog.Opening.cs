@@ -107,7 +107,8 @@ public sealed partial class WriteAheadLog
     }
 
     /// <summary>
-    /// Zeros everything after the last complete record, so that a later torn write cannot combine with stale bytes.
+    /// Overwrites everything after the last complete record with zeros. Otherwise, leftover bytes could make a later,
+    /// partly written record look complete.
     /// </summary>
     private static void ZeroTornTail(IDiskFile file, ReadOnlySpan<byte> segment, LogEndItem end)
     {

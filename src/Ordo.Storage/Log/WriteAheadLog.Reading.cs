@@ -9,7 +9,8 @@ public sealed partial class WriteAheadLog
     private ulong _corruptSegmentGeneration; // The segment that was most recently marked as corrupt.
 
     /// <summary>
-    /// Whether the active segment is damaged. If so, the next record starts a new segment when a spare is available.
+    /// Whether the segment that the log is writing to is damaged. If so, the next write switches to a new segment,
+    /// provided that a preallocated file is available.
     /// </summary>
     public bool IsActiveSegmentCorrupt => Volatile.Read(ref _corruptSegmentGeneration) == ActiveSegmentGeneration;
 
@@ -49,13 +50,15 @@ public sealed partial class WriteAheadLog
         Volatile.Write(ref _corruptSegmentGeneration, generation);
     }
 
-    /// <summary>Returns the number of a segment's last flushed record, plus 1.</summary>
+    /// <summary>
+    /// Returns the record number that follows a segment's last flushed record. For example, returns 8 if record 7 was
+    /// flushed last.
+    /// </summary>
     private ulong GetFlushedEndRecordNumber(in SegmentHeader segment)
     {
         var flushed = FlushedRecordNumber;
-        // Read the flushed record number before the number of the active segment. The writer may switch segments
-        // between the two reads. With the opposite order, a record of the new segment could then be attributed to the
-        // old segment.
+        // Read FlushedRecordNumber before ActiveSegmentGeneration, because the writer may switch segments between the
+        // two reads. With the opposite order, the scrub could look for a new segment's record in the old segment.
         Interlocked.MemoryBarrier();
         return segment.Generation == ActiveSegmentGeneration
             ? flushed + 1

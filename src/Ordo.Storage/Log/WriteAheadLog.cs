@@ -35,12 +35,12 @@ public sealed partial class WriteAheadLog : IDisposable
     private int _lastRecordBytes;
 
     /// <summary>
-    /// The number of the last written record, even if it is not flushed yet. The value is 0 if no record has been
-    /// written.
+    /// The record number of the last written record, even if that record is not flushed yet. The value is 0 if no
+    /// record has been written.
     /// </summary>
     public ulong LastRecordNumber { get; private set; }
 
-    /// <summary>The number of the last durable record.</summary>
+    /// <summary>The record number of the last durable record.</summary>
     public ulong FlushedRecordNumber { get; private set; }
 
     public long FlushCount { get; private set; }
@@ -154,7 +154,8 @@ public sealed partial class WriteAheadLog : IDisposable
     }
 
     /// <summary>
-    /// Appends and flushes an empty record, unless the last record is empty or a new segment would be needed.
+    /// Appends and flushes an empty record, so that recovery can detect damage to the record before it. Does nothing if
+    /// the last record is already empty or the segment is full.
     /// </summary>
     /// <remarks>
     /// Recovery can detect corruption of a record only if another record follows it. Call this when the log has been
@@ -176,7 +177,8 @@ public sealed partial class WriteAheadLog : IDisposable
         || (IsActiveSegmentCorrupt && _spareSegments.HasSpare);
 
     /// <summary>
-    /// Returns whether a record fits in preallocated space without using the reserve for term and vote records.
+    /// Returns whether a record fits in the preallocated log files. The space reserved for Raft's term and vote records
+    /// does not count as free.
     /// </summary>
     public bool HasCapacityFor(int payloadBytes) =>
         _failure is null
@@ -260,7 +262,8 @@ public sealed partial class WriteAheadLog : IDisposable
     }
 
     /// <summary>
-    /// Returns whether a closed segment holds the last record, which happens while the active segment is empty.
+    /// Returns whether the given older segment holds the log's last record. That is possible only while the newest
+    /// segment is still empty.
     /// </summary>
     private bool ContainsLastRecord(LogScanner.SegmentInfo segment) =>
         ActiveSegment.Header.FirstRecordNumber > LastRecordNumber
@@ -343,7 +346,8 @@ public sealed partial class WriteAheadLog : IDisposable
 }
 
 /// <summary>
-/// The number of a written record, and the number (generation) of the segment file that contains the record.
+/// Identifies a written record by its record number and its segment number. The segment number is also called the
+/// generation.
 /// </summary>
 public readonly record struct WalPosition(ulong RecordNumber, ulong SegmentGeneration);
 

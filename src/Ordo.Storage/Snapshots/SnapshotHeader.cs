@@ -8,12 +8,12 @@ namespace Ordo.Storage;
 /// </summary>
 internal readonly record struct SnapshotHeader(StorageIdentity Identity, SnapshotInfo Info)
 {
-    /// <summary>The encoded length, and the offset of the first block.</summary>
+    /// <summary>The size of the header in bytes. The first block starts at this offset.</summary>
     public const int Size = 64;
 
     /// <summary>
-    /// The payload size of every block but the last. Blocks are small because reading any part verifies the whole
-    /// block.
+    /// The payload size of a block in bytes. The last block may be shorter. Blocks are small, because a reader must
+    /// verify a whole block to read any part of it.
     /// </summary>
     public const int BlockPayloadBytes = 256 * 1024;
 

@@ -6,8 +6,8 @@ using Ordo.Primitives;
 namespace Ordo.Chord.Client;
 
 /// <summary>
-/// An interactive client for any registry or node that uses the classic protocol (the gRPC API of non-Ordo Chord
-/// nodes).
+/// An interactive client for a Chord node or for a registry, the server that assigns IDs to nodes. The client uses the
+/// classic protocol, which is the gRPC API of non-Ordo Chord nodes.
 /// </summary>
 /// <remarks>
 /// Invalid commands, unreachable addresses and malformed responses do not end the session. Chord's docs/PROTOCOL.md
@@ -157,7 +157,8 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
         }
         else
         {
-            // For an existing key, the message is the owner's ID. Any other message describes a different failure.
+            // If the key already exists, the response message is the ID of the node that stores the key. Otherwise, the
+            // message is an error text.
             PrintLine(
                 int.TryParse(response.Message, out _)
                     ? $"False, key {save.Key} already exists"
@@ -193,7 +194,10 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
         );
     }
 
-    /// <summary>Prints a table entry. A malformed entry is printed as it was received.</summary>
+    /// <summary>
+    /// Prints the ID and address of one node from a finger table or a registry's node list. Prints a malformed entry
+    /// unchanged.
+    /// </summary>
     private void PrintNodeEntry(string entry) =>
         PrintLine(LegacyNodeEntry.TryParse(entry, out var node) ? $"{node.Id}: {node.Address}" : entry);
 

@@ -23,7 +23,8 @@ internal sealed class LegacyPeerConnection : IDisposable
 
     /// <summary>Connects to an address and determines whether the peer is a registry or a node.</summary>
     /// <returns>
-    /// The connection, or an error if the peer is neither. Both are null if the address is unreachable.
+    /// The connection on success, or an error if the peer is neither a registry nor a node. If the address is
+    /// unreachable, the connection and the error are both null.
     /// </returns>
     public static async Task<(LegacyPeerConnection? Connection, string? Error)> TryOpenAsync(
         HostAndPort address,

@@ -55,8 +55,8 @@ internal static class ReplCommandParser
     }
 
     /// <summary>
-    /// Returns the index of the closing quote, or -1. A quote of the same style as the opening one is preferred, so
-    /// that a key can contain quotes of the other style.
+    /// Returns the index of the closing quote, or -1 if there is none. Prefers the style of the opening quote. For
+    /// example, a key in straight quotes can contain typographic quotes.
     /// </summary>
     private static int FindClosingQuote(string rest)
     {

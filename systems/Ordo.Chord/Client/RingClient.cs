@@ -48,7 +48,9 @@ internal sealed class RingClient : IDisposable
     public Task<LookupReply> LookupAsync(string key, CancellationToken cancellation) =>
         _client.LookupAsync(new LookupRequest { Key = key }, cancellationToken: cancellation).ResponseAsync;
 
-    /// <summary>Returns the state of a virtual node at this address, or of the first one if the ID is null.</summary>
+    /// <summary>
+    /// Returns the state of the virtual node with the given ID. A null ID selects the process's first virtual node.
+    /// </summary>
     public Task<NodeDescription> DescribeNodeAsync(RingId? id, CancellationToken cancellation)
     {
         var request = new DescribeRequest();

@@ -25,7 +25,9 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(15);
 
-    /// <summary>A cap on the key counts that peers report. No node can hold this many keys in memory.</summary>
+    /// <summary>
+    /// The crawler reduces any larger key count from a node to this value. No node can hold this many keys in memory.
+    /// </summary>
     private const long MaxReportedKeyCount = 1L << 40;
 
     // Guarded by _crawlLock.
@@ -282,13 +284,16 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
         }
         catch (RpcException)
         {
-            // The key was just removed, or its owner is a non-Ordo node, whose protocol cannot return values. Omit the
-            // preview instead of failing, because the lookup path is still useful.
+            // The key was just removed, or its owner is a non-Ordo node, whose protocol cannot return values. Return no
+            // value instead of failing, so that the caller can still show which nodes the lookup visited.
             return null;
         }
     }
 
-    /// <summary>Describes the seed node, which may advertise an address other than the one used to reach it.</summary>
+    /// <summary>
+    /// Requests the state of the seed node, where the crawl starts. The node may report a different address than the
+    /// one that the crawler called.
+    /// </summary>
     private async Task<NodeDescription> DescribeSeedAsync(CancellationToken ct)
     {
         var description = await _seedClient.DescribeNodeAsync(null, ct);
@@ -385,7 +390,9 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
     }
 
     /// <summary>The result of querying one node.</summary>
-    /// <param name="HasResponded">Whether the expected node, or a non-Ordo node at its address, responded.</param>
+    /// <param name="HasResponded">
+    /// Whether the node responded. A response from a non-Ordo node at the same address also counts.
+    /// </param>
     /// <param name="Description">The node's state, or null for an unresponsive or non-Ordo node.</param>
     private sealed record NodeProbeResult(NodeRef Node, bool HasResponded, NodeDescription? Description);
 }

@@ -11,9 +11,9 @@ internal static class ClientCommand
         var address = ChordArguments.CreateOptionalAddressArgument("The registry or node to connect to at startup.");
         var command = new CliCommand(
             "client",
-            "Runs an interactive client. Its commands are connect <ip>:<port>, get_info, save \"<key>\" "
-                + "<text>, find <key>, remove <key> and quit. It also works with registries and nodes that use the "
-                + "protocol of the course project that Ordo's Chord reimplements.",
+            "Runs an interactive client. Its commands are connect <ip>:<port>, get_info, save \"<key>\" <text>, "
+                + "find <key>, remove <key> and quit. The client can also connect to the registries and nodes of "
+                + "the original course project.",
             "ordo chord client",
             "ordo chord client 127.0.0.1:5001",
             "printf 'save \"Kazan\" a text\\nfind Kazan\\n' | ordo chord client 127.0.0.1:5001"

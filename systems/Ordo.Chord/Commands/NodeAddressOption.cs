@@ -7,8 +7,8 @@ using Ordo.CommandLine;
 namespace Ordo.Chord.Commands;
 
 /// <summary>
-/// Selects the node that a command calls. <c>--node</c> overrides the environment variable, and the default is the
-/// first node of <c>ordo chord up</c>.
+/// Selects the node that a command calls. <c>--node</c> takes precedence over <c>ORDO_CHORD_NODE</c>. The default is
+/// the first node of <c>ordo chord up</c>.
 /// </summary>
 internal static class NodeAddressOption
 {
@@ -73,8 +73,8 @@ internal static class NodeAddressOption
                     + "node with --node."
             ),
             StatusCode.Unimplemented => new CommandException(
-                $"{address} is not an Ordo Chord node. If it is a registry, or a node that uses the classic "
-                    + $"protocol of the original course project, use 'ordo chord client {address}'."
+                $"{address} is not an Ordo Chord node. To connect to a registry or to a node of the original course "
+                    + $"project, use 'ordo chord client {address}'."
             ),
             _ => new CommandException($"{address}: {failure.Status.Detail}."),
         };

@@ -15,7 +15,8 @@ internal static class NodeCommand
     public static CliCommand Create()
     {
         var addresses = ChordArguments.CreateAddressListArgument(
-            "The node's address. To use a registry, give two addresses: the registry's, then the node's."
+            "The node's address. To get the node's ID from a registry server, put the registry's address before the "
+                + "node's address."
         );
         var join = CliOptions.AddressOption("--join", "Join a ring through the node at this address.");
         var bits = CliOptions.IntegerOption(

@@ -21,8 +21,8 @@ internal static class RegistryCommand
         {
             Description =
                 "The directory where the registry keeps its list of nodes across restarts. The default is "
-                + "./ordo-data/chord-registry-PORT. If you omit this option and none of the saved nodes "
-                + "responds at startup, the registry discards the list and starts a new ring.",
+                + "./ordo-data/chord-registry-PORT. Without --data, the registry starts a new ring if no listed "
+                + "node responds at startup.",
             HelpName = "DIR",
         };
         var childOption = ParentWatcher.CreateExitOnStdinCloseOption();

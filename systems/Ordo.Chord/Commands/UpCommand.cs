@@ -37,8 +37,8 @@ internal static class UpCommand
         );
         var registry = CliOptions.IntegerOption(
             "--registry",
-            "Also start a registry, which assigns node IDs, on the base port. The value is the ID length "
-                + "in bits. For example, 5 allows 32 IDs.",
+            "Also start a registry server on --base-port. The registry assigns the node IDs. The value is the ID "
+                + "length in bits. For example, 5 allows 32 IDs.",
             1,
             IdSpace.MaxLegacyBits
         );
@@ -209,8 +209,8 @@ internal static class UpCommand
     }
 
     /// <summary>
-    /// Waits for a process to exit and prints the command that restarts it. Without a registry, that command joins
-    /// through a node that is still running.
+    /// Waits for a process to exit and prints the command that restarts it. Without a registry, the restarted node
+    /// joins the ring through a node that is still running.
     /// </summary>
     private static async Task PrintRestartHintOnExitAsync(
         LaunchPlan plan,
@@ -248,7 +248,10 @@ internal static class UpCommand
         public string GetWebUrl(int node) =>
             string.Create(CultureInfo.InvariantCulture, $"http://{LoopbackHost}:{GetWebPort(node)}/");
 
-        /// <summary>Returns a node's arguments. Without a registry or a seed node, the node creates the ring.</summary>
+        /// <summary>
+        /// Returns the command-line arguments for a node. If there is no registry and no other node to join, the
+        /// arguments make the node create a new ring.
+        /// </summary>
         public IReadOnlyList<string> GetNodeCommandLineArguments(int node, int? seedNode)
         {
             string[] ringArguments =

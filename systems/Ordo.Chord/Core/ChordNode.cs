@@ -96,7 +96,9 @@ internal sealed class ChordNode
 
     public ChordOptions Options => _context.Options;
 
-    /// <summary>The messages to send and the operations that have ended.</summary>
+    /// <summary>
+    /// The node's output: messages that the host must send, and the outcomes of finished client operations.
+    /// </summary>
     public Outbox Outbox => _context.Outbox;
 
     public NodeState State => _membership.State;
@@ -107,7 +109,7 @@ internal sealed class ChordNode
 
     public KeyStore Store => _store;
 
-    /// <summary>Why the last attempt to join failed, or null if none has.</summary>
+    /// <summary>Why the last attempt to join the ring failed, or null if no attempt has failed.</summary>
     public string? JoinError { get; private set; }
 
     /// <summary>
@@ -163,7 +165,10 @@ internal sealed class ChordNode
         EndStep();
     }
 
-    /// <summary>Applies the registry's table. The first call makes this node a member of the ring.</summary>
+    /// <summary>
+    /// Updates the routing table from the node list that the registry sent. The first call makes this node a member of
+    /// the ring.
+    /// </summary>
     /// <param name="predecessor">The predecessor, or null if this node is alone.</param>
     /// <param name="others">All other nodes, in any order.</param>
     /// <param name="legacyAddresses">
@@ -187,7 +192,8 @@ internal sealed class ChordNode
         if (isFirst)
         {
             // A node that has received no message for a while may conclude that it is alone and take over the whole
-            // ring. Count the first table as a received message, so that the other nodes have time to respond.
+            // ring. Count the registry's first node list as a received message, so that the other nodes have time to
+            // respond.
             _membership.State = NodeState.Member;
             _membership.OnMessageReceived();
             StartTimers();
@@ -219,7 +225,7 @@ internal sealed class ChordNode
     public void DeleteEntry(StoreEntry entry) => _store.Delete(entry);
 
     /// <summary>Starts a client's operation.</summary>
-    /// <returns>The request ID that its outcome will have in the outbox.</returns>
+    /// <returns>A request ID. The operation's outcome later appears in the outbox with this ID.</returns>
     public ulong SubmitOperation(Instant now, OperationKind kind, string key, string? text = null)
     {
         _context.Now = now;
@@ -386,8 +392,8 @@ internal sealed class ChordNode
                 _replicator.HandleFetchRequest(from, fetch);
                 break;
             case FetchRangeRequest when _membership.IsHandingOver:
-                // This node is handing its range to its successor, so it rejects the request. The joining node then
-                // repeats its join at the node that takes over the range.
+                // This node is leaving the ring and handing its keys to its successor, so it rejects the request. The
+                // sender is a joining node, and will retry at the new owner of the keys.
                 _context.Send(from, new NotOnRingResponse(request.RequestId));
                 break;
             case FetchRangeRequest fetch:
@@ -450,9 +456,9 @@ internal sealed class ChordNode
     }
 
     /// <summary>
-    /// Clears the store if this node's lease (the permission to serve its keys) expired a very long time ago.
-    /// Meanwhile, the other nodes may have removed keys and discarded the tombstones. This node's old entries could
-    /// then bring the removed keys back.
+    /// Clears the store if this node lost the right to serve its keys more than
+    /// <see cref="ChordOptions.MaxStoreStaleness"/> ago. Meanwhile, other nodes may have removed keys and discarded the
+    /// tombstones. This node's old entries could bring those keys back.
     /// </summary>
     private void ClearStoreIfStale()
     {

@@ -59,20 +59,22 @@ internal sealed record ChordOptions(IdSpace IdSpace)
     public TimeSpan OperationTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// How long a node waits for the outcome of a forwarded operation. After this time, the node looks up the key's
-    /// owner itself and resends the operation.
+    /// How long a node waits for the outcome after it forwards a client's operation to another node. After this time,
+    /// the node looks up the key's owner itself and resends the operation.
     /// </summary>
     public TimeSpan OperationRetryInterval { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a leaving node tries to hand over its keys. A large store extends this time.</summary>
+    /// <summary>
+    /// How long a leaving node tries to hand over its keys. A node that stores a lot of data gets extra time.
+    /// </summary>
     public TimeSpan LeaveTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>How long a node keeps the tombstone of a removed key.</summary>
     public TimeSpan TombstoneRetention { get; init; } = TimeSpan.FromHours(24);
 
     /// <summary>
-    /// How long a node keeps entries that it cannot synchronize. Older entries could bring back removed keys whose
-    /// tombstones have expired.
+    /// How long a node keeps its stored keys while it is cut off from the ring. If it kept them longer, it could bring
+    /// back keys that the other nodes have removed and forgotten.
     /// </summary>
     public TimeSpan MaxStoreStaleness => TombstoneRetention / 2;
 

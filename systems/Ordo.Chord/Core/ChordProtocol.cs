@@ -42,8 +42,8 @@ internal sealed class ChordProtocol(
     private const int MaxNextHops = 4;
 
     /// <summary>
-    /// How many addresses of previously unreachable nodes one call of <see cref="MergeRings"/> tries. Each call tries
-    /// several, because many of those nodes have stopped for good.
+    /// How many addresses one call of <see cref="MergeRings"/> probes. The addresses belong to nodes that were
+    /// unreachable earlier. Many such nodes never return, so each call probes several.
     /// </summary>
     private const int AddressesProbedPerRingMerge = 4;
 
@@ -193,7 +193,10 @@ internal sealed class ChordProtocol(
         }
     }
 
-    /// <summary>Ends a join once the node has a lease and has fetched the writes that it missed.</summary>
+    /// <summary>
+    /// Marks the join as complete when two conditions hold. The successor has granted this node a lease to serve its
+    /// keys, and this node has fetched the writes that it missed while joining.
+    /// </summary>
     public void FinishJoinIfSynced()
     {
         if (membership.IsCatchingUpAfterJoin && range.HasLease && range.IsFullySynced)
@@ -234,7 +237,7 @@ internal sealed class ChordProtocol(
         }
         else if (context.Options.UsesRegistry)
         {
-            // The registry supplies the successor list, so only the lease needs renewing.
+            // The registry supplies the successor list. Only renew the lease that lets this node serve its keys.
             Notify();
         }
         else
@@ -257,7 +260,7 @@ internal sealed class ChordProtocol(
         {
             if (neighbors is null)
             {
-                // The successor has been removed, so this tries the next node of the successor list.
+                // The successor did not respond and was removed from the routing table. Try the next successor.
                 StabilizeFromSuccessor();
                 return;
             }
@@ -296,7 +299,10 @@ internal sealed class ChordProtocol(
         }
     }
 
-    /// <summary>Proposes this node as its successor's predecessor. Acceptance grants or renews the lease.</summary>
+    /// <summary>
+    /// Asks the successor to accept this node as its predecessor. By accepting, the successor grants or renews the
+    /// lease that lets this node serve its keys.
+    /// </summary>
     public void Notify()
     {
         // Do not notify while this node is leaving and has offered its key range to its successor. A notification would
@@ -330,9 +336,9 @@ internal sealed class ChordProtocol(
                     && membership.IsOnRing
                 )
                 {
-                    // The successor rejected the range that this node claimed, because the successor's own range
-                    // changed during the join. If this node's ID still lies in the successor's range, repeat the claim
-                    // with the new range start.
+                    // This joining node asked to take over part of the successor's key range. The successor rejected
+                    // the request, because its range has changed. If the new range still contains this node's ID, ask
+                    // again for the keys from the start of that range.
                     if (neighbors.RangeStart != range.Start && Self.Id.IsInRange(neighbors.RangeStart, successor.Id))
                     {
                         EnterRingAndNotifyNeighbors(successor, neighbors);
@@ -374,14 +380,15 @@ internal sealed class ChordProtocol(
         }
         else if (other.Id.IsStrictlyBetween(range.Start, Self.Id))
         {
-            // The other node joined first and owns the beginning of the range that this node claimed.
+            // The other node joined first and owns the beginning of the key range that this node asked for. Make it the
+            // predecessor, and ask again for the smaller range.
             AdoptPredecessor(other);
             Notify();
         }
     }
 
     /// <summary>Handles a <see cref="Notify"/> from a node that believes it is this node's predecessor.</summary>
-    /// <remarks>This is Zave's rectify. Stoica et al. call the receiving side notify as well.</remarks>
+    /// <remarks>Zave's paper calls this procedure "rectify". Stoica et al. call it "notify".</remarks>
     public void Rectify(NodeRef candidate, NotifyRequest request)
     {
         // Any request from the predecessor shows that it is alive, even if the request is rejected below. Renew the
@@ -406,9 +413,9 @@ internal sealed class ChordProtocol(
             return;
         }
 
-        // If the current predecessor lies inside the range that the candidate claims, do not adopt the candidate,
-        // because the predecessor owns some of those keys. The response names the predecessor, and the candidate then
-        // tries again with a smaller range.
+        // The candidate wants to become this node's predecessor. Reject it if the key range that it asks for contains
+        // the current predecessor, which owns some of those keys. The response names the current predecessor, so that
+        // the candidate can retry with a smaller range.
         var current = table.Predecessor;
         var claimOverlapsPredecessor =
             current is not null && current.Id.IsStrictlyBetween(request.ClaimedRangeStart, candidate.Id);
@@ -482,8 +489,8 @@ internal sealed class ChordProtocol(
     }
 
     /// <summary>
-    /// Points consecutive fingers at the target node, beginning at the given index. Stops at the first finger whose
-    /// start lies after the target, and returns the index of that finger.
+    /// Points consecutive fingers at the target node, beginning at the given index. Finger i starts at this node's ID
+    /// plus 2^i. Stops at the first finger that starts after the target, and returns that finger's index.
     /// </summary>
     private int PointConsecutiveFingersAtNode(NodeRef target, int index)
     {
@@ -536,8 +543,8 @@ internal sealed class ChordProtocol(
     private void LookUpAndAdoptSuccessorViaAddress(string address) =>
         new IterativeLookup(context, requests, GetFingerStart(0), result =>
         {
-            // Stop probing the address only if a lookup through it finds this node's own successor. Any other result
-            // may come from a ring that is still separate from this node's ring.
+            // If the lookup found this node's successor, the probed address is in the same ring and needs no more
+            // probes. With any other result, the address may still belong to a separate ring.
             if (result.Owner == table.Successor)
             {
                 membership.ReconnectAddresses.Remove(address);
@@ -564,7 +571,7 @@ internal sealed class ChordProtocol(
         }).StartLocally(new LookupStepResponse(0, OwnsTarget: false, null, table.GetKnownNodes(), []));
     }
 
-    /// <summary>Makes a node the successor if it is closer than the current one and responds.</summary>
+    /// <summary>Makes the given node the successor if it responds and is closer than the current successor.</summary>
     public void AdoptSuccessorIfCloser(NodeRef? candidate)
     {
         if (candidate is null || !candidate.Id.IsStrictlyBetween(Self.Id, table.Successor.Id))

@@ -57,7 +57,10 @@ internal sealed record IdSpace(int Bits, KeyHashAlgorithm HashAlgorithm)
     /// <summary>Converts an ID to a number from 0 to 2^m − 1.</summary>
     public BigInteger IdToNumber(RingId id) => id.ToNumber() >> (RingId.BitCount - Bits);
 
-    /// <summary>Returns the start of a finger: the node's ID plus 2^index, for an index from 0 to m − 1.</summary>
+    /// <summary>
+    /// Returns the node's ID plus 2^index. The finger with this index points to the owner of the returned ID. The index
+    /// ranges from 0 to m − 1.
+    /// </summary>
     public RingId GetFingerStart(RingId node, int index) => node + RingId.PowerOfTwo(RingId.BitCount - Bits + index);
 
     /// <summary>Formats a short ID in decimal, and a long ID as its first eight hexadecimal digits.</summary>

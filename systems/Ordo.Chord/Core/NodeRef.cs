@@ -4,6 +4,9 @@ namespace Ordo.Chord.Core;
 /// <param name="Address">The node's address as <c>host:port</c>.</param>
 internal sealed record NodeRef(RingId Id, string Address)
 {
-    /// <summary>Creates a reference to any node at an address, such as the seed of a join.</summary>
+    /// <summary>
+    /// Creates a reference to a node whose address is known but whose ID is not. An example is the first node that a
+    /// joining node contacts.
+    /// </summary>
     public static NodeRef WithUnknownId(string address) => new(RingId.Zero, address);
 }

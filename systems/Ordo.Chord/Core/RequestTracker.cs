@@ -52,7 +52,8 @@ internal sealed class RequestTracker(NodeContext context)
         );
 
     /// <summary>
-    /// Completes a request. A response from a different node means that the intended node no longer exists.
+    /// Passes a response to the callback of its request. If the request was for a specific node and another node
+    /// responded, the request fails. The intended node then no longer exists at that address.
     /// </summary>
     public void HandleResponse(NodeRef from, RingResponse response)
     {

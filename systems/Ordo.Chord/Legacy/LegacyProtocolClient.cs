@@ -53,7 +53,7 @@ internal sealed class LegacyProtocolClient : IDisposable
     public Task<find_output> FindAsync(string key, CancellationToken cancellation = default) =>
         _client.findAsync(new find_input { Key = key }, cancellationToken: cancellation).ResponseAsync;
 
-    /// <summary>Takes over all entries that a node stores under the given IDs.</summary>
+    /// <summary>Asks a node to hand over all entries that it stores under the given key IDs.</summary>
     public Task<deligate_output> RequestKeyHandoverAsync(
         deligate_input ids,
         CancellationToken cancellation = default

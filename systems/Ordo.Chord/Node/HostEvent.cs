@@ -25,7 +25,7 @@ internal sealed record OperationSubmitted(
     TaskCompletionSource<OperationOutcome> OutcomeSource
 ) : HostEvent;
 
-/// <summary>An address cannot be reached.</summary>
+/// <summary>Reports that this host cannot reach another host's address.</summary>
 internal sealed record ConnectionLost(string Address) : HostEvent;
 
 /// <summary>A response that this host created on behalf of a non-Ordo node.</summary>

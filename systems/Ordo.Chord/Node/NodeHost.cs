@@ -25,7 +25,9 @@ internal sealed class NodeHost : IAsyncDisposable
     /// </summary>
     private const int MaxQueuedEvents = 4096;
 
-    /// <summary>How many events are processed before the outboxes are drained.</summary>
+    /// <summary>
+    /// The maximum number of events that the event loop processes before it sends the nodes' outgoing messages.
+    /// </summary>
     private const int MaxEventsPerStep = 1024;
 
     /// <summary>How long a join must keep failing before a warning is logged.</summary>
@@ -100,10 +102,13 @@ internal sealed class NodeHost : IAsyncDisposable
 
     public long EventLoopStepCount { get; private set; }
 
-    /// <summary>How many links to other addresses are open.</summary>
+    /// <summary>How many connections to other hosts are open.</summary>
     public int OpenLinkCount => _peerLinks.Count;
 
-    /// <summary>Formats the settings that two nodes must share to communicate, as <c>bits/hash/replicas</c>.</summary>
+    /// <summary>
+    /// Formats the ID length, hash algorithm and replication factor, for example as <c>160/sha1/3</c>. Two nodes can
+    /// communicate only if these settings match.
+    /// </summary>
     public static string FormatRingSettings(ChordOptions options) =>
         $"{options.IdSpace.Bits}/{(options.IdSpace.HashAlgorithm == KeyHashAlgorithm.Sha1 ? "sha1" : "adler32")}/"
         + $"{options.ReplicationFactor}";
@@ -289,7 +294,7 @@ internal sealed class NodeHost : IAsyncDisposable
     {
         _hasTimerFired = true;
 
-        // If the queue is full, the event loop is about to run anyway.
+        // This event only wakes the event loop. A failed write is harmless, because a full queue wakes the loop too.
         _events.Writer.TryWrite(TimerFired.Instance);
     }
 
@@ -418,7 +423,8 @@ internal sealed class NodeHost : IAsyncDisposable
     }
 
     /// <summary>
-    /// Logs a join error that persists, without repeating it. Brief failures are normal while the ring changes.
+    /// Logs a warning once joining has been failing for <see cref="JoinWarningDelay"/>. Brief failures are normal while
+    /// the ring changes. The same error is not logged twice in a row.
     /// </summary>
     private void WarnIfJoinErrorPersists(string error)
     {
@@ -530,8 +536,8 @@ internal sealed class NodeHost : IAsyncDisposable
     }
 
     /// <summary>
-    /// Finds the recipient of a message. A sender that knows only the address uses ID zero, and such a request can go
-    /// to any local node that is in the ring.
+    /// Finds the local node that should receive a message. A sender uses target ID zero if it knows only this host's
+    /// address. Any local node that is in the ring can handle such a request.
     /// </summary>
     private ChordNode? FindTargetNode(RingId to, RingMessage message)
     {

@@ -48,8 +48,8 @@ internal static class NodeIdAllocator
     }
 
     /// <summary>
-    /// Returns the IDs to try, in order of preference. Hashes of the address come first. All IDs of the ring follow,
-    /// because the hashes may not include a free ID.
+    /// Returns candidate node IDs in order of preference. The list starts with hashes of the address. Those IDs may all
+    /// be taken, so the list continues with every possible ID.
     /// </summary>
     private static IEnumerable<RingId> GetCandidateIds(IdSpace space, string address)
     {

@@ -122,8 +122,8 @@ internal sealed class NodeServer : IAsyncDisposable
         await _registryPollTask;
         if (_registryClient is not null)
         {
-            // Refresh the table before leaving. A node that registered since the last poll may be the only node that
-            // can take the keys.
+            // Fetch the registry's table again before leaving. A new node may have registered since the last poll, and
+            // it may be the only node that can take the keys.
             await _registryClient.RefreshTableAsync(NodeHost, null, CancellationToken.None);
         }
 
@@ -243,8 +243,8 @@ internal sealed class NodeServer : IAsyncDisposable
             );
             await registry.RefreshTableAsync(host, null, cancellation);
 
-            // Peers can already see this node in the registry. Accept their messages only after applying the table. An
-            // earlier NotOnRingResponse would make them avoid this node for a while.
+            // Accept messages from peers only now that this node has applied the registry's table. Before that, this
+            // node would respond with NotOnRingResponse, and the peers would avoid it for a while.
             _nodeHostStartedSource.SetResult(host);
             _registryPollTask = registry.PollTableAsync(host, _registryPollCancellation.Token);
             await WaitUntilJoinedAsync(host, cancellation);
@@ -252,7 +252,7 @@ internal sealed class NodeServer : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // Release the assigned ID.
+            // Startup was canceled. Deregister, so that the registry frees this node's ID.
             await registry.DeregisterAsync();
             throw;
         }

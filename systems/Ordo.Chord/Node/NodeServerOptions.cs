@@ -18,7 +18,9 @@ internal sealed record NodeServerOptions(HostAndPort Address)
 
     public int ReplicationFactor { get; init; } = 3;
 
-    /// <summary>How many IDs the process has in a ring without a registry.</summary>
+    /// <summary>
+    /// How many virtual nodes the process runs, each with its own ID. Applies only to a ring without a registry.
+    /// </summary>
     public int VirtualNodeCount { get; init; } = 1;
 
     /// <summary>The port of the web page, or null to disable it.</summary>

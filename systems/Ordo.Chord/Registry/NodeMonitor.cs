@@ -150,7 +150,8 @@ internal sealed class NodeMonitor(
     }
 
     /// <summary>
-    /// Reads the clock. Floating point is needed because an integer product overflows after a few hours of uptime.
+    /// Returns the current time. The conversion from ticks to microseconds uses floating point, because multiplying the
+    /// ticks as integers would overflow after a few hours of uptime.
     /// </summary>
     private Instant Now() => new((long)(clock.GetTimestamp() * 1e6 / clock.TimestampFrequency));
 }

@@ -8,7 +8,9 @@ namespace Ordo.Chord.Registry;
 /// <summary>Runs the registry's gRPC services, persistent table and node monitor.</summary>
 internal sealed class RegistryServer : IAsyncDisposable
 {
-    /// <summary>The request size limit. It allows for a host name, a port and unknown fields.</summary>
+    /// <summary>
+    /// The maximum size of a request, in bytes. It is enough for a host name, a port and unknown protobuf fields.
+    /// </summary>
     private const int MaxRequestBytes = 4096;
 
     private readonly KestrelHost _grpcHost;

@@ -13,7 +13,8 @@ internal sealed class RegistryTableFile(IDisk disk)
     private const string TempFileName = "table.tmp";
 
     /// <summary>
-    /// The read limit. A table of <see cref="RegistryTable.MaxNodes"/> nodes with the longest host names needs 18 MB.
+    /// The size of the largest file that the registry reads, in bytes. A full table with the longest possible host
+    /// names takes 18 MB.
     /// </summary>
     private const long MaxFileBytes = 32 * 1024 * 1024;
 

@@ -74,7 +74,8 @@ internal static class RegistryTableLoader
         }
         catch (OperationCanceledException)
         {
-            return true; // The first live node cancels the remaining probes.
+            // The remaining probes were canceled because one probe found a live node.
+            return true;
         }
     }
 

@@ -94,7 +94,8 @@ internal sealed class LegacyKeyHandover(NodeHost host, PeerProtocolDetector peer
     }
 
     /// <summary>
-    /// Returns the live entries that the node owns. Replicas are skipped because their owners have them.
+    /// Returns the entries that the node owns, without tombstones. Copies of other nodes' entries need no handover,
+    /// because their owners still have them.
     /// </summary>
     private static List<StoreEntry> GetOwnedEntries(ChordNode node) =>
         [.. node.Store.GetAll().Where(entry => !entry.IsTombstone && node.OwnedRange.Owns(entry.Name.KeyId))];

@@ -20,7 +20,10 @@ namespace Ordo.Chord.RegistryMode;
 /// <param name="post">Delivers a response to the requesting node.</param>
 internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envelope> post) : IDisposable
 {
-    /// <summary>Limits concurrent calls. A non-Ordo node handles ten at a time and queues the rest.</summary>
+    /// <summary>
+    /// The maximum number of concurrent calls to non-Ordo nodes. Such a node handles ten calls at a time and queues the
+    /// rest.
+    /// </summary>
     private const int MaxInFlightCalls = 1024;
 
     /// <summary>
@@ -106,7 +109,8 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
             && !_forwardedWriteTimestamps.TryAdd(operation.OperationId, Stopwatch.GetTimestamp())
         )
         {
-            // A non-Ordo node does not deduplicate writes. Drop the retry, because the first call supplies the outcome.
+            // This write has already been forwarded, and a non-Ordo node would apply it again. Drop the retry. The
+            // client gets the outcome of the first call.
             return;
         }
 
@@ -163,7 +167,7 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
         }
         catch (Exception failure) when (failure is RpcException or ObjectDisposedException)
         {
-            // Reporting a full store makes the sender keep the entries and try again later.
+            // A save failed. Report the store as full, so that the sender keeps the entries and tries again later.
             isFull = true;
         }
 
@@ -245,8 +249,8 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
                     operation,
                     node,
                     OutcomeKind.Rejected,
-                    $"{FormatNode(node)} supports only the classic protocol of the original course project, "
-                        + "which has no request for reading a value"
+                    $"{FormatNode(node)} cannot return values. It supports only the classic protocol of the original "
+                        + "course project"
                 );
         }
     }
@@ -280,7 +284,8 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
         }
         catch (RpcException failure) when (!PeerChannel.IsConnectFailure(failure))
         {
-            cause = failure.Status.Detail; // The node may have removed the key, so the save must still follow.
+            // The node may have removed the key although the call failed. Go on to save the new value.
+            cause = failure.Status.Detail;
         }
 
         for (var attempt = 1; attempt <= MaxSaveAttempts; attempt++)
@@ -300,8 +305,9 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
         // If the save did not succeed, the outcome is unknown even when the node reported that the key exists. The key
         // may hold the old text, the new text from a save whose response was lost, or another client's text.
         var error =
-            $"replacing a value on {FormatNode(node)} takes two steps. The old value may have been removed, "
-            + $"but the node did not confirm that it saved the new value: {cause}";
+            $"replacing a value on {FormatNode(node)} takes two steps: removing the old value and saving the new "
+            + "one. The old value may have been removed, but the node did not confirm that it saved the new value: "
+            + $"{cause}";
         return saved.State
             ? CreateOutcome(operation, ResolveOwner(saved.Message, node, table), OutcomeKind.Success)
             : CreateOutcome(operation, node, OutcomeKind.Unknown, error);
@@ -323,7 +329,7 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
         string? error = null
     ) => new(operation.RequestId, kind, owner, null, [.. operation.VisitedNodes, owner], error);
 
-    /// <summary>Returns the owner that a find response names, or the called node if the response is invalid.</summary>
+    /// <summary>Reads the key's owner from a response. Returns the called node if the response is invalid.</summary>
     private NodeRef ResolveOwner(find_output found, NodeRef calledNode, RegistryView? table)
     {
         if (found.Id < 0 || found.Id >= 1L << options.IdSpace.Bits)

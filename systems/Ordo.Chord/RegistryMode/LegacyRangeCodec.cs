@@ -5,14 +5,17 @@ using Ordo.Chord.Legacy;
 
 namespace Ordo.Chord.RegistryMode;
 
-/// <summary>Converts ranges and entries for <c>deligate_ids</c>, whose request lists every ID of a range.</summary>
+/// <summary>
+/// Converts ranges and entries for <c>deligate_ids</c>, the gRPC call with which non-Ordo nodes transfer keys. Its
+/// request lists every ID of a range individually.
+/// </summary>
 internal static class LegacyRangeCodec
 {
     private const int IdsPerCall = 64 * 1024;
 
     /// <summary>
-    /// Limits the IDs requested in one handover. Rings with non-Ordo nodes are small, and listing a large range would
-    /// take hours.
+    /// The maximum number of key IDs that a node requests in one handover. The requests list each ID individually, so a
+    /// large range would take hours. Rings with non-Ordo nodes have few IDs.
     /// </summary>
     private const int MaxIdsPerHandover = 1024 * 1024;
 
@@ -30,8 +33,8 @@ internal static class LegacyRangeCodec
     }
 
     /// <summary>
-    /// Returns the key to send to a non-Ordo node. An entry without a key uses its ID, because those nodes treat a
-    /// numeric key as an ID.
+    /// Returns the key to send to a non-Ordo node. If only the key's ID is known, returns the ID in decimal. Non-Ordo
+    /// nodes treat a numeric key as an ID.
     /// </summary>
     public static string GetLegacyKey(IdSpace space, StoreEntry entry) =>
         entry.Name.Key ?? space.IdToNumber(entry.Name.KeyId).ToString(CultureInfo.InvariantCulture);

@@ -22,7 +22,8 @@ internal sealed class PeerProtocolDetector(TimeProvider clock)
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// The delay before a probe that timed out is repeated. Each such probe delays the table refresh.
+    /// How long the detector waits before it probes a node again after a timeout. Without this wait, an unresponsive
+    /// node would delay every refresh of the registry's table.
     /// </summary>
     private static readonly TimeSpan ProbeRetryDelay = TimeSpan.FromSeconds(5);
 
@@ -30,7 +31,9 @@ internal sealed class PeerProtocolDetector(TimeProvider clock)
     private readonly HashSet<NodeRef> _legacyNodes = [];
     private readonly Dictionary<NodeRef, long> _lastProbeTimeoutTimestamps = [];
 
-    /// <summary>The addresses of non-Ordo nodes. Each detection replaces the set instead of modifying it.</summary>
+    /// <summary>
+    /// The addresses of non-Ordo nodes. A returned set never changes, because each update creates a new set.
+    /// </summary>
     public IReadOnlySet<string> LegacyAddresses { get; private set; } = new HashSet<string>();
 
     /// <summary>

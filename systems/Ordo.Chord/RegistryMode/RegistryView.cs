@@ -7,7 +7,9 @@ namespace Ordo.Chord.RegistryMode;
 /// <remarks>Invalid entries are skipped. The next poll replaces the view a second later.</remarks>
 internal sealed class RegistryView
 {
-    /// <summary>How many entries are read from a table. Ordo's registry has the same limit.</summary>
+    /// <summary>
+    /// The maximum number of nodes that this class reads from a registry's table. Ordo's registry has the same limit.
+    /// </summary>
     private const int MaxNodes = 64 * 1024;
 
     private readonly IdSpace _idSpace;

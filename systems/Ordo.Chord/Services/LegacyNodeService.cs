@@ -17,8 +17,8 @@ internal sealed class LegacyNodeService(Task<NodeHost> hostReady, Func<int, Canc
     : ChordServices.ChordServicesBase
 {
     /// <summary>
-    /// Keeps a handover response below gRPC's default limit of 4 MiB. The remaining entries are later saved on their
-    /// new owner individually.
+    /// The size limit for the entries in a handover response, in bytes. It keeps the response below gRPC's default
+    /// limit of 4 MiB. If some entries do not fit, this node later sends them to their new owner one by one.
     /// </summary>
     private const int MaxHandoverResponseBytes = 3 * 1024 * 1024;
 

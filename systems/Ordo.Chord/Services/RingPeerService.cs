@@ -12,12 +12,12 @@ namespace Ordo.Chord.Services;
 /// </summary>
 internal sealed class RingPeerService(Task<NodeHost> hostReady, CancellationToken stopping) : Ring.RingBase
 {
-    /// <summary>The request header that holds the sender's ring settings.</summary>
+    /// <summary>The request header that holds the sender's ID length, hash algorithm and replication factor.</summary>
     public const string RingSettingsHeader = "ordo-chord-ring";
 
     /// <summary>
-    /// The size at which a message counts as large. After receiving a large message, the service stops reading the
-    /// stream until that message has been processed. This limits the memory use of the event queue.
+    /// The size in bytes at which a message counts as large. After receiving a large message, the service stops reading
+    /// the stream until that message has been processed. This limits the memory use of the event queue.
     /// </summary>
     private const int LargeMessageThresholdBytes = 32 * 1024;
 
@@ -105,7 +105,8 @@ internal sealed class RingPeerService(Task<NodeHost> hostReady, CancellationToke
 
         if (from.Address != sender || sender == host.Address)
         {
-            var error = $"invalid sender: the stream belongs to {sender}, but the message is from {from.Address}";
+            var error =
+                $"invalid sender: {sender} opened this stream, but the message claims to come from {from.Address}";
             throw new RpcException(new Status(StatusCode.InvalidArgument, error));
         }
 

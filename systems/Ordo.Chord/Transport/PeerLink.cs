@@ -21,8 +21,8 @@ internal sealed class PeerLink : IAsyncDisposable
     private const long MaxQueuedBytes = 32 * 1024 * 1024;
 
     /// <summary>
-    /// The size at which no more messages are added to a batch. The threshold is low enough that a batch stays within
-    /// the peer's size limit even if its last message has the maximum size.
+    /// The batch size in bytes at which the link stops adding messages. The last message may take a batch over this
+    /// size. The value leaves room for that message within the peer's size limit.
     /// </summary>
     private const int BatchThresholdBytes = 64 * 1024;
 
@@ -63,7 +63,7 @@ internal sealed class PeerLink : IAsyncDisposable
 
     public string PeerAddress { get; }
 
-    /// <summary>Orders the links by their last use, so that the pool can evict the least recently used one.</summary>
+    /// <summary>Records how recently the link was used. A full pool closes the link with the lowest value.</summary>
     public long LastUseSequenceNumber { get; set; }
 
     /// <summary>Queues a message, or returns false if the queue is full.</summary>

@@ -16,8 +16,8 @@ internal sealed class PeerLinkPool(string ringSettings, Action<string> onConnect
     private const int MaxLinks = 512;
 
     /// <summary>
-    /// The maximum number of addresses to warn about. The pool remembers these addresses so that it warns only once for
-    /// each.
+    /// The pool warns once about each peer that rejects this node's messages. After warning about this many peers, the
+    /// pool prints no more warnings.
     /// </summary>
     private const int MaxWarnedAddresses = 1024;
 
@@ -109,7 +109,8 @@ internal sealed class PeerLinkPool(string ringSettings, Action<string> onConnect
             _links.Remove(link.PeerAddress);
             BeginCloseLocked(() => link.DisposeAsync().AsTask());
 
-            // UNIMPLEMENTED needs no warning. It comes from a non-Ordo node, which the next table refresh detects.
+            // Do not warn about the gRPC status UNIMPLEMENTED. It only means that the peer is not an Ordo node. This
+            // node detects such peers when it next refreshes its routing table.
             var isRejection = reason.StatusCode is StatusCode.FailedPrecondition or StatusCode.InvalidArgument;
             if (isRejection && _warnedAddresses.Count < MaxWarnedAddresses && _warnedAddresses.Add(link.PeerAddress))
             {

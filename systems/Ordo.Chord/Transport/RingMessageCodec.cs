@@ -10,7 +10,9 @@ using Wire = Ordo.Chord.V1;
 
 namespace Ordo.Chord.Transport;
 
-/// <summary>Converts messages between nodes to and from the types of ordo/chord/v1/ring.proto.</summary>
+/// <summary>
+/// Encodes and decodes the messages that nodes exchange. ordo/chord/v1/ring.proto defines the format.
+/// </summary>
 internal static class RingMessageCodec
 {
     private const int IdBytes = RingId.BitCount / 8;
@@ -96,7 +98,9 @@ internal static class RingMessageCodec
             ? new NodeRef(id, node.Address)
             : null;
 
-    /// <summary>Caps a received tombstone age at 1,000 years to prevent overflow.</summary>
+    /// <summary>
+    /// A tombstone records that a key was deleted. The decoder caps its age at 1,000 years to prevent overflow.
+    /// </summary>
     private const long MaxTombstoneAgeMs = 1000L * 365 * 24 * 3600 * 1000;
 
     private static Wire.Empty EmptyMessage { get; } = new();

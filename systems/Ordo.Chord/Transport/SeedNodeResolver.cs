@@ -5,12 +5,15 @@ using NodeRef = Ordo.Chord.Core.NodeRef;
 
 namespace Ordo.Chord.Transport;
 
-/// <summary>Identifies the node through which this node joins, and checks that their ring settings match.</summary>
+/// <summary>
+/// Identifies the seed node, through which this node joins a ring. Also checks that both nodes have the same ring
+/// settings.
+/// </summary>
 internal static class SeedNodeResolver
 {
     private static readonly TimeSpan CallTimeoutAndRetryDelay = TimeSpan.FromSeconds(1);
 
-    /// <summary>Polls an address until it reports a node that is a member of a ring.</summary>
+    /// <summary>Polls an address until the node at that address reports that it has joined a ring.</summary>
     /// <exception cref="CommandException">The peer is not an Ordo node or has different ring settings.</exception>
     public static async Task<NodeRef> ResolveAsync(
         HostAndPort address,

@@ -13,7 +13,7 @@ internal interface IRingInspector
     /// <param name="id">40 hexadecimal digits, in lower case.</param>
     Task<NodeDetails?> GetNodeAsync(string id, CancellationToken ct);
 
-    /// <summary>Looks up a key from this node and returns the path.</summary>
+    /// <summary>Starts a lookup of a key at this node, and returns the nodes that the lookup visited.</summary>
     /// <param name="key">Any string of at most <see cref="WebEndpoints.MaxKeyBytes"/> UTF-8 bytes.</param>
     Task<LookupInfo> LookupAsync(string key, CancellationToken ct);
 }

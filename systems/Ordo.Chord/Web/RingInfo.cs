@@ -75,7 +75,9 @@ internal sealed record NodeDetails(
     public const string LegacyKind = "classic";
 }
 
-/// <summary>Consecutive fingers that point to the same node.</summary>
+/// <summary>
+/// Consecutive entries of a node's routing table that point to the same node. Chord calls each entry a finger.
+/// </summary>
 /// <param name="FirstIndex">The one-based index of the first finger. Finger i starts at distance 2^(i − 1).</param>
 /// <param name="StartFraction">The start of the first finger as a fraction of the ring.</param>
 /// <param name="Node">The ID of the node that the fingers point to.</param>

@@ -6,8 +6,8 @@ namespace Ordo.Classics.Core;
 internal readonly record struct Address(long Number, bool IsClient)
 {
     /// <summary>
-    /// The address to which a node sends messages for the process that hosts the node. The address uses client number
-    /// 0, which is free because client requests are numbered from 1.
+    /// The address of the host process. A node sends messages here to report to its own host. Client requests are
+    /// numbered from 1, so this address can use client number 0.
     /// </summary>
     public static Address HostProcess => ForClient(0);
 

@@ -2,7 +2,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Classics.Core;
 
-/// <summary>Limits how fast messages from other servers can raise a number that never decreases.</summary>
+/// <summary>Limits how fast messages from other servers can raise a counter, such as a Zab epoch.</summary>
 /// <remarks>
 /// A server adopts any higher epoch or view that it receives, so one forged message with a huge value could exhaust the
 /// range of numbers. A fixed limit on the size of a jump would not work, because a server that was down or lost its
@@ -20,8 +20,8 @@ internal sealed class RateLimitedCeiling(long step, TimeSpan interval)
     /// Returns whether a number is within the limit. If the number is too high and the interval has passed, the limit
     /// is first raised by one step.
     /// </summary>
-    /// <param name="number">The number that another server has sent.</param>
-    /// <param name="storedNumber">A number that this server has stored. The limit is never below it.</param>
+    /// <param name="number">The counter value that another server has sent.</param>
+    /// <param name="storedNumber">This server's stored counter value. The limit is never below it.</param>
     /// <param name="now">The current time.</param>
     public bool TryRaiseToAllow(long number, long storedNumber, Instant now)
     {

@@ -11,7 +11,10 @@ internal static class Base64StringListCodec
     public static string Encode(params IEnumerable<string> elements) =>
         string.Join('-', elements.Select(element => Convert.ToBase64String(Encoding.UTF8.GetBytes(element))));
 
-    /// <summary>Returns the elements, or null if one of them is not complete base64. Line ends are ignored.</summary>
+    /// <summary>
+    /// Decodes a message into its strings, ignoring line endings. Returns null if any string is invalid or truncated
+    /// base64.
+    /// </summary>
     public static string[]? Decode(string message)
     {
         var elements = message.Split('-');

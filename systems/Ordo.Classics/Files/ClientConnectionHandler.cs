@@ -107,7 +107,7 @@ internal sealed class ClientConnectionHandler(NodeEventLoop<Message> loop, Actio
             Base64.EncodeToUtf8(bytes.AsSpan(0, count), destination, out var consumed, out var written, isLast);
             output.Advance(written);
 
-            // Base64 encodes groups of three bytes. The rest is carried over to the next chunk.
+            // Base64 encodes groups of three bytes. Carry any leftover bytes over to the next chunk.
             leftoverCount = count - consumed;
             bytes.AsSpan(consumed, leftoverCount).CopyTo(bytes);
             timeout.CancelAfter(ClientTimeout);

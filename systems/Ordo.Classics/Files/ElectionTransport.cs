@@ -43,7 +43,10 @@ internal sealed class ElectionTransport(
         }
     }
 
-    /// <summary>Serves an incoming connection. Anything but an election message from a peer closes it.</summary>
+    /// <summary>
+    /// Reads election messages from an incoming connection. Closes the connection if a message has another type or does
+    /// not come from a peer.
+    /// </summary>
     public async Task ServeIncomingConnectionAsync(ConnectionContext connection)
     {
         try

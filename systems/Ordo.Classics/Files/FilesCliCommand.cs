@@ -13,9 +13,9 @@ internal static class FilesCliCommand
         var arguments = new Argument<string[]>("server")
         {
             Description =
-                "N is the number of the server to run, and CONFIG is the file that lists all servers. HISTORY is "
-                + "an optional file of transactions that a new server loads as its initial data. Without "
-                + "arguments, three servers start on this machine.",
+                "CONFIG is the file that lists all servers. N selects the server to run, for example 0. HISTORY is "
+                + "an optional file of transactions that a new server loads as its initial data. Without arguments, "
+                + "three servers start on this machine.",
             HelpName = "N CONFIG [HISTORY]",
             Arity = ArgumentArity.ZeroOrMore,
         };
@@ -108,7 +108,7 @@ internal static class FilesCliCommand
             servers,
             Path.Combine(directory, $"server-{self.Number}"),
             historyPath,
-            // Lines quote commands, which may contain control characters.
+            // Sanitize each log line, because it may quote a client's command that contains control characters.
             line => printer.EnqueueLine(LineSanitizer.Sanitize(line)),
             stop
         );

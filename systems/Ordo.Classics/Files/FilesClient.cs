@@ -52,7 +52,7 @@ internal static class FilesClient
                     break;
                 default:
                     output.WriteLine($"CLIENT: ERROR: INVALID COMMAND '{line}'");
-                    StandardError.WriteLine(UsageText); // Standard output stays the same as the original client's.
+                    StandardError.WriteLine(UsageText); // Stdout must match the course project's client.
                     break;
             }
         }

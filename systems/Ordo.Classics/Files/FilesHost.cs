@@ -99,7 +99,7 @@ internal sealed class FilesHost
             $"files server {options.OwnServerNumber} of the servers {string.Join(", ", options.ServerNumbers)}";
         var advice =
             "Move the directory elsewhere, then start the server again. To keep the replicated files, pass "
-            + $"server_{options.OwnServerNumber}.history as the history file when you start it.";
+            + $"server_{options.OwnServerNumber}.history to the server as its HISTORY argument.";
         return NodeDirectory.OpenJournalAndRestoreState(directory, advice, Restore, out node);
 
         FilesNode Restore(Journal journal, IReadOnlyList<byte[]> records)

@@ -5,7 +5,10 @@ using Ordo.Classics.Core.Files;
 
 namespace Ordo.Classics.Files;
 
-/// <summary>Translates the messages between servers to and from lines of <see cref="Base64StringListCodec"/>.</summary>
+/// <summary>
+/// Encodes and decodes the messages that servers exchange. Each message is one line in the format of
+/// <see cref="Base64StringListCodec"/>.
+/// </summary>
 internal static class FilesPeerMessageCodec
 {
     /// <summary>
@@ -14,7 +17,9 @@ internal static class FilesPeerMessageCodec
     /// </summary>
     public const int MaxLineBytes = 256 * 1024;
 
-    /// <summary>Epochs and counters stay far enough below the limit of their type that they cannot overflow.</summary>
+    /// <summary>
+    /// The highest epoch or counter allowed in a message. It leaves room to increment without overflow.
+    /// </summary>
     private const long MaxEpochOrCounter = long.MaxValue / 2;
 
     /// <summary>Returns the line for a message, including its line feed.</summary>

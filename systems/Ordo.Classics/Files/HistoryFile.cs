@@ -14,14 +14,15 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
     private const int MaxLineLengthInError = 100;
 
     /// <summary>
-    /// The highest epoch or counter allowed in a history file. The limit is low enough that a server without data does
-    /// not reject an imported epoch as too far ahead. See <see cref="FilesNodeContext.EpochJumpLimiter"/>.
+    /// The highest epoch or counter allowed in a history file. Servers reject an epoch that is far ahead of their own.
+    /// This limit ensures that even an empty server accepts an imported epoch. See
+    /// <see cref="FilesNodeContext.EpochJumpLimiter"/>.
     /// </summary>
     private const long MaxEpochOrCounter = int.MaxValue;
 
     private StreamWriter? _writer;
 
-    /// <summary>Reads a history file to start from.</summary>
+    /// <summary>Reads the transactions of a history file, so that a new server can import them.</summary>
     /// <exception cref="CommandException">The file is missing, or a line is invalid or out of order.</exception>
     public static List<Transaction> Read(string path)
     {
@@ -131,9 +132,8 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
             var oldPath = candidates.First(candidate => !File.Exists(candidate));
             File.Move(path, oldPath);
             print(
-                $"SERVER: Saved the previous {path} as {oldPath}, because the file lists transactions that are not "
-                    + "in this server's data directory. This is expected after a start with an empty data "
-                    + "directory."
+                $"SERVER: Saved the previous {path} as {oldPath}. The file lists transactions that are not in this "
+                    + "server's data directory. This is expected after a start with an empty data directory."
             );
         }
 

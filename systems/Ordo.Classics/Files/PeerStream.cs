@@ -17,7 +17,9 @@ internal static class PeerStream
     /// <summary>A connection is closed if no complete message arrives for this long.</summary>
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Returns whether an exception ends only the connection on which it occurred.</summary>
+    /// <summary>
+    /// Returns whether an exception is a connection failure, after which the server can keep running.
+    /// </summary>
     public static bool IsConnectionError(Exception error) =>
         error is IOException or SocketException or OperationCanceledException or FormatException;
 
@@ -69,7 +71,7 @@ internal static class PeerStream
         }
     }
 
-    /// <summary>Writes the messages that are in a queue now.</summary>
+    /// <summary>Writes all currently queued messages to the connection.</summary>
     public static async Task WriteQueuedAsync(
         ChannelReader<Message> queue,
         PipeWriter output,

@@ -21,7 +21,10 @@ internal sealed class ZabTransport(
     CancellationToken stop
 )
 {
-    /// <summary>A peer that falls this far behind is disconnected. It catches up after it reconnects.</summary>
+    /// <summary>
+    /// The maximum number of messages queued for one peer. If the queue overflows, this server closes the connection.
+    /// The follower catches up after it reconnects.
+    /// </summary>
     private const int MaxQueuedMessages = 64 * 1024;
 
     private readonly Dictionary<int, FilesServerConfig> _peerConfigs = peers.ToDictionary(peer => peer.Number);
@@ -89,7 +92,10 @@ internal sealed class ZabTransport(
             await ExchangeMessagesAsync<LeaderMessage>(connection, input, output, cancellation);
         });
 
-    /// <summary>Registers a new connection to a peer. Also returns a task that waits for the old one to end.</summary>
+    /// <summary>
+    /// Registers a new connection to a peer and closes the previous one. Returns the new connection and a task that
+    /// completes when the previous connection has ended.
+    /// </summary>
     private (Connection Connection, Task Previous) ReplaceConnection(int peer, bool isIncoming)
     {
         lock (_lock)

@@ -15,7 +15,7 @@ internal sealed class Journal : IDisposable
 {
     private const int MaxChunkBytes = 60 * 1024;
 
-    /// <summary>Segments are small, because one process may host hundreds of nodes.</summary>
+    /// <summary>The log uses small segment files, because one process may host hundreds of nodes.</summary>
     private static readonly WalOptions WriteAheadLogOptions = new()
     {
         SegmentBytes = 256 * 1024,

@@ -7,14 +7,14 @@ namespace Ordo.Classics.Hosting;
 internal static class NodeDirectory
 {
     /// <summary>
-    /// The name of a file that marks the data directory of an Ordo member. An earlier version of these servers embedded
-    /// a member, so the file also identifies directories of that version.
+    /// The name of a file that marks the data directory of an Ordo member. Older versions of the <c>ordo classic</c>
+    /// servers also wrote this file.
     /// </summary>
     private const string OrdoMemberFileName = "member";
 
     /// <summary>Opens the journal and restores a state from it. If that fails, the journal is closed again.</summary>
     /// <param name="directory">The node's own directory.</param>
-    /// <param name="upgradeAdvice">What the user should do with a directory of the earlier version.</param>
+    /// <param name="upgradeAdvice">What the user should do if an older Ordo version wrote the directory.</param>
     /// <param name="restore">
     /// Builds the state from the records, and may write to the journal. It throws a <see cref="FormatException"/> if
     /// the records are those of another system.

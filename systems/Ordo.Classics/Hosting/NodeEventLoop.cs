@@ -25,7 +25,9 @@ internal sealed class NodeEventLoop<TMessage>(
 {
     private const int MaxQueuedInputs = 4096;
 
-    /// <summary>A timer cannot be set arbitrarily far ahead. Waking early is harmless.</summary>
+    /// <summary>
+    /// Caps the timer's delay, because .NET timers reject very long delays. Waking early is harmless.
+    /// </summary>
     private static readonly TimeSpan MaxTimerDelay = TimeSpan.FromHours(1);
 
     private readonly Channel<Action<Instant>> _inputs = Channel.CreateBounded<Action<Instant>>(

@@ -7,9 +7,7 @@ internal static class TaskGroup
     /// Runs all loops until one of them ends, and then cancels the others. If the first loop to end failed, its
     /// exception is rethrown.
     /// </summary>
-    /// <remarks>
-    /// The loops start in order. If a loop fails before its first wait, the remaining loops do not start.
-    /// </remarks>
+    /// <remarks>The loops start in order. If a loop fails synchronously, the remaining loops do not start.</remarks>
     public static async Task RunUntilAnyEndsAsync(
         IReadOnlyList<Func<CancellationToken, Task>> loops,
         CancellationToken stop

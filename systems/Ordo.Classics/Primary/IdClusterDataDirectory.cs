@@ -35,14 +35,14 @@ internal sealed class IdClusterDataDirectory(string path)
     }
 
     /// <summary>
-    /// Writes the highest ID that any server has stored, and a new view number (like a Raft term), to the journals of
-    /// all servers.
+    /// Copies the highest stored ID to the journals of all servers. Also gives all servers a new view number, which is
+    /// like a Raft term.
     /// </summary>
     /// <remarks>
-    /// The controller calls this method before every run, because the number of servers or the protocol may have
-    /// changed. After such a change, a new quorum might include no server that has the last ID. The method also reads
-    /// the journals of servers that are no longer configured. It holds the locks of all directories, which proves that
-    /// no server of an earlier run is still issuing IDs.
+    /// The controller is the process that starts the servers. It calls this method before every run, because the number
+    /// of servers or the protocol may have changed. After such a change, a new quorum might include no server that has
+    /// the last ID. The method also reads the journals of servers that are no longer configured. It holds the locks of
+    /// all directories, which proves that no server of an earlier run is still issuing IDs.
     /// </remarks>
     /// <exception cref="CommandException">A directory cannot be used, or too many are empty.</exception>
     public void SynchronizeServerStates(OrderingProtocol protocol, int serverCount)
@@ -102,8 +102,8 @@ internal sealed class IdClusterDataDirectory(string path)
         if (copyCount < required)
         {
             throw new CommandException(
-                $"{path} has the data of only {copyCount} of the {serverCount} servers of the last run. Determining "
-                    + $"the last issued ID requires the data of at least {required} of them. Restore the missing "
+                $"{path} has the data of only {copyCount} of the {serverCount} servers of the last run. Ordo needs "
+                    + $"the data of at least {required} of them to find the last issued ID. Restore the missing "
                     + "directories. To start from ID 1 instead, delete the data directories of all servers."
             );
         }

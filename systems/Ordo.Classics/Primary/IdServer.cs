@@ -20,8 +20,8 @@ internal sealed class IdServer
     public const string GetIdMethodName = "get_id";
 
     /// <summary>
-    /// The upper bound of the random number that identifies one start of the server. Request IDs count up from that
-    /// number, so the bound leaves them half of the range that messages allow.
+    /// Each start of the server picks a random number below this bound, and request IDs count up from there. The bound
+    /// is half of the highest valid request ID, which leaves room to count.
     /// </summary>
     private const long MaxIncarnation = CounterJumpFilter.MaxCounterValue / 2;
 
@@ -122,9 +122,8 @@ internal sealed class IdServer
             if (message is LegacyUpdateIdMessage && _peerLinks.GetValueOrDefault(sender) is not { IsLegacyPeer: true })
             {
                 throw new XmlRpcFaultException(
-                    $"Server {_settings.ServerNumber} rejected the call. The update_id method is only for clusters "
-                        + "whose primary (server 1) runs the original course project's code instead of Ordo. "
-                        + "This server has not detected such a primary."
+                    $"Server {_settings.ServerNumber} rejected the call. It accepts update_id only after detecting "
+                        + "that server 1 runs the original course project's code."
                 );
             }
 

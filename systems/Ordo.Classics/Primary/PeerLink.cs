@@ -67,9 +67,9 @@ internal sealed class PeerLink(
                     log.Error($"Server {peer} rejected a call from server {settings.ServerNumber}: {error.Message}");
                 }
 
-                // The peer may restart as a different implementation, so detect its kind again. The exception is a
-                // legacy peer, which runs the original course project's code. If that peer is the primary, this server
-                // sends it no call that could repeat the detection.
+                // Forget which implementation the peer runs, because it may restart as a different one. However, keep
+                // remembering a peer that runs the original course project's code. If that peer is the primary, this
+                // server makes no call that would identify it again.
                 _peerKind = _peerKind == PeerKind.Legacy ? PeerKind.Legacy : PeerKind.Unknown;
                 _lastIdSentToLegacyPeer = 0;
                 DequeueBatch(MaxQueuedMessages);

@@ -8,7 +8,10 @@ using Ordo.Systems.Hosting;
 
 namespace Ordo.Classics.Primary;
 
-/// <summary><c>ordo classic primary</c>: the controller, a single server, and the client.</summary>
+/// <summary>
+/// The command <c>ordo classic primary</c>. It runs the controller, which starts all servers. Its subcommands run a
+/// single server or the client.
+/// </summary>
 internal static class PrimaryBackupCliCommand
 {
     private const string LogFileName = "log.txt";
@@ -117,7 +120,7 @@ internal static class PrimaryBackupCliCommand
     {
         var number = CliOptions.IntegerArgument(
             "N",
-            "The number of the server to run. Servers are numbered from 1.",
+            "Which server to run, for example 2. Servers are numbered from 1.",
             1,
             PrimaryBackupConfig.MaxServers
         );
@@ -171,9 +174,9 @@ internal static class PrimaryBackupCliCommand
             when (fault.Message == XmlRpcFaultException.ForUnsupportedMethod(IdServer.GetIdMethodName).Message)
         {
             throw new CommandException(
-                $"{server} is not a client port. If it is a server's internal port, use port "
-                    + $"{server.Port + PrimaryBackupConfig.ClientPortOffset}. "
-                    + "Each server prints its client port at startup."
+                $"{server} is not a client port. It may be the port for calls between servers. In that case, use "
+                    + $"port {server.Port + PrimaryBackupConfig.ClientPortOffset}. Each server prints its client "
+                    + "port at startup."
             );
         }
         catch (XmlRpcFaultException fault)
@@ -229,7 +232,7 @@ internal static class PrimaryBackupCliCommand
 
         public IdServerOptions Read(ParseResult parseResult)
         {
-            // The controller has already printed the warnings for the processes that it starts.
+            // A child process prints no configuration warnings, because its parent has already printed them.
             var isChildProcess = parseResult.Tokens.Any(token => token.Value == ParentWatcher.ExitOnStdinCloseArgument);
             Action<string> warn = isChildProcess ? _ => { } : StandardError.WriteLine;
             return new IdServerOptions(

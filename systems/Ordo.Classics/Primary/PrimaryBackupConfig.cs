@@ -9,7 +9,7 @@ internal sealed record PrimaryBackupConfig
 {
     public const int MaxServers = 25;
 
-    /// <summary>The distance from a server's internal port to its client port.</summary>
+    /// <summary>A server's client port is its server-to-server port plus this offset.</summary>
     public const int ClientPortOffset = 1000;
 
     private const string DefaultFileName = "config.json";
@@ -37,7 +37,7 @@ internal sealed record PrimaryBackupConfig
 
     public int GetClientPort(int server) => GetPeerPort(server) + ClientPortOffset;
 
-    /// <summary>Returns where the other servers reach a server.</summary>
+    /// <summary>Returns the address at which a server accepts calls from the other servers.</summary>
     public Uri GetPeerUri(int server)
     {
         var isWildcardAddress = ListenAddress.Equals(IPAddress.Any) || ListenAddress.Equals(IPAddress.IPv6Any);
@@ -46,7 +46,10 @@ internal sealed record PrimaryBackupConfig
         );
     }
 
-    /// <summary>Reads a file, by default the one in the working directory. Missing keys have their defaults.</summary>
+    /// <summary>
+    /// Reads the configuration file, by default <c>config.json</c> in the working directory. Missing settings get their
+    /// default values.
+    /// </summary>
     /// <param name="path">The file, or null for the default.</param>
     /// <param name="warn">Receives a warning for each unknown key.</param>
     /// <exception cref="CommandException">The file is malformed, or a value is invalid.</exception>

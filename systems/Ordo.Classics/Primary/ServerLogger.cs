@@ -32,7 +32,7 @@ internal sealed class ServerLogger : IAsyncDisposable
     /// <summary>Writes a line that is already formatted, such as one from a server's process.</summary>
     public void WritePreformattedLine(string line)
     {
-        lock (_printers) // The console and the file show the same order.
+        lock (_printers) // The lock keeps the lines in the same order on the console and in the file.
         {
             foreach (var printer in _printers)
             {

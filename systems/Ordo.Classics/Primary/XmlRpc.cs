@@ -13,7 +13,7 @@ internal sealed record XmlRpcCall(string Method, IReadOnlyList<object?> Paramete
 internal sealed class XmlRpcFaultException(string message, long code = XmlRpcFaultException.DefaultFaultCode)
     : Exception(message)
 {
-    /// <summary>The code that Python's server uses for every error.</summary>
+    /// <summary>The fault code that Python's XML-RPC server uses for every error.</summary>
     public const int DefaultFaultCode = 1;
 
     public long Code { get; } = code;

@@ -44,7 +44,9 @@ internal sealed class XmlRpcPeerMessageCodec(OrderingProtocol protocol, IdServer
         return new XmlRpcCall(MulticallMethodName, [calls]);
     }
 
-    /// <summary>Returns the messages of a call in order, and the result with which the call is answered.</summary>
+    /// <summary>
+    /// Decodes a call. Returns its messages in order, and the XML-RPC result to send back to the caller.
+    /// </summary>
     /// <exception cref="XmlRpcFaultException">The method is unknown, or a parameter is invalid.</exception>
     public (IReadOnlyList<(int Sender, Message Message)> Messages, object? Result) Decode(XmlRpcCall call)
     {
@@ -113,12 +115,12 @@ internal sealed class XmlRpcPeerMessageCodec(OrderingProtocol protocol, IdServer
                     new LegacyUpdateIdMessage(id, ToValidServerNumber(requester))
                 )
                 : throw CreateRejection(
-                    "update_id takes two parameters: the new ID and the number of the requesting server."
+                    "update_id takes two parameters: the new ID and the requester's server number."
                 ),
             InsertIntoQueueMethodName when protocol == OrderingProtocol.Primary => ParseParameters(call)
                 is [var requester]
                 ? (ToValidPeerNumber(requester), new LegacyInsertIntoQueueMessage())
-                : throw CreateRejection("insert_into_queue takes one parameter: the number of the requesting server."),
+                : throw CreateRejection("insert_into_queue takes one parameter: the requester's server number."),
             _ when call.Method.StartsWith(MethodPrefix, StringComparison.Ordinal) => DecodeNonLegacyCall(call),
             _ => throw XmlRpcFaultException.ForUnsupportedMethod(call.Method),
         };
@@ -128,7 +130,7 @@ internal sealed class XmlRpcPeerMessageCodec(OrderingProtocol protocol, IdServer
         if (ParseParameters(call) is not [var sender, var serverCount, .. var fields])
         {
             throw CreateRejection(
-                $"The first two parameters of {call.Method} must be the sender and the number of servers."
+                $"The first two parameters of {call.Method} must be the sender's server number and the cluster size."
             );
         }
 
@@ -204,8 +206,8 @@ internal sealed class XmlRpcPeerMessageCodec(OrderingProtocol protocol, IdServer
         number != settings.ServerNumber
             ? ToValidServerNumber(number)
             : throw CreateRejection(
-                $"The call claims to come from server {number}, but that is the number of the server that "
-                    + "received it. A server cannot call itself."
+                $"The call claims to come from server {number}, but server {number} is also its receiver. A server "
+                    + "cannot call itself."
             );
 
     private static long EncodeBool(bool value) => value ? 1 : 0;

@@ -72,7 +72,8 @@ internal static class XmlRpcServer
         }
         catch (XmlException error)
         {
-            // The parser quotes the offending character, which may be one that XML cannot carry.
+            // The parser's error message may quote a character that is illegal in XML. Remove such characters from the
+            // response.
             var reason = string.Concat(error.Message.Where(XmlConvert.IsXmlChar));
             return XmlRpc.WriteFault(new XmlRpcFaultException($"The body is not a valid XML-RPC call. {reason}"));
         }

@@ -14,8 +14,8 @@ internal sealed record OutgoingPeerCall(MemberId To, RaftMessage RaftMessage, IM
 
     /// <summary>Converts the response to an <see cref="AppendEntriesRequest"/> into a Raft message.</summary>
     /// <remarks>
-    /// A heartbeat uses its commit index as the previous log index. That index never exceeds what the follower has
-    /// acknowledged.
+    /// The leader sends a heartbeat's commit index as the previous log index. A successful response therefore confirms
+    /// that the logs match up to that index. The index never exceeds the follower's last acknowledged entry.
     /// </remarks>
     public RaftMessage ConvertResponseToRaftMessage(AppendEntriesResponse response) =>
         (RaftMessage, response.Success) switch

@@ -5,7 +5,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Classics.Raft;
 
-/// <summary>A server of the configuration.</summary>
+/// <summary>One server that is listed in the configuration file.</summary>
 internal sealed record RaftServerConfig(int Id, HostAndPort Address)
 {
     public override string ToString() => $"{Id} {Address}";

@@ -33,7 +33,7 @@ internal sealed class RaftGrpcService(RaftLabServer server) : RaftService.RaftSe
         new() { LeaderId = leader?.Id ?? -1, Address = leader?.Address.ToString() ?? "" };
 }
 
-/// <summary>The service variant for the clients published by the GitHub user DamirNabiull.</summary>
+/// <summary>Serves the lab client written by GitHub user DamirNabiull, which expects its own gRPC service.</summary>
 internal sealed class RaftClientGrpcService(RaftLabServer server) : ClientService.ClientServiceBase
 {
     public override Task<ConnectResponse> Connect(EmptyMessage request, ServerCallContext context) =>
@@ -57,7 +57,7 @@ internal sealed class RaftClientGrpcService(RaftLabServer server) : ClientServic
         Task.FromResult(server.GetValue(request));
 }
 
-/// <summary>The service variant for the clients published by the GitHub user ummagumm-a.</summary>
+/// <summary>Serves the lab client written by GitHub user ummagumm-a, which expects its own gRPC service.</summary>
 internal sealed class SnakeCaseClientGrpcService(RaftLabServer server) : Wire.Raft.RaftBase
 {
     public override Task<GetLeaderReply> get_leader(EmptyMessage request, ServerCallContext context) =>

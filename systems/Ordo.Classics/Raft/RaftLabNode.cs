@@ -72,7 +72,8 @@ internal sealed class RaftLabNode
     public MemberId LeaderId => _raft.Leader;
 
     /// <summary>
-    /// The leader if it is known. Otherwise, the other server that this server voted for, or null.
+    /// The leader, if it is known. Otherwise, the server that this server voted for. Null if no leader is known and
+    /// this server has not voted for another server.
     /// </summary>
     public RaftServerConfig? LeaderOrVotedForServer =>
         !LeaderId.IsNone ? _config[LeaderId]
@@ -220,7 +221,8 @@ internal sealed class RaftLabNode
     /// <summary>
     /// Configures Raft to match the course lab, which has no pre-vote, no conflict hints and no check that the leader
     /// still has a quorum. A new leader appends a no-op entry only if it has uncommitted entries. The lab's original
-    /// servers use no such entries, and refuse to vote for some logs that Raft accepts.
+    /// servers never append no-op entries. They also deny votes to some candidates whose logs Raft considers up to
+    /// date.
     /// </summary>
     private static RaftOptions CreateRaftOptions(RaftClusterConfig config, MemberId self) =>
         new()

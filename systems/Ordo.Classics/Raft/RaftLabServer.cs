@@ -239,8 +239,8 @@ internal sealed class RaftLabServer : IAsyncDisposable
     private RaftService.RaftServiceClient CreatePeerClient(MemberId server) => new(_peerChannels[server.Value - 1]);
 
     /// <summary>
-    /// Forwards a write to the leader. The call uses <c>ClientService</c>, because a leader that runs the original
-    /// course project's code accepts writes only on that service.
+    /// Forwards a write to the leader through <c>ClientService</c>. The leader may run the original course project's
+    /// code, which accepts writes only on that service.
     /// </summary>
     private async Task<SetValResponse> ForwardToLeaderAsync(MemberId leader, SetValRequest request)
     {

@@ -7,8 +7,8 @@ namespace Ordo.Classics.Raft;
 
 /// <summary>Translates between the messages of the Raft state machine and the lab's gRPC requests.</summary>
 /// <remarks>
-/// A command is stored as a serialized <see cref="Wire.Entry"/> without index and term, so that a command of a legacy
-/// leader is passed on unchanged.
+/// A command is stored as a serialized <see cref="Wire.Entry"/> without index and term. This server can therefore
+/// replicate a command unchanged, even if a server of the original course project created it.
 /// </remarks>
 internal static class RaftMessageMapper
 {

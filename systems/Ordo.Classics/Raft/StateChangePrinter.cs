@@ -2,7 +2,7 @@ using Ordo.Raft;
 
 namespace Ordo.Classics.Raft;
 
-/// <summary>Prints the lab's lines about role, term and vote whenever one of them has changed.</summary>
+/// <summary>Prints the server's role, term and vote when they change, in the lab's console format.</summary>
 internal sealed class StateChangePrinter(Action<string> print)
 {
     private (RaftRole Role, Term Term) _lastPrintedState = (RaftRole.Follower, new(-1));

@@ -12,7 +12,7 @@ internal sealed class DeliveryServerHost
 {
     /// <summary>
     /// The maximum number of open connections. Every ID that waits in the hold-back queue keeps its connection open.
-    /// The limit allows a full queue, plus the same number of connections that have not sent an ID yet.
+    /// The limit allows a full queue, plus equally many connections that have not sent an ID yet.
     /// </summary>
     public const int MaxConnections = 2 * DeliveryServerNode.MaxHoldBackQueueLength;
 
@@ -27,8 +27,8 @@ internal sealed class DeliveryServerHost
             journal,
             send: (_, _) =>
                 throw new UnreachableException(
-                    "A delivery server tried to send a message that is not a response. It may send "
-                        + "messages only in response to requests."
+                    "This server tried to send an unsolicited message. It may only respond to the sequencer's "
+                        + "requests."
                 ),
             print
         );
@@ -47,8 +47,8 @@ internal sealed class DeliveryServerHost
     {
         using var journal = data.OpenJournalAndRestoreServer(address.Port, out var node);
 
-        // Allow more handlers than connections. The listener can then still accept a connection at the connection
-        // limit, and closes a silent connection in exchange.
+        // Allow more handlers than connections. At the connection limit, the listener then still has a free handler. It
+        // accepts the new connection and closes an older one.
         using var listener = new SocketListener(address, MaxConnections, maxHandlers: 2 * MaxConnections);
         var host = new DeliveryServerHost(node, journal, address.Port, print);
         print($"Listenning on server: {address.Port}"); // The spelling matches the original program's output.

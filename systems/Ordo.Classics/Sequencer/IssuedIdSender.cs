@@ -53,8 +53,8 @@ internal sealed class IssuedIdSender(IPEndPoint server, NodeEventLoop<SequencerM
                 continue;
             }
 
-            // Responses to consecutive IDs are reported in order. An ID that does not follow the previous ID is a
-            // retry, so its response is reported without waiting for earlier responses.
+            // Report the responses to consecutive IDs in order. Any other ID is a retry, for example 5 after 8. Report
+            // the response to a retry without waiting for earlier responses.
             print($"Broadcasting to server {server.Port}");
             var predecessor = id == previousId + 1 ? previousResponse : Task.CompletedTask;
             previousResponse = ReadAndPostServerResponseAsync(connection, id, predecessor, stop);

@@ -59,10 +59,9 @@ internal static class SequencerCliCommand
         };
         var continueAfter = CliOptions.IntegerOption(
             "--continue-after",
-            "The last ID that was issued. The sequencer continues with the next ID. Pass this option if "
-                + "the sequencer's saved counter is lost or outdated. Also pass it, with the value 0, the first "
-                + "time that you start a new sequencer with --external-servers. In both cases, remove the option "
-                + "before the next start.",
+            "The last ID that was issued. The sequencer continues with the next ID. Pass this option if the "
+                + "sequencer's saved counter is lost or outdated. A new sequencer with --external-servers also "
+                + "needs --continue-after 0. In both cases, remove the option before the next start.",
             0,
             MaxContinueAfterId
         );
@@ -200,7 +199,8 @@ internal static class SequencerCliCommand
         );
         await using var children = new ServerProcessGroup(commands, (_, line) => print(line));
 
-        // There is no timeout, because a busy machine may take arbitrarily long. A child that fails ends the wait.
+        // Wait without a timeout, because the server processes can start very slowly on a busy machine. The wait throws
+        // if one of them fails to start.
         await children.WaitUntilStartedAsync(stop);
         await runSequencer(stop);
     }

@@ -9,7 +9,10 @@ internal sealed record SequencerConfig(IPAddress Host, int SequencerPort, int Fi
 {
     public const int MaxServers = 1000;
 
-    /// <summary>The names of each setting in the two original programs.</summary>
+    /// <summary>
+    /// Each row lists the accepted names of one setting. The two original course programs name most settings
+    /// differently.
+    /// </summary>
     private static readonly string[][] SettingNameAliases =
     [
         ["HOST"],

@@ -14,7 +14,9 @@ internal sealed class SequencerDataDirectory
 
     private readonly string _path;
 
-    /// <exception cref="CommandException">The directory contains something else.</exception>
+    /// <exception cref="CommandException">
+    /// The directory contains files that do not belong to the sequencer system.
+    /// </exception>
     public SequencerDataDirectory(string path)
     {
         _path = path;
@@ -38,9 +40,10 @@ internal sealed class SequencerDataDirectory
 
     /// <summary>Opens the sequencer's journal and restores the sequencer, so that it repeats no known ID.</summary>
     /// <remarks>
-    /// The sequencer's counter may have been lost or rolled back. Both cases are detected by reading the server
+    /// The sequencer's counter may have been lost or rolled back. This method detects both cases by reading the server
     /// journals in this directory. External servers have no journals here, and the protocol cannot ask them for their
-    /// last ID. With external servers, the user must therefore state whether a missing counter means a first start.
+    /// last ID. If the servers are external and the counter is missing, the user must therefore pass the last issued ID
+    /// with <c>--continue-after</c>.
     /// </remarks>
     /// <param name="ports">The ports of the configured servers.</param>
     /// <param name="window">How many IDs may await the acknowledgment of one server.</param>
@@ -113,8 +116,8 @@ internal sealed class SequencerDataDirectory
         IEnumerable<int> ports
     )
     {
-        // Reject an outdated --continue-after instead of ignoring it. If the option stayed in a start script and the
-        // counter were lost again, the sequencer would silently repeat IDs.
+        // Reject a --continue-after below the saved counter, so that the user removes the option. If it stayed in a
+        // start script and the counter were lost later, the sequencer would silently repeat IDs.
         if (lastId < saved.LastIssuedId)
         {
             throw new CommandException(

@@ -13,8 +13,9 @@ internal sealed class SequencerHost
 {
     /// <summary>How many clients are served at once. Further ones wait in the listen backlog.</summary>
     /// <remarks>
-    /// Clients use at most half of the process's limit of incoming connections. A flood of connections on one other
-    /// port therefore cannot cause client connections to be closed.
+    /// Clients use at most half of the process's limit of incoming connections. At that limit, the process closes a
+    /// connection from the largest group (see <see cref="InboundConnectionLimiter"/>). A flood on another port
+    /// therefore closes its own connections, not those of clients.
     /// </remarks>
     private static readonly int MaxClients = Math.Min(4096, InboundConnectionLimiter.Shared.Capacity / 2);
 
@@ -42,9 +43,8 @@ internal sealed class SequencerHost
     /// <exception cref="CommandException">The process may not open enough files.</exception>
     public static int ComputeSendWindowSize(int serverCount)
     {
-        // Each server in this process needs three file descriptors for its port and its journal. These descriptors may
-        // use only half of the budget for outgoing connections, because the other half is reserved for sending IDs. The
-        // budget must therefore be at least six descriptors per server.
+        // Each server in this process needs three file descriptors for its port and its journal. Require twice as many,
+        // because half of the descriptors are reserved for sending IDs.
         FileDescriptorLimit.EnsureSufficient(connectionCount: 6 * serverCount, serverCount);
         return Math.Min(
             ServerDeliveryProgress.MaxInFlightIds,
@@ -57,7 +57,7 @@ internal sealed class SequencerHost
     public static SocketListener CreateClientListener(IPEndPoint address) =>
         new(address, MaxClients, maxHandlers: MaxClients);
 
-    /// <summary>Serves the clients of a port until it is canceled.</summary>
+    /// <summary>Accepts clients and sends the issued IDs to the servers, until canceled.</summary>
     public Task RunAsync(SocketListener clients, CancellationToken stop)
     {
         _print("Sequencer is now accepting connections...");

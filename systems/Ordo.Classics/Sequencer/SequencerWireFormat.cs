@@ -9,7 +9,7 @@ internal static class SequencerWireFormat
     /// <summary>The size of the buffer with which the original programs read a message.</summary>
     public const int MaxMessageBytes = 1024;
 
-    /// <summary>How much of a message appears in a console line.</summary>
+    /// <summary>The maximum number of message bytes to show in a console line.</summary>
     private const int MaxDisplayedBytes = 40;
 
     public static byte[] EncodeId(long id) => Encoding.ASCII.GetBytes(id.ToString(CultureInfo.InvariantCulture));

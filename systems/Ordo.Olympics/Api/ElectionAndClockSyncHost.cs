@@ -28,7 +28,7 @@ internal sealed class ElectionAndClockSyncHost(
     >(new BoundedChannelOptions(MaxQueuedElectionMessages) { FullMode = BoundedChannelFullMode.DropOldest });
 
     /// <summary>
-    /// The address of the leader, according to the last coordinator message that this process received.
+    /// The leader's address, from the last announcement of an election winner that this process received.
     /// </summary>
     private string? _announcedLeaderAddress;
 
@@ -39,7 +39,8 @@ internal sealed class ElectionAndClockSyncHost(
     private bool _isElectionResultRequested;
 
     /// <summary>
-    /// Whether this server is the leader. The registry must agree, because a coordinator message can be lost.
+    /// Whether this server is the leader. This server may have missed the announcement of a newer leader, so the
+    /// property also checks the replicated server registry.
     /// </summary>
     private bool IsLeader =>
         Volatile.Read(ref _announcedLeaderAddress) == registry.SelfAddress
@@ -85,7 +86,8 @@ internal sealed class ElectionAndClockSyncHost(
     }
 
     /// <summary>
-    /// Tries to acquire the election lock once per period, and starts an election whenever that succeeds.
+    /// Starts elections at a fixed interval. Skips an election if it cannot acquire the election lock, which prevents
+    /// concurrent elections.
     /// </summary>
     public async Task RunPeriodicElectionsAsync(CancellationToken stop)
     {
@@ -129,7 +131,9 @@ internal sealed class ElectionAndClockSyncHost(
         }
     }
 
-    /// <summary>Runs a round of the Berkeley algorithm in every period in which this server is the leader.</summary>
+    /// <summary>
+    /// Synchronizes the clocks at a fixed interval with the Berkeley algorithm, while this server is the leader.
+    /// </summary>
     public async Task RunPeriodicClockSyncAsync(CancellationToken stop)
     {
         using var timer = new PeriodicTimer(settings.ClockSyncPeriod);
@@ -147,7 +151,10 @@ internal sealed class ElectionAndClockSyncHost(
     private static double ParseSeconds(string text) =>
         UrlPathArguments.ParseDouble(text, -MaxClockArgumentSeconds, MaxClockArgumentSeconds);
 
-    /// <summary>Parses the addresses of the candidates, which are followed by their loads.</summary>
+    /// <summary>
+    /// Parses the candidates of an election. The arguments list all addresses first and then all loads, as in
+    /// <c>address1/address2/load1/load2</c>.
+    /// </summary>
     private static List<ElectionCandidate> ParseCandidates(string[] arguments)
     {
         var count = arguments.Length / 2;

@@ -25,12 +25,12 @@ internal sealed class ForeignMemberMulticastEndpoints(
     private readonly Lock _lock = new();
 
     /// <summary>
-    /// The highest Lamport time of any request that the foreign front end has sent or acknowledged. The value needs no
+    /// The highest Lamport time of any request that the non-Ordo front end has sent or acknowledged. The value needs no
     /// reset when a front end joins, because every join moves the group to a higher range of Lamport times.
     /// </summary>
     private long _latestAcceptedLogicalTime;
 
-    /// <summary>How long a foreign front end may hold up the multicast before it is removed from the group.</summary>
+    /// <summary>How long a non-Ordo front end may block message delivery before the group removes it.</summary>
     public static TimeSpan MulticastStallTimeout { get; } = TimeSpan.FromSeconds(10);
 
     public void MapEndpoints(Dictionary<(string, int), RpcHandler> methods)
@@ -59,9 +59,9 @@ internal sealed class ForeignMemberMulticastEndpoints(
     private static long ParseLogicalTime(string text) => UrlPathArguments.ParseInteger(text, long.MaxValue);
 
     /// <summary>
-    /// Rejects a Lamport time that is out of range. Each view (the period between two joins) has its own range of
-    /// times. A front end of another implementation may use only the lower half of that range, so that it cannot push
-    /// the clocks into the next view's range.
+    /// Rejects a Lamport time that is out of range. Whenever a front end joins, the group moves to a higher range of
+    /// Lamport times. A non-Ordo front end may use only the lower half of the current range. This keeps it from pushing
+    /// the clocks into the next range.
     /// </summary>
     private static void EnsureLogicalTimeInRange(ForeignMember member, long time)
     {
@@ -69,7 +69,9 @@ internal sealed class ForeignMemberMulticastEndpoints(
         var end = start + (GroupMulticast.LogicalTimesPerView / 2);
         if (time <= start || time > end)
         {
-            throw new RequestFailedException($"Logical time {time} is out of range. Use {start + 1} to {end}.");
+            throw new RequestFailedException(
+                $"Logical time {time} is out of range. Send a Lamport timestamp from {start + 1} to {end}."
+            );
         }
     }
 
@@ -148,7 +150,7 @@ internal sealed class ForeignMemberMulticastEndpoints(
 
         return Find()
             ?? throw new RequestFailedException(
-                $"Front end {name} has not joined the multicast group as a foreign (non-Ordo) front end. Call "
+                $"Front end {name} has not joined the multicast group. A front end that does not run Ordo must call "
                     + "/joinMulticast/<pid>/<ip:port>/<auth> first."
             );
 

@@ -4,7 +4,9 @@ using Ordo.Systems.Core;
 
 namespace Ordo.Olympics.Api;
 
-/// <summary>Sends the multicast to a foreign front end, as <c>multicastMsg</c> and <c>multicastAck</c> calls.</summary>
+/// <summary>
+/// Sends multicast messages to a non-Ordo front end, as <c>multicastMsg</c> and <c>multicastAck</c> calls.
+/// </summary>
 /// <remarks>Each call waits for the response to the previous one, which makes the channel FIFO.</remarks>
 internal sealed class HttpMulticastLink : IMulticastLink
 {
@@ -16,10 +18,8 @@ internal sealed class HttpMulticastLink : IMulticastLink
     private readonly string _selfAddress;
     private volatile bool _isBroken;
 
-    /// <param name="address">The address of the foreign front end.</param>
-    /// <param name="view">
-    /// The number of the view (the period between two joins) that the foreign front end belongs to.
-    /// </param>
+    /// <param name="address">The address of the non-Ordo front end.</param>
+    /// <param name="view">The ID of the <see cref="GroupView"/> that the non-Ordo front end belongs to.</param>
     /// <param name="self">The address of this front end.</param>
     public HttpMulticastLink(string address, long view, string self, CancellationToken stop)
     {

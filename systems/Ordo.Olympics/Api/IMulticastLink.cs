@@ -3,7 +3,8 @@ using Ordo.Olympics.Core;
 namespace Ordo.Olympics.Api;
 
 /// <summary>
-/// A multicast message with the number of its view. A new view starts whenever a front end joins the group.
+/// A multicast message and the ID of the view in which it was sent. A view is one version of the group's member list.
+/// Each front end that joins starts a new view.
 /// </summary>
 internal sealed record MulticastFrame(long View, GroupMessage Message);
 

@@ -9,8 +9,11 @@ using Ordo.Systems.Core;
 namespace Ordo.Olympics.Api;
 
 /// <summary>The event loop that owns a front end's <see cref="GroupMulticast"/>.</summary>
-/// <param name="frontEndId">The number of this front end.</param>
-/// <param name="usesClusterLog">Whether the raffle uses the cluster's log instead of the multicast.</param>
+/// <param name="frontEndId">The ID of this front end.</param>
+/// <param name="usesClusterLog">
+/// True if the cluster's log orders the client requests for the raffle, and false if the multicast does. Every 100th
+/// request in that order enters the raffle.
+/// </param>
 internal sealed class MulticastLoop(
     int frontEndId,
     string address,
@@ -22,17 +25,20 @@ internal sealed class MulticastLoop(
     private const int MaxRequestsPerStep = 10_000;
 
     /// <summary>
-    /// The limit on requests that await delivery. At the limit, new client requests are only counted, and they are
-    /// multicast once the queue has shrunk.
+    /// The maximum number of requests that may await delivery. At this limit, the loop only counts new client requests.
+    /// It multicasts them once the queue has shrunk.
     /// </summary>
     private const int MaxHeldBackRequests = 1_000_000;
 
-    /// <summary>Clients do not wait for the multicast, so requests can be batched for this interval.</summary>
+    /// <summary>
+    /// How long the loop collects requests into one batch. Clients do not notice this delay, because they do not wait
+    /// for the multicast.
+    /// </summary>
     private static readonly TimeSpan StepInterval = TimeSpan.FromMilliseconds(20);
 
     /// <summary>
-    /// How often the number of new requests is written to the cluster's log. Requests are batched, because each report
-    /// costs a disk write on every member.
+    /// How often this front end writes its count of new client requests to the cluster's log. It does not report each
+    /// request separately, because a report costs a disk write on every member.
     /// </summary>
     private static readonly TimeSpan RequestCountReportInterval = TimeSpan.FromMilliseconds(100);
 
@@ -52,10 +58,15 @@ internal sealed class MulticastLoop(
 
     public bool UsesClusterLogForRaffle => usesClusterLog;
 
-    /// <summary>The raffle according to the multicast, or null until this front end has joined the group.</summary>
+    /// <summary>
+    /// The raffle state, computed from the client requests in multicast order. Null until this front end has joined the
+    /// group.
+    /// </summary>
     public Raffle? Raffle { get; private set; }
 
-    /// <summary>The raffle according to the cluster's log, and the latest winners.</summary>
+    /// <summary>
+    /// The latest winners and the raffle state, computed from the client requests in the order of the cluster's log.
+    /// </summary>
     public (Raffle Raffle, IReadOnlyList<string> Winners) ClusterLogRaffleAndWinners =>
         group.Read(state => (state.LogRaffle, state.Winners.ToList()));
 
@@ -83,7 +94,10 @@ internal sealed class MulticastLoop(
     public bool TryEnqueueReceivedFrame(long incarnation, MulticastFrame frame) =>
         _inbox.Writer.TryWrite((incarnation, [frame]));
 
-    /// <summary>Returns the raffle entry that a number in [0, 1) selects, or null if there are no entries.</summary>
+    /// <summary>
+    /// Picks the winning raffle entry, or returns null if there are no entries. <paramref name="fraction"/> is a
+    /// position in [0, 1). For example, 0.5 picks the middle entry.
+    /// </summary>
     public string? ChooseRaffleWinner(double fraction)
     {
         var (multicast, log) = (Raffle?.Entries ?? [], ClusterLogRaffleAndWinners.Raffle.Entries);
@@ -249,12 +263,12 @@ internal sealed class MulticastLoop(
     }
 
     /// <summary>
-    /// Returns the front ends whose links are broken, plus the foreign front end if message delivery has stalled.
+    /// Returns the front ends whose links are broken, plus the non-Ordo front end if message delivery has stalled.
     /// </summary>
     /// <remarks>
-    /// A foreign front end (another implementation) can stall delivery even though its link works. It may never
-    /// acknowledge, or it may send a message to only some members. Removing that front end fixes both cases, because
-    /// the remaining members stop waiting for it and relay its undelivered messages to each other.
+    /// A non-Ordo front end can stall delivery even though its link works. It may never acknowledge, or it may send a
+    /// message to only some members. Removing that front end fixes both cases, because the remaining members stop
+    /// waiting for it and relay its undelivered messages to each other.
     /// </remarks>
     private List<long> FindFailedIncarnations(GroupMulticast multicast, ForeignMember? foreign)
     {

@@ -31,7 +31,8 @@ internal sealed class OffsetClock(TimeProvider time, double offset)
     }
 
     /// <summary>
-    /// Returns the difference to the leader's clock, and remembers it for <see cref="AdjustToBerkeleyAverage"/>.
+    /// Returns this clock minus the leader's clock, in seconds. Stores the result for
+    /// <see cref="AdjustToBerkeleyAverage"/>.
     /// </summary>
     public double MeasureDifferenceToLeader(double leaderOffset)
     {
@@ -42,10 +43,14 @@ internal sealed class OffsetClock(TimeProvider time, double offset)
         }
     }
 
-    /// <summary>Moves the clock to the average of a round. Repeating the call changes nothing.</summary>
+    /// <summary>
+    /// Sets this clock to the average that the leader computed in a round of clock synchronization. Repeating the call
+    /// changes nothing.
+    /// </summary>
     /// <param name="leaderOffset">
-    /// The leader's offset in that round. If it is null, the last result of <see cref="MeasureDifferenceToLeader"/> is
-    /// used instead. That result can be wrong if someone other than the leader called <c>getClock</c> during the round.
+    /// The leader's offset from the system clock in that round, in seconds. If it is null, the last result of
+    /// <see cref="MeasureDifferenceToLeader"/> is used instead. That result can be wrong if someone other than the
+    /// leader called <c>getClock</c> during the round.
     /// </param>
     /// <returns>The new offset.</returns>
     public double AdjustToBerkeleyAverage(double average, double? leaderOffset = null)

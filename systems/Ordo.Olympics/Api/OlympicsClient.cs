@@ -58,7 +58,7 @@ internal sealed class OlympicsClient(string dispatcher, TextWriter output) : IAs
         }
     }
 
-    /// <summary>Releases the assigned front end at the dispatcher.</summary>
+    /// <summary>Tells the dispatcher that this client no longer uses its assigned front end.</summary>
     public async ValueTask DisposeAsync()
     {
         if (_frontEndAddress is { } server)

@@ -93,7 +93,8 @@ internal sealed class PushNotifier(
         var skippedCount = updateCount - latest.Count;
         foreach (var ((client, eventName), subscription) in assigned)
         {
-            // The progress of a failed front end is unknown, so its subscribers receive the latest score again.
+            // If this subscriber was taken over from a failed front end, push the latest score again. This front end
+            // cannot know which scores the failed one pushed.
             var since =
                 subscription.FrontEnd == registry.SelfAddress
                     ? subscription.SinceUpdate

@@ -18,7 +18,9 @@ internal delegate ValueTask<JsonObject> RpcHandler(string[] arguments);
 /// <param name="methods">The handlers, by method name and argument count.</param>
 internal sealed class RpcRouter(IReadOnlyDictionary<(string Name, int ArgumentCount), RpcHandler> methods)
 {
-    /// <summary>The argument count of a method that accepts any number of arguments.</summary>
+    /// <summary>
+    /// Use this value as the argument count to register a method that accepts any number of arguments.
+    /// </summary>
     public const int AnyArgumentCount = -1;
 
     private const string NoQuorumMessage =
@@ -51,7 +53,7 @@ internal sealed class RpcRouter(IReadOnlyDictionary<(string Name, int ArgumentCo
 
     private async Task<JsonObject> DispatchAsync(string path)
     {
-        // Kestrel does not decode slashes in a path. Some clients also put "http://" before a server address.
+        // Decode %2F, which Kestrel leaves encoded. Also remove the URL scheme that some clients put before an address.
         var segments = path.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase)
             .Replace("http://", "", StringComparison.Ordinal)
             .Trim('/')

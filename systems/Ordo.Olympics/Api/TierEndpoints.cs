@@ -5,7 +5,10 @@ using Ordo.Olympics.Scores;
 
 namespace Ordo.Olympics.Api;
 
-/// <summary>Creates the HTTP handlers of each tier. See "Wire protocol" in this project's docs/GUIDE.md.</summary>
+/// <summary>
+/// Creates the HTTP handlers of the front ends, the database and the dispatcher. See "Wire protocol" in this project's
+/// docs/GUIDE.md.
+/// </summary>
 internal static class TierEndpoints
 {
     public static Dictionary<(string, int), RpcHandler> ForFrontEnd(

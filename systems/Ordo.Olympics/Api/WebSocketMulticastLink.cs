@@ -10,8 +10,8 @@ internal sealed class WebSocketMulticastLink : IMulticastLink
 {
     private const int MaxQueuedBatches = 10_000;
 
-    // The size limit of one WebSocket message. It is far above the backlog that can build up before an unresponsive
-    // front end is removed from the group.
+    // The maximum size of one WebSocket message, in bytes. Batches grow while a front end is unresponsive, but the
+    // group removes that front end long before they reach this size.
     private const int MaxMessageBytes = 16 << 20;
     private static readonly TimeSpan PingInterval = TimeSpan.FromSeconds(1);
 

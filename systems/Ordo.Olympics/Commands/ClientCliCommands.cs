@@ -68,7 +68,7 @@ internal static class ClientCliCommands
     {
         var delay = CliOptions.SecondsOption(
             "--request_delay",
-            "The delay before each request when --num_requests is used.",
+            "How many seconds to wait before each request. Applies only with --num_requests.",
             0,
             3600
         );
@@ -167,7 +167,8 @@ internal static class ClientCliCommands
         );
         var requests = CliOptions.IntegerOption(
             "--num_requests",
-            "Send this many requests of each type and print their average latency, instead of showing the menu.",
+            "Run a benchmark instead of the interactive menu. It sends this many requests of each type and prints "
+                + "their average latency in seconds.",
             1,
             int.MaxValue
         );

@@ -22,7 +22,7 @@ internal sealed class OlympicsCliOptions
     private const double MinPeriodSeconds = 0.05;
     private const double MaxPeriodSeconds = 86_400;
 
-    // An embedded cluster member listens at these offsets from the HTTP port of its server.
+    // A server adds these offsets to its HTTP port to get the ports of its embedded cluster member.
     private const int ClusterPeerPortOffset = 100;
     private const int ClusterApiPortOffset = 200;
 
@@ -55,9 +55,9 @@ internal sealed class OlympicsCliOptions
     private readonly Option<string> _raffleOrderingOption = new("--raffle_order")
     {
         Description =
-            "How the front ends agree on the order of client requests. Every 100th request in that order enters a "
-            + "raffle. 'lamport' uses Lamport's totally ordered multicast. 'ordo' uses the log of the Ordo "
-            + "cluster.",
+            "Every 100th client request enters a raffle, so the front ends must agree on the order of requests. "
+            + "This option selects the method. 'lamport' uses Lamport's totally ordered multicast. 'ordo' uses the "
+            + "log of the Ordo cluster.",
         DefaultValueFactory = _ => "lamport",
     };
 
@@ -83,8 +83,8 @@ internal sealed class OlympicsCliOptions
     private readonly Option<double?> _driftRateOption = new("--rho")
     {
         Description =
-            "The assumed drift rate of the clocks, in seconds per second. Default 5. Together with "
-            + "--delta, it sets how often the clocks are synchronized: every delta / (2 * rho) seconds.",
+            "How many seconds a clock is assumed to gain or lose per second. Default 5. The leader synchronizes the "
+            + "clocks every delta / (2 * rho) seconds. Set delta with --delta.",
         HelpName = "RATE",
         CustomParser = ParseDriftRate,
     };
@@ -109,7 +109,8 @@ internal sealed class OlympicsCliOptions
     public Option<TimeSpan?> ScorePullIntervalOption { get; } =
         CliOptions.SecondsOption(
             "--pull_interval",
-            "How long front ends cache scores. By default, they serve each update as soon as they receive it.",
+            "How many seconds a front end caches scores. Without this option, a front end always returns the latest "
+                + "scores that it has received.",
             0.01,
             3600
         );
@@ -117,10 +118,9 @@ internal sealed class OlympicsCliOptions
         new("--files")
         {
             Description =
-                "The directory of the JSON score files. With --store files, the scores are stored there, "
-                + "and the default is 'scores' in the --data directory. With --store replicated, the "
-                + "database writes a copy of the replicated scores to these files, and imports any changes "
-                + "that you make to them.",
+                "The directory of the JSON score files. With --store files, these files hold the only copy of the "
+                + "scores. The default is then the 'scores' subdirectory of --data. With --store replicated, the "
+                + "database exports the scores to these files. It also imports your edits to the files.",
             HelpName = "DIR",
         };
 
@@ -205,7 +205,7 @@ internal sealed class OlympicsCliOptions
         };
     }
 
-    /// <exception cref="CommandException">The options are valid one by one, but not together.</exception>
+    /// <exception cref="CommandException">The options conflict with each other.</exception>
     public void Validate(ParseResult parseResult)
     {
         var period = GetElectionAndClockSettings(parseResult).ClockSyncPeriod.TotalSeconds;
@@ -240,7 +240,7 @@ internal sealed class OlympicsCliOptions
     public IPEndPoint GetDatabaseAddress(ParseResult parseResult) =>
         new(parseResult.GetRequiredValue(_databaseHostOption)!, parseResult.GetValue(_databasePortOption));
 
-    /// <param name="number">The zero-based number of the front end.</param>
+    /// <param name="number">The zero-based index of the front end.</param>
     public IPEndPoint GetFrontEndAddress(ParseResult parseResult, int number) =>
         new(
             parseResult.GetRequiredValue(_dispatcherHostOption)!,

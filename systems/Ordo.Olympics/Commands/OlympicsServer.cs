@@ -12,8 +12,8 @@ using Ordo.Systems.Hosting;
 
 namespace Ordo.Olympics.Commands;
 
-/// <summary>The parts of a server that depend on its tier.</summary>
-/// <param name="HandleRequest">Handles its HTTP requests.</param>
+/// <summary>The parts that differ between a front end, the database and the dispatcher.</summary>
+/// <param name="HandleRequest">Handles the server's HTTP requests.</param>
 /// <param name="BackgroundLoops">
 /// The server's background loops. A loop is restarted if it returns, or if it fails with a cluster or I/O error.
 /// </param>
@@ -22,10 +22,14 @@ internal sealed record TierHandlerAndLoops(
     IReadOnlyList<Func<CancellationToken, Task>> BackgroundLoops
 );
 
-/// <summary>Hosts a server of any tier, with its cluster client, server registry, clock and HTTP listener.</summary>
+/// <summary>
+/// Hosts a front end, database or dispatcher, with its cluster client, server registry, clock and HTTP listener.
+/// </summary>
 internal sealed class OlympicsServer : IAsyncDisposable
 {
-    /// <summary>The calls that a user may type into the address bar of a browser.</summary>
+    /// <summary>
+    /// The paths of calls that change no state. A user may therefore open them directly in a browser.
+    /// </summary>
     private static readonly string[] ReadOnlyRequestPaths =
     [
         "/getMedalTally",

@@ -5,7 +5,7 @@ using Ordo.Olympics.Core;
 
 namespace Ordo.Olympics.Commands;
 
-/// <summary>Ensures that the front ends and the database all use the store that holds the scores.</summary>
+/// <summary>Ensures that the front ends and the database all run with the same <c>--store</c> value.</summary>
 /// <remarks>
 /// The file store and the replicated store are independent. A server that used the wrong store would acknowledge
 /// updates that the other servers never see. The cluster therefore records the store in use and the directory of the
@@ -20,7 +20,9 @@ internal sealed class ScoreStoreSelectionGuard(ServerRegistry registry, string s
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Returns when the cluster has recorded this server's store. Call it before the port opens.</summary>
+    /// <summary>
+    /// Records this server's <c>--store</c> value in the cluster. Call this method before the server opens its port.
+    /// </summary>
     /// <exception cref="CommandException">The system uses the other store, and switching is not safe.</exception>
     public async Task RegisterOrSwitchStoreAsync(ServerTier tier, CancellationToken stop)
     {
@@ -75,9 +77,8 @@ internal sealed class ScoreStoreSelectionGuard(ServerRegistry registry, string s
             );
         }
 
-        // The store must not be switched while another server uses the old store. However, a running server may already
-        // have switched to the new store. If a server is running, Expected is therefore null, so the command changes
-        // nothing and only returns the current store.
+        // Switch stores only if no other server is running. If one is running, it may already have made the same
+        // switch. To find out, pass Expected: null. The command then changes nothing and returns the recorded store.
         var running = await FindRunningServerAsync(stop);
         var change = new RegistryChange.SetScoreStoreKind(store, Expected: running is null ? current : null);
         if (await SubmitChangeWithRetryAsync(change, stop) != store)

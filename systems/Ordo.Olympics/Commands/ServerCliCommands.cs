@@ -63,8 +63,8 @@ internal static class ServerCliCommands
     public static CliCommand CreateDispatcherCommand() =>
         CreateServerCommand(
             "dispatcher",
-            "Run the dispatcher, which assigns clients to front ends. It also draws the winners of a raffle, "
-                + "in which every 100th client request is an entry.",
+            "Run the dispatcher, which assigns clients to front ends. Every 100th client request enters a raffle, "
+                + "and the dispatcher draws the winners.",
             $"ordo {SystemCommand.Name} dispatcher",
             (options, parseResult, stop) =>
                 OlympicsServer.RunAsync(
@@ -264,7 +264,10 @@ internal static class ServerCliCommands
         );
     }
 
-    /// <summary>Adds the endpoints of election and clock synchronization, and returns their enabled loops.</summary>
+    /// <summary>
+    /// Adds the endpoints for elections and clock synchronization. Returns the background loops to run, except those
+    /// that the options disable.
+    /// </summary>
     private static List<Func<CancellationToken, Task>> SetUpElectionAndClockSync(
         OlympicsCliOptions options,
         ParseResult parseResult,

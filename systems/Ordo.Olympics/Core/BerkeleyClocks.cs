@@ -20,8 +20,11 @@ internal static class BerkeleyClocks
             .MaxBy(closeClocks => closeClocks.Count)!
             .Average();
 
-    /// <summary>Returns a server's offset after the round, which is the leader's old offset plus the average.</summary>
-    /// <param name="difference">The difference that the server reported in this round.</param>
+    /// <summary>
+    /// Returns a server's new offset from the system clock, in seconds. It equals the leader's old offset plus the
+    /// average clock difference.
+    /// </summary>
+    /// <param name="difference">The server's clock minus the leader's clock in this round, in seconds.</param>
     public static double ComputeAdjustedOffset(double offset, double difference, double average) =>
         offset + average - difference;
 }

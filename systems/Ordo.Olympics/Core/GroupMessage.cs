@@ -24,7 +24,9 @@ internal abstract record GroupMessage
     /// <param name="Clock">The sender's logical clock.</param>
     public sealed record Ack(long Clock, ClientRequestBatch Acknowledged) : GroupMessage;
 
-    /// <summary>The sender has relayed all undelivered requests that it has from a failed front end.</summary>
+    /// <summary>
+    /// Announces that the sender has finished forwarding a failed front end's undelivered requests to the group.
+    /// </summary>
     public sealed record FailedMemberFlushed(int FailedMember) : GroupMessage;
 
     /// <summary>

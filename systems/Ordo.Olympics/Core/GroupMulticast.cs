@@ -6,10 +6,10 @@ namespace Ordo.Olympics.Core;
 /// Runs the totally ordered multicast for one front end, and preserves the order when front ends join or fail.
 /// </summary>
 /// <remarks>
-/// A view is the period from one join of a front end until the next join. Each view has its own
+/// A view is one version of the group's member list. Each front end that joins starts a new view. Each view has its own
 /// <see cref="SingleViewMulticast"/>. All requests of one view are delivered before those of the next view.
 /// </remarks>
-/// <param name="self">The number of this front end.</param>
+/// <param name="self">The ID of this front end.</param>
 /// <param name="incarnation">A number that identifies this front end from its join until its removal.</param>
 internal sealed class GroupMulticast(int self, long incarnation)
 {
@@ -30,7 +30,8 @@ internal sealed class GroupMulticast(int self, long incarnation)
     public List<(long View, GroupMessage Message)> Outbox { get; } = [];
 
     /// <summary>
-    /// The requests delivered since <see cref="Raffle"/> became known, in order. The caller clears the list.
+    /// The delivered requests, in order. The list stays empty while <see cref="Raffle"/> is null. The caller clears the
+    /// list.
     /// </summary>
     public List<LamportTimestamp> Delivered { get; } = [];
 
@@ -40,7 +41,10 @@ internal sealed class GroupMulticast(int self, long incarnation)
     /// </summary>
     public Raffle? Raffle { get; private set; }
 
-    /// <summary>The change to submit to the group, if any. Submitting it more than once is harmless.</summary>
+    /// <summary>
+    /// A command that reports the oldest view as fully delivered, or null if there is nothing to report. The caller
+    /// submits it to the cluster. Submitting it more than once is harmless.
+    /// </summary>
     public GroupChange? PendingChange =>
         Raffle is { } raffle && _views.Count > 1 && _views.First() is var (number, first) && first.Multicast.IsComplete
             ? new GroupChange.CompleteView(number, raffle)

@@ -3,9 +3,9 @@ using Ordo.Systems.Core;
 
 namespace Ordo.Olympics.Core;
 
-/// <summary>The front ends that order requests together, from one join until the next.</summary>
+/// <summary>One version of the multicast group's member list. Each front end that joins starts a new view.</summary>
 /// <param name="Members">
-/// Maps each front end's number to its incarnation, which is a number that is new for every join.
+/// Maps each front end's ID to its incarnation. A front end gets a new incarnation number each time it joins.
 /// </param>
 internal sealed record GroupView(long Number, IReadOnlyDictionary<int, long> Members);
 
@@ -28,7 +28,7 @@ internal abstract record GroupChange
 {
     /// <summary>
     /// Adds a front end and starts a new <see cref="GroupView"/>. If the group still lists a front end with the same
-    /// number, for example from before a restart, that entry is removed.
+    /// ID, for example from before a restart, that entry is removed.
     /// </summary>
     public sealed record Join(int Pid, long Incarnation, string Address, bool IsForeign = false) : GroupChange;
 
@@ -67,19 +67,19 @@ internal class MulticastGroup
     private const int MaxRecentWinners = 5;
 
     /// <summary>
-    /// Maps the number of each live front end to its incarnation, which is an identifier that is new for every join.
+    /// Maps each live front end's ID to its incarnation. A front end gets a new incarnation number each time it joins.
     /// </summary>
     public Dictionary<int, long> LiveMembers { get; init; } = [];
 
-    /// <summary>The member of <see cref="LiveMembers"/> that is a foreign front end, if there is one.</summary>
+    /// <summary>The non-Ordo front end in <see cref="LiveMembers"/>, or null if there is none.</summary>
     public ForeignMember? ForeignMember { get; set; }
 
     /// <summary>The address of each live front end, by incarnation.</summary>
     public Dictionary<long, string> Addresses { get; init; } = [];
 
     /// <summary>
-    /// The views that may still have undelivered requests, oldest first. A view is the period from one join of a front
-    /// end until the next join.
+    /// The views that may still have undelivered requests, oldest first. A view is one version of the member list. Each
+    /// front end that joins starts a new view.
     /// </summary>
     public List<GroupView> Views { get; init; } = [];
 
@@ -89,7 +89,7 @@ internal class MulticastGroup
     /// <summary>The state of the raffle when the oldest view in <see cref="Views"/> began.</summary>
     public Raffle BaseRaffle { get; set; } = Raffle.Empty;
 
-    /// <summary>The last request that took part in a draw.</summary>
+    /// <summary>The timestamp of the last client request that took part in a raffle draw.</summary>
     public LamportTimestamp LastDrawnEntry { get; set; }
 
     /// <summary>The raffle that results from ordering requests by the cluster's log instead of the multicast.</summary>
@@ -155,8 +155,7 @@ internal class MulticastGroup
                 break;
         }
 
-        // A view is the group's membership between two joins. If all members of a view have failed, nobody can deliver
-        // its remaining requests, so discard the view.
+        // Discard a view if all its members have failed, because nobody can deliver its remaining requests.
         Views.RemoveAll(view => !view.Members.Any(IsLiveMember));
         Addresses.Keys.Except(LiveMembers.Values).ToList().ForEach(incarnation => Addresses.Remove(incarnation));
         return true;

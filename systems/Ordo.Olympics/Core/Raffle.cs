@@ -3,7 +3,10 @@ using Ordo.Systems.Core;
 
 namespace Ordo.Olympics.Core;
 
-/// <summary>The state of the raffle after a prefix of the totally ordered requests.</summary>
+/// <summary>
+/// The state of the raffle, a prize draw among client requests. The front ends agree on the order of all requests, and
+/// every 100th request enters the draw.
+/// </summary>
 /// <param name="RequestCount">The number of requests so far.</param>
 /// <param name="Entries">Every 100th request, except for those that were already in a draw.</param>
 /// <param name="RecentSenders">The front ends that received the latest requests, oldest first.</param>
@@ -21,7 +24,7 @@ internal sealed record Raffle(
 
     public static Raffle Empty { get; } = new(0, [], []);
 
-    /// <summary>Returns a raffle without the entries up to and including the given one.</summary>
+    /// <summary>Returns the raffle with only the entries that come after <paramref name="lastDrawn"/>.</summary>
     public Raffle RemoveEntriesThrough(LamportTimestamp lastDrawn) =>
         Entries.Count > 0 && Entries[0].CompareTo(lastDrawn) <= 0
             ? this with

@@ -13,7 +13,7 @@ internal enum ServerTier
 /// <summary>The registry's record of one server.</summary>
 /// <param name="Incarnation">Identifies one start of the process. A new value resets the client count.</param>
 /// <param name="ClockOffset">The server's offset from the system clock, in seconds.</param>
-/// <param name="FrontEndId">The number of the front end, or 0 for the other tiers.</param>
+/// <param name="FrontEndId">The front end's ID, or 0 for a dispatcher or the database.</param>
 internal sealed record ServerEntry(
     string Address,
     ServerTier Tier,
@@ -62,10 +62,10 @@ internal abstract record RegistryChange
     /// <summary>Releases the lock of an election that has completed or timed out.</summary>
     public sealed record ReleaseElectionLock(long Election) : RegistryChange;
 
-    /// <summary>Records the winner of an election, which then synchronizes the clocks.</summary>
+    /// <summary>Records the winner of an election as the leader. The leader synchronizes the clocks.</summary>
     public sealed record SetLeader(string Leader) : RegistryChange;
 
-    /// <summary>Subscribes a client to an event, or unsubscribes it if the subscription is null.</summary>
+    /// <summary>Subscribes a client to a sport event, or unsubscribes it if the subscription is null.</summary>
     /// <param name="Client">The address of the client's HTTP listener.</param>
     public sealed record SetPushSubscription(string Client, string Event, PushSubscription? Subscription)
         : RegistryChange;
@@ -83,8 +83,8 @@ internal abstract record RegistryChange
     public sealed record SetScoreDirectory(string? Path) : RegistryChange;
 }
 
-/// <summary>A client's subscription to an event, with the front end that pushes the updates.</summary>
-/// <param name="SinceUpdate">The number of the last update before the client subscribed.</param>
+/// <summary>A client's subscription to a sport event, with the front end that pushes the updates.</summary>
+/// <param name="SinceUpdate">The sequence number of the last score update before the client subscribed.</param>
 internal sealed record PushSubscription(string FrontEnd, long SinceUpdate);
 
 /// <summary>The registry of all servers. Every server has a replica, so it survives a dispatcher failure.</summary>
@@ -121,7 +121,9 @@ internal class RegistryState
     public IEnumerable<ServerEntry> Ring =>
         SortInRingOrder(Servers.Values.Where(server => !server.IsUnresponsive && server.Tier != ServerTier.Dispatcher));
 
-    /// <summary>The address of the live dispatcher with the lowest port, which draws the raffle.</summary>
+    /// <summary>
+    /// The address of the dispatcher that draws the raffle winners. This is the live dispatcher with the lowest port.
+    /// </summary>
     public string? ActiveDispatcher =>
         SortInRingOrder(Servers.Values.Where(server => !server.IsUnresponsive && server.Tier == ServerTier.Dispatcher))
             .FirstOrDefault()

@@ -31,7 +31,10 @@ internal static class RingElection
         return (message, byLoad.ThenBy(candidate => candidate.Id, StringComparer.Ordinal).First());
     }
 
-    /// <summary>Returns the servers to try until one accepts the message. The last is the sender itself.</summary>
+    /// <summary>
+    /// Returns the servers that follow <paramref name="self"/> in the ring, ending with <paramref name="self"/>. The
+    /// caller tries them in order until one accepts the election message.
+    /// </summary>
     public static IEnumerable<string> GetSuccessors(string self, IReadOnlyList<string> ring) =>
         [.. ring.SkipWhile(server => server != self).Skip(1), .. ring.TakeWhile(server => server != self), self];
 }

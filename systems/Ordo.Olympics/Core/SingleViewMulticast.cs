@@ -2,7 +2,10 @@ using Ordo.Systems.Core;
 
 namespace Ordo.Olympics.Core;
 
-/// <summary>Lamport's totally ordered multicast within one view, extended to tolerate crashes.</summary>
+/// <summary>
+/// Lamport's totally ordered multicast, extended to tolerate crashes. An instance serves one view, which is one version
+/// of the group's member list.
+/// </summary>
 /// <remarks>
 /// <para>
 /// <see cref="TotallyOrderedMulticast{T}"/> decides the order. It would wait forever for a member that has crashed, so
@@ -16,8 +19,8 @@ namespace Ordo.Olympics.Core;
 /// Members never join a view. <see cref="GroupMulticast"/> closes the view and starts the next one instead.
 /// </para>
 /// </remarks>
-/// <param name="members">The numbers of the front ends in the view.</param>
-/// <param name="self">The number of this front end.</param>
+/// <param name="members">The IDs of the front ends in the view.</param>
+/// <param name="self">The ID of this front end.</param>
 /// <param name="start">The initial value of the logical clock.</param>
 internal sealed class SingleViewMulticast(IReadOnlyCollection<int> members, int self, long start = 0)
 {
@@ -89,7 +92,10 @@ internal sealed class SingleViewMulticast(IReadOnlyCollection<int> members, int 
         DeliverRequests();
     }
 
-    /// <summary>Removes a failed member and starts the flush. The caller discards its later messages.</summary>
+    /// <summary>
+    /// Removes a failed member and relays its undelivered requests to the other members. The caller must discard any
+    /// later messages from the failed member.
+    /// </summary>
     public void OnMemberFailed(int member)
     {
         if (!_failedMemberIds.Add(member))

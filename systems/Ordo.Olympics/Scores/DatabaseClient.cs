@@ -5,7 +5,9 @@ using Ordo.Olympics.Core;
 
 namespace Ordo.Olympics.Scores;
 
-/// <summary>The store of a front end with <c>--store files</c>: every operation is a call to the database.</summary>
+/// <summary>
+/// Forwards every read and write of scores to the database server. Front ends use this class with <c>--store files</c>.
+/// </summary>
 /// <param name="database">The address of the database server.</param>
 /// <param name="secret">
 /// The secret that authorizes score updates. It is sent with each write, because the database checks it too.

@@ -4,7 +4,10 @@ using Ordo.Olympics.Core;
 
 namespace Ordo.Olympics.Scores;
 
-/// <summary>The database of <c>--store files</c>: one JSON file and one lock for each event and each team.</summary>
+/// <summary>
+/// Stores the database server's scores when <c>--store files</c> is used. Each sport event and each team has its own
+/// JSON file and its own lock.
+/// </summary>
 /// <remarks>
 /// Reads come from memory and never wait for a write. A write replaces the file durably before it updates the memory,
 /// so a client never sees a value that could be lost in a crash. Writes to different files run in parallel. Writes that
@@ -33,7 +36,8 @@ internal sealed class FileScoreStore : IScoreStore
             file => new ScoreFileState(file) { Row = directory.LoadRow(file) }
         );
 
-        // Front ends remember the number of the last update that they pushed, so numbers must grow across restarts.
+        // Start the update sequence numbers at the current time, so that they keep growing across restarts. A front end
+        // pushes an update only if its sequence number exceeds the last one pushed.
         _scoreboard = new Scoreboard { LastUpdateNumber = time.GetUtcNow().UtcTicks };
         foreach (var fileState in _fileStatesByRow.Values)
         {

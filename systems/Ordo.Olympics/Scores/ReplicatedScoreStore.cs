@@ -2,7 +2,10 @@ using Ordo.Client;
 
 namespace Ordo.Olympics.Scores;
 
-/// <summary>The store of <c>--store replicated</c>: every server applies the cluster's log to its own copy.</summary>
+/// <summary>
+/// Stores the scores when <c>--store replicated</c> is used. Every server applies the cluster's log to its own copy of
+/// the scores.
+/// </summary>
 /// <param name="pullInterval">How long reads are served from a cache, or null to disable the cache.</param>
 internal sealed class ReplicatedScoreStore(IReplica<Scoreboard> board, TimeSpan? pullInterval, TimeProvider time)
     : IScoreStore

@@ -46,7 +46,10 @@ internal sealed record ScoreFile(string RowName, IReadOnlyList<string> Columns, 
             );
     }
 
-    /// <summary>Parses the two objects of a file or of a database response. Returns null if they are invalid.</summary>
+    /// <summary>
+    /// Builds a row from two JSON objects, one with the values and one with their update times. Returns null if either
+    /// is invalid.
+    /// </summary>
     public IReadOnlyDictionary<string, ScoreCell>? ParseRow(JsonNode? values, JsonNode? times)
     {
         if (values is not JsonObject || times is not JsonObject)

@@ -19,7 +19,7 @@ internal sealed class ScoreFileSynchronizer
     private readonly IReplica<Scoreboard> _scoreboardReplica;
     private readonly string _topicId;
 
-    /// <summary>The content of each file that exists, by its row.</summary>
+    /// <summary>The content of each existing score file, keyed by sport event or team.</summary>
     private readonly Dictionary<string, string> _fileContentsByRow = [];
 
     private ScoreFileSynchronizer(ScoreDirectory directory, IReplica<Scoreboard> board, string topicId)
@@ -29,7 +29,10 @@ internal sealed class ScoreFileSynchronizer
         _topicId = topicId;
     }
 
-    /// <summary>Imports the files that have changed since their last export. After that, exporting is safe.</summary>
+    /// <summary>
+    /// Imports the files that have changed since their last export. Call this method before exporting, which would
+    /// overwrite those changes.
+    /// </summary>
     /// <exception cref="CommandException">A file is invalid, inaccessible, or conflicts with the cluster.</exception>
     public static async Task<ScoreFileSynchronizer> CreateAndImportChangesAsync(
         ScoreDirectory directory,
@@ -112,14 +115,15 @@ internal sealed class ScoreFileSynchronizer
         var hasClusterChanged = clusterContent != record?.Content;
         if (hasFileChanged && content != clusterContent)
         {
-            // Front ends may already accept updates, so the import applies only if the row is still the same.
+            // A front end may update the row at any moment. The cluster therefore applies the import only if the row
+            // still equals clusterRow.
             var import = new ScoreChange(file.RowName, fileRow, ScoreChangeKind.Import, Expected: clusterRow);
             if (hasClusterChanged || !await _scoreboardReplica.SubmitAsync(import, stop))
             {
                 throw new CommandException(
-                    $"The file {_directory.GetFilePath(file.FileName)} and the replicated store both have "
-                        + $"changes to '{file.RowName}', and the changes conflict. To keep the values in the "
-                        + "replicated store, move the file out of its directory and restart. To keep the file's "
+                    $"The file {_directory.GetFilePath(file.FileName)} and the replicated store both have changes to "
+                        + $"'{file.RowName}', and the changes conflict. To keep the values in the replicated store, "
+                        + "move the file out of its directory and restart the database server. To keep the file's "
                         + "values, restart all servers with --store files."
                 );
             }

@@ -15,7 +15,7 @@ internal sealed class ScoreService(IScoreStore store, string secret, TimeProvide
 {
     public const long MaxScore = 999_999_999_999;
 
-    /// <summary>The time of an update, in Unix seconds, is less than this.</summary>
+    /// <summary>The exclusive upper limit for the timestamp of a score update, in Unix seconds.</summary>
     public const double MaxUnixSeconds = 1e11;
 
     /// <summary>Delays the response to a wrong secret, without delaying other clients.</summary>

@@ -19,9 +19,12 @@ internal enum ScoreChangeKind
     Import,
 }
 
-/// <summary>New scores of an event, or more medals of a team.</summary>
+/// <summary>A change that sets the scores of a sport event or adds medals to a team.</summary>
 /// <param name="Row">The event or the team.</param>
-/// <param name="Expected">The row that an import replaces, or null if the row was never written.</param>
+/// <param name="Expected">
+/// The values that the row must still have for an import from a score file to succeed. Null means that the row was
+/// never written.
+/// </param>
 internal sealed record ScoreChange(
     string Row,
     IReadOnlyDictionary<string, ScoreCell> Cells,
@@ -29,7 +32,7 @@ internal sealed record ScoreChange(
     IReadOnlyDictionary<string, ScoreCell>? Expected = null
 )
 {
-    /// <summary>Returns a copy of a row with this change applied. A row that was never written is null.</summary>
+    /// <summary>Returns a copy of a row with this change applied. Pass null for a row that was never written.</summary>
     public IReadOnlyDictionary<string, ScoreCell> ApplyTo(IReadOnlyDictionary<string, ScoreCell>? row)
     {
         var changed = row?.ToDictionary() ?? [];
@@ -57,7 +60,7 @@ internal sealed class Scoreboard : IReplicatedState<ScoreChange, bool>
     public ScoreChange? LastChange { get; set; }
 
     /// <summary>
-    /// The number of the last update in <see cref="RecentUpdates"/>. Updates are numbered consecutively.
+    /// The sequence number of the last update in <see cref="RecentUpdates"/>. Updates are numbered consecutively.
     /// </summary>
     public long LastUpdateNumber { get; set; }
 

@@ -45,8 +45,8 @@ public sealed class TotallyOrderedMulticast<T>
     private readonly Dictionary<(int Member, int Sender), long> _latestAcknowledgedTimes = [];
 
     /// <summary>Creates a new member, or resumes one from its stored state.</summary>
-    /// <param name="members">The numbers of all members, including this one.</param>
-    /// <param name="self">The number of this member.</param>
+    /// <param name="members">The IDs of all members, including this one.</param>
+    /// <param name="self">The ID of this member.</param>
     /// <param name="state">What <see cref="GetState"/> returned before the restart, or null for a new member.</param>
     public TotallyOrderedMulticast(IEnumerable<int> members, int self, MulticastState<T>? state = null)
     {

@@ -57,7 +57,8 @@ internal sealed class ConnectionLimitingTransport(
 
         public override async ValueTask DisposeAsync()
         {
-            // Disposal can wait for a peer that does not read. The connection counts toward the limit until then.
+            // Disposal can take a long time if the peer stops reading. Count the connection toward the limit until
+            // disposal has finished.
             await _innerConnection.DisposeAsync();
             entry.Dispose();
             await base.DisposeAsync();

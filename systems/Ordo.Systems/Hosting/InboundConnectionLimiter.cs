@@ -34,7 +34,10 @@ public sealed class InboundConnectionLimiter(int capacity)
 
     public int Capacity => capacity;
 
-    /// <summary>Returns the limit of open files at which <see cref="Shared"/> has a given capacity.</summary>
+    /// <summary>
+    /// Returns how many file descriptors the process needs for <see cref="Shared"/> to allow
+    /// <paramref name="capacity"/> connections.
+    /// </summary>
     public static int GetRequiredFileDescriptors(int capacity) =>
         FileDescriptorLimit.ReservedDescriptors + (2 * capacity);
 

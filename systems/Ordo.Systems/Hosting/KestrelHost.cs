@@ -76,7 +76,7 @@ public sealed class KestrelHost : IAsyncDisposable
     /// <summary>The DNS name by which clients reach the ports, if it is not the name of this machine.</summary>
     public string? PublicHostName { get; init; }
 
-    /// <summary>Reads an environment variable. The default reads those of this process.</summary>
+    /// <summary>Reads an environment variable. By default, it reads the environment of this process.</summary>
     public Func<string, string?> GetEnvironmentVariable { get; init; } = Environment.GetEnvironmentVariable;
 
     /// <summary>
@@ -85,7 +85,7 @@ public sealed class KestrelHost : IAsyncDisposable
     /// </summary>
     public Func<Uri, bool> IsPeerOrigin { get; init; } = _ => false;
 
-    /// <summary>Returns whether a GET request has a side effect. By default none has.</summary>
+    /// <summary>Returns whether a GET request has a side effect. By default, it always returns false.</summary>
     public Func<HttpRequest, bool> IsStateChangingGet { get; init; } = _ => false;
 
     /// <summary>The port of the first listener. It is available after the host has started.</summary>
@@ -157,7 +157,8 @@ public sealed class KestrelHost : IAsyncDisposable
             kestrel.Limits.Http2.MaxStreamsPerConnection = MaxStreamsPerConnection;
             kestrel.Limits.Http2.KeepAlivePingDelay = KeepAlivePingDelay;
             kestrel.Limits.Http2.KeepAlivePingTimeout = KeepAlivePingTimeout;
-            // A stream may stall indefinitely. Keep-alive pings detect dead peers instead.
+            // Disable Kestrel's minimum data rate, because a healthy stream may pause for any length of time.
+            // Keep-alive pings detect dead peers.
             kestrel.Limits.MinResponseDataRate = null;
         });
         _builder.Services.AddGrpcReflection();
@@ -209,7 +210,7 @@ public sealed class KestrelHost : IAsyncDisposable
         }
         catch (Exception failure) when (failure is IOException or SocketException)
         {
-            // Release the ports that were already bound. Otherwise the diagnosis would report them as in use.
+            // Release the ports that were already bound. Otherwise ToListenException would report them as in use.
             await _app.DisposeAsync();
             _app = null;
             throw ToListenException(failure);

@@ -22,7 +22,8 @@ internal sealed class JsonReceiverReporter(Action<string> print, Action<string> 
         long received
     )
     {
-        // A session that was replaced before any data arrived does not count as a failed file.
+        // A client replaces its session by starting another transfer. Report that as a failure only if the old session
+        // had received data.
         if (
             sessionEvent == StopAndWaitSessionEvent.TimedOut
             || (sessionEvent == StopAndWaitSessionEvent.Replaced && received > 0)

@@ -11,7 +11,7 @@ namespace Ordo.Transfer.Receiving;
 /// <remarks>Only the event loop may use this class.</remarks>
 internal sealed class StopAndWaitReceiverHost : IStopAndWaitReceiverEffects, IDisposable
 {
-    /// <summary>Rate-limits warnings, so that unwanted datagrams cannot flood the output.</summary>
+    /// <summary>The minimum time between two warnings, so that unwanted datagrams cannot flood the output.</summary>
     private static readonly TimeSpan MinWarningInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>
@@ -52,7 +52,7 @@ internal sealed class StopAndWaitReceiverHost : IStopAndWaitReceiverEffects, IDi
         {
             if (!_acceptedFilesBySessionId.Remove(result.SessionId, out var file))
             {
-                continue; // The file was discarded before its result arrived.
+                continue; // The session discarded this file before the writer thread finished with it.
             }
 
             _inbox.ReleaseDiskReservation(file.ReservedDiskBytes);
@@ -95,7 +95,8 @@ internal sealed class StopAndWaitReceiverHost : IStopAndWaitReceiverEffects, IDi
             ) || !_inbox.TryReserveDiskSpace(start.FileSize, out error)
         )
         {
-            // Fast mode reports its own rejections, so skip the report if the sender is about to switch.
+            // If both sides support fast mode, the sender will announce the file again in that mode. Skip the report
+            // here, so that the user sees the rejection only once.
             if (
                 (!start.SupportsFastMode || !_supportsFastMode)
                 && _rejectionReportDeduplicator.TryAdd(MonotonicClock.Now, from, start)
@@ -173,8 +174,8 @@ internal sealed class StopAndWaitReceiverHost : IStopAndWaitReceiverEffects, IDi
 
     public void ReportSessionLimitReached(PeerEndPoint from) =>
         WarnThrottled(
-            $"Ignored a message from {FormatPeer(from)} that asked to start a transfer, because the number "
-                + "of senders has reached the --max-sessions limit."
+            $"Ignored a transfer request from {FormatPeer(from)}. The number of senders has reached the "
+                + "--max-sessions limit."
         );
 
     public void ReportUnknownPeer(PeerEndPoint from) =>

@@ -13,10 +13,14 @@ namespace Ordo.Transfer.Relay;
 /// </remarks>
 internal sealed class LossyUdpRelay : IDisposable
 {
-    /// <summary>At this limit, a new client evicts the client that has been idle the longest.</summary>
+    /// <summary>
+    /// The maximum number of clients. At this limit, a new client evicts the client that has been idle the longest.
+    /// </summary>
     private const int MaxClients = 64;
 
-    /// <summary>The queue limit. Further datagrams are dropped, as in a router.</summary>
+    /// <summary>
+    /// How many datagrams may wait to be forwarded. The relay drops further datagrams, as a router does.
+    /// </summary>
     private const int MaxDelayedDatagrams = 200_000;
 
     private static readonly TimeSpan BusyPollDuration = TimeSpan.FromSeconds(2);

@@ -16,7 +16,7 @@ internal sealed record RelayOptions(IPEndPoint ListenEndPoint, IPEndPoint Server
 
     public TimeSpan OneWayDelay { get; init; }
 
-    /// <summary>The rate limit in each direction, or 0 for no limit.</summary>
+    /// <summary>The rate limit in each direction in bytes per second, or 0 for no limit.</summary>
     public long RateLimitBytesPerSecond { get; init; }
 
     /// <summary>A datagram is dropped if the rate limit would delay it for longer than this.</summary>

@@ -10,7 +10,8 @@ internal static class SendItemCollector
 {
     /// <summary>Expands directories and validates all names.</summary>
     /// <param name="arguments">
-    /// A path and an optional remote name, or only paths if <paramref name="all"/> is set.
+    /// If <paramref name="all"/> is true, every argument is a local path. Otherwise, the first is a local path, and the
+    /// optional second is its name on the receiver.
     /// </param>
     /// <returns>At least one file. The files of a directory are sorted by name.</returns>
     /// <exception cref="CommandException">An argument is invalid, or there are too many arguments or files.</exception>
@@ -31,7 +32,7 @@ internal static class SendItemCollector
         if (!all && arguments.Count > 2)
         {
             throw new CommandException(
-                "Too many arguments for FILE [NAME], which means one file and, optionally, its name on the "
+                "Too many arguments for FILE [NAME]. Specify one file. A second argument sets its name on the "
                     + "receiver. Use --all to send several files.",
                 CommandException.UsageExitCode
             );

@@ -30,7 +30,9 @@ internal sealed class SendResultPrinter(SenderConsole console, bool json)
         }
     }
 
-    /// <summary>Prints the stored files of a fast-mode transfer and records its errors.</summary>
+    /// <summary>
+    /// Prints the name of each file that a fast-mode transfer stored. Saves the errors to print when the transfer ends.
+    /// </summary>
     public void ReportFastModeResults(IReadOnlyList<SendItem> items, FileSendStatusTracker results, Instant startedAt)
     {
         for (var i = 0; i < items.Count; i++)
@@ -55,7 +57,8 @@ internal sealed class SendResultPrinter(SenderConsole console, bool json)
     }
 
     /// <summary>
-    /// Prints the recorded errors after a fatal error. JSON output also reports every remaining file as failed.
+    /// Prints the errors of individual files after the whole transfer was aborted. JSON output also reports every
+    /// unfinished file as failed.
     /// </summary>
     public void ReportAborted(IReadOnlyList<SendItem> items, string reason)
     {

@@ -25,12 +25,15 @@ internal sealed class StopAndWaitBatchSender(
     private const int MaxConsecutiveFileTimeouts = 3;
 
     /// <summary>
-    /// How many more files may time out without ending the whole transfer. The count is zero until the server has
-    /// stored a file, so an earlier timeout ends the transfer immediately.
+    /// How many more files may time out without ending the whole transfer. Until the server stores its first file, the
+    /// count is zero and any timeout ends the transfer.
     /// </summary>
     private int _remainingAllowedFileTimeouts;
 
-    /// <summary>Checks for name conflicts, which can occur because the protocol has no directories.</summary>
+    /// <summary>
+    /// Checks for name conflicts. The stop-and-wait protocol has no directories, so <c>a/x</c> and <c>b/x</c> can both
+    /// become <c>x</c>.
+    /// </summary>
     /// <exception cref="CommandException">Several files have the same name.</exception>
     public static void EnsureUniqueNames(IReadOnlyList<SendItem> items)
     {

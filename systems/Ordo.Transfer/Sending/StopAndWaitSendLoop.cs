@@ -107,7 +107,7 @@ internal sealed class StopAndWaitSendLoop(UdpSocket port, PeerEndPoint server, I
             return action;
         }
 
-        // The timeout line announces a retry, so it is not printed after the last attempt.
+        // The usual timeout message announces a retry. After the last attempt, report that no retries remain.
         reporter.WriteStopAndWaitStatusLine(
             action == StopAndWaitSenderAction.TimedOut
                 ? StopAndWaitClientConsoleText.RetriesExhaustedLine

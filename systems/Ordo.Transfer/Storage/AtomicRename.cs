@@ -77,8 +77,8 @@ internal static partial class AtomicRename
 
     public static IOException CreateCrossDeviceException(string path) =>
         new(
-            $"'{path}' is not on the same file system as --dir, so received files cannot be moved there "
-                + "atomically. Run a separate receiver whose --dir is on the other file system."
+            $"'{path}' is not on the same file system as --dir, so received files cannot be moved there atomically. "
+                + $"To receive files there, run a second receiver with --dir on the same file system as '{path}'."
         );
 
     /// <summary>Checks whether the last system call failed because the destination exists.</summary>

@@ -23,7 +23,7 @@ internal sealed class BackgroundFileWriter : IDisposable
     /// </summary>
     public const int MaxQueuedBytes = 8 << 20;
 
-    /// <summary>The estimated size of a request, excluding its data and file name.</summary>
+    /// <summary>The estimated memory use of a queued request in bytes, excluding its data and file name.</summary>
     public const int RequestOverheadBytes = 64;
 
     private readonly Inbox _inbox;
@@ -81,7 +81,9 @@ internal sealed class BackgroundFileWriter : IDisposable
         return true;
     }
 
-    /// <summary>Queues the commit of a complete file. <see cref="TryDequeueResult"/> returns the outcome.</summary>
+    /// <summary>
+    /// Queues a request to move a complete file to its final name. <see cref="TryDequeueResult"/> returns the outcome.
+    /// </summary>
     public void FinishFile(long sessionId, string name) =>
         Enqueue(new WriteRequest(RequestKind.FinishFile, sessionId, name, null, 0));
 

@@ -57,7 +57,9 @@ internal sealed class DiskSpaceTracker(InboxOptions options)
         }
     }
 
-    /// <summary>Changes the reservation of a file after it is written, truncated or closed.</summary>
+    /// <summary>
+    /// Changes how much disk space is reserved for a file. Call this after writing, truncating or closing the file.
+    /// </summary>
     public void AdjustReservation(long oldBytes, long newBytes)
     {
         lock (_lock)

@@ -12,7 +12,7 @@ namespace Ordo.Transfer.Storage;
 /// </remarks>
 internal sealed class Inbox
 {
-    /// <summary>The highest number that is appended to resolve a name conflict.</summary>
+    /// <summary>If a name is taken, the receiver appends <c>.1</c>, <c>.2</c> and so on, up to this number.</summary>
     public const int MaxDuplicateNameSuffix = 9999;
 
     private readonly InboxOptions _options;
@@ -154,8 +154,8 @@ internal sealed class Inbox
         }
 
         throw new IOException(
-            $"The receiver has already used all {MaxDuplicateNameSuffix} numbered suffixes (.1, .2 and so "
-                + $"on) for files named '{Path.GetFileName(requestedPath)}'. Send the file under another name."
+            $"The receiver already has a file named '{Path.GetFileName(requestedPath)}'. The alternative names with "
+                + $"the suffixes .1 to .{MaxDuplicateNameSuffix} are also in use. Send the file under another name."
         );
     }
 

@@ -7,18 +7,19 @@ namespace Ordo.Transfer.Storage;
 internal sealed record InboxOptions(string Directory)
 {
     /// <summary>
-    /// The number of bytes that stay free on the disk by default, so that uploads cannot fill the disk and affect other
-    /// programs.
+    /// The default for <see cref="MinFreeSpace"/>. It keeps uploads from filling a disk that other programs also use.
     /// </summary>
     public const long DefaultMinFreeSpace = 64L << 20;
 
-    /// <summary>A partial file is deleted after this long without a write.</summary>
+    /// <summary>
+    /// The receiver deletes a partly received file if nothing has been written to the file for this long.
+    /// </summary>
     public static readonly TimeSpan StalePartialFileAge = TimeSpan.FromHours(24);
 
     /// <summary>The size of the largest accepted file, in bytes.</summary>
     public long MaxFileSize { get; init; } = long.MaxValue;
 
-    /// <summary>How many bytes of the disk stay free.</summary>
+    /// <summary>The disk space, in bytes, that the receiver must leave free.</summary>
     public long MinFreeSpace { get; init; } = DefaultMinFreeSpace;
 
     public bool AllowHiddenFiles { get; init; }
@@ -29,6 +30,9 @@ internal sealed record InboxOptions(string Directory)
     /// <summary>Whether to flush a file to disk before reporting it as stored.</summary>
     public bool Fsync { get; init; }
 
-    /// <summary>Flushes a directory if <see cref="Fsync"/> is set. Tests replace it to observe the calls.</summary>
+    /// <summary>
+    /// The action that flushes a directory to disk when <see cref="Fsync"/> is set. Tests replace the action to see
+    /// which directories are flushed.
+    /// </summary>
     public Action<string> FlushFolder { get; init; } = folder => new PosixDisk(folder).FlushDirectory();
 }

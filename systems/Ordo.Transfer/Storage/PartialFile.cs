@@ -2,7 +2,9 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Ordo.Transfer.Storage;
 
-/// <summary>An incomplete file with a temporary name, which is locked exclusively while open.</summary>
+/// <summary>
+/// A partly received file with a temporary name. This object holds an exclusive lock on the open file.
+/// </summary>
 /// <remarks>Disposing keeps the file on disk. Call <see cref="Delete"/> to remove it.</remarks>
 internal sealed class PartialFile : IDisposable
 {
@@ -12,7 +14,10 @@ internal sealed class PartialFile : IDisposable
 
     public string FullPath { get; }
 
-    /// <summary>Whether this file may replace an existing file when overwriting is enabled.</summary>
+    /// <summary>
+    /// Whether the completed file may replace an existing file with the same name. The receiver must also have
+    /// overwriting enabled.
+    /// </summary>
     public bool CanReplaceExistingFile { get; set; } = true;
 
     public long Length => RandomAccess.GetLength(_handle);

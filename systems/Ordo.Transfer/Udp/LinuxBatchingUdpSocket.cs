@@ -62,7 +62,8 @@ internal sealed unsafe class LinuxBatchingUdpSocket : UdpSocket
             throw new SocketException(error);
         }
 
-        // A failure is harmless, because a kernel without UDP_GRO returns the datagrams individually.
+        // Ask the kernel to combine received datagrams (UDP_GRO). Ignore a failure, because the kernel then simply
+        // returns the datagrams one by one.
         var enabled = 1;
         _ = SetSocketOption(_socketFd, SolUdp, UdpGroOption, &enabled, sizeof(int));
     }
@@ -173,9 +174,11 @@ internal sealed unsafe class LinuxBatchingUdpSocket : UdpSocket
         return LinuxSockets.Poll(entries, count, microseconds < 0 ? null : &timeout, null);
     }
 
-    /// <summary>Appends the datagrams of a coalesced message to the received batch.</summary>
+    /// <summary>
+    /// Splits a received message into the datagrams that the kernel combined, and adds them to the batch.
+    /// </summary>
     /// <param name="count">The number of datagrams already in the batch.</param>
-    /// <returns>The new number of datagrams.</returns>
+    /// <returns>The total number of datagrams now in the batch.</returns>
     private int SplitMessageIntoDatagrams(int message, int count)
     {
         var header = _receiveBatch.MessageHeaders + message;
@@ -200,7 +203,7 @@ internal sealed unsafe class LinuxBatchingUdpSocket : UdpSocket
     }
 
     /// <summary>Sends one batch of messages.</summary>
-    /// <returns>The first datagram that is still to be sent.</returns>
+    /// <returns>The index of the first queued datagram that is still to be sent.</returns>
     private int FlushBatch(int first)
     {
         Span<int> ends = stackalloc int[MaxMessagesPerBatch];

@@ -131,9 +131,7 @@ internal static unsafe partial class LinuxSockets
         private readonly uint _messagePadding;
     }
 
-    /// <summary>
-    /// The C type struct cmsghdr, which is the header of a control message, followed by an integer payload.
-    /// </summary>
+    /// <summary>A control message. It consists of the C type struct cmsghdr and an integer payload.</summary>
     [StructLayout(LayoutKind.Sequential)]
     public struct ControlMessage
     {

@@ -88,7 +88,7 @@ internal sealed class PortableUdpSocket : UdpSocket
         }
         catch (SocketException)
         {
-            // Treat the error as packet loss, from which both protocols recover by retransmitting.
+            // Treat the error as packet loss. The transfer protocols retransmit lost packets.
         }
 
         _queuedBytes = 0;

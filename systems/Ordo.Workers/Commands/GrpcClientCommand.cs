@@ -3,7 +3,7 @@ using Ordo.Workers.Grpc;
 
 namespace Ordo.Workers.Commands;
 
-/// <summary><c>ordo work grpc-client HOST:PORT</c>: the interactive client.</summary>
+/// <summary>Implements <c>ordo work grpc-client HOST:PORT</c>, which runs an interactive gRPC client.</summary>
 internal static class GrpcClientCommand
 {
     public static CliCommand Create()

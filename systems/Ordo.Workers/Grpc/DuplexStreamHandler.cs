@@ -6,8 +6,8 @@ namespace Ordo.Workers.Grpc;
 internal static class DuplexStreamHandler
 {
     /// <summary>
-    /// The maximum number of responses to buffer before flushing. A flush waits if the client does not read, which
-    /// keeps the server's memory use bounded.
+    /// The maximum number of responses to buffer before flushing. A flush waits for a slow client, so unread responses
+    /// cannot fill the server's memory.
     /// </summary>
     private const int MaxResponsesPerFlush = 1024;
 

@@ -176,7 +176,7 @@ internal sealed class InteractiveGrpcClient(
         }
         catch (Exception failure) when (failure is RpcException or InvalidOperationException)
         {
-            // The call has ended. The reader of the response stream reports its status.
+            // The gRPC call has already ended. The code that reads the responses reports the call's status.
         }
     }
 }

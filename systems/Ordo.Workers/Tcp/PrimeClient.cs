@@ -9,8 +9,7 @@ namespace Ordo.Workers.Tcp;
 internal static class PrimeClient
 {
     /// <summary>
-    /// The numbers to test if the user specifies none. They match those in the client of the course project that this
-    /// system reimplements.
+    /// The numbers to test if the user specifies none. The original course project's client uses the same numbers.
     /// </summary>
     public static IReadOnlyList<long> DefaultNumbers { get; } =
     [
@@ -34,12 +33,17 @@ internal static class PrimeClient
     /// </summary>
     private const int KeepAliveIdleSeconds = 5;
 
-    /// <summary>Without this timeout, the operating system would retry an unreachable host for minutes.</summary>
+    /// <summary>
+    /// How long to wait for a connection. The operating system alone would retry an unreachable host for minutes.
+    /// </summary>
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
-    private const int MaxResponseBytes = 1024; // The original clients have the same limit.
+    private const int MaxResponseBytes = 1024; // The course project's clients have the same limit.
 
-    /// <summary>An unrecognized response is complete when no data has arrived for this time.</summary>
+    /// <summary>
+    /// How long to wait for more bytes after receiving unexpected text, such as an error message. If none arrive, the
+    /// client treats the response as complete.
+    /// </summary>
     private static readonly TimeSpan ResponseIdleTimeout = TimeSpan.FromMilliseconds(20);
 
     /// <summary>
@@ -69,7 +73,7 @@ internal static class PrimeClient
         catch (Exception failure)
             when (failure is SocketException or OperationCanceledException or EndOfStreamException)
         {
-            output.WriteLine("Server is unavaliable"); // The misspelling matches the original client.
+            output.WriteLine("Server is unavaliable"); // The course project's client has the same misspelling.
             return false;
         }
     }
@@ -93,7 +97,9 @@ internal static class PrimeClient
         }
     }
 
-    /// <summary>Sends a number and returns the response, which has no terminator.</summary>
+    /// <summary>
+    /// Sends a number and returns the server's response. The response does not have to end with a newline.
+    /// </summary>
     private static string QueryPrimality(Socket socket, long number)
     {
         socket.Send(Encoding.ASCII.GetBytes($"{number}"));

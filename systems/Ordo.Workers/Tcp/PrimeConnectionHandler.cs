@@ -32,7 +32,9 @@ internal sealed class PrimeConnectionHandler(Socket client, IRequestFraming fram
         } while (isOpen && !stop.IsCancellationRequested);
     }
 
-    /// <summary>Waits for data, or for the idle deadline that completes a pending request.</summary>
+    /// <summary>
+    /// Waits for data. If the client pauses long enough, the bytes received so far count as a complete request.
+    /// </summary>
     /// <returns>False at the end of the connection.</returns>
     private bool ReceiveRequests()
     {
@@ -54,8 +56,8 @@ internal sealed class PrimeConnectionHandler(Socket client, IRequestFraming fram
     }
 
     /// <summary>
-    /// Returns whether data arrives before the idle deadline. The timeout is rounded up to avoid spinning during the
-    /// last millisecond.
+    /// Returns whether data arrives before <see cref="IRequestFraming.PendingRequestIdleDeadline"/>. The wait is
+    /// rounded up to whole milliseconds, because returning early would cause a busy loop.
     /// </summary>
     private bool WaitForData()
     {

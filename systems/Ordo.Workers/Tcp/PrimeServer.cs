@@ -15,7 +15,7 @@ namespace Ordo.Workers.Tcp;
 internal sealed class PrimeServer : IDisposable
 {
     /// <summary>
-    /// Limits the accepted connections that wait for a worker. Further ones stay in the listen backlog.
+    /// How many accepted connections may wait for a worker thread. Further connections stay in the listen backlog.
     /// </summary>
     private const int MaxQueuedConnections = 1024;
 

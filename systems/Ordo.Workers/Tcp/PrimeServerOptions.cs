@@ -24,7 +24,7 @@ internal sealed record PrimeServerOptions(IPEndPoint ListenEndPoint)
     /// <summary>The number of worker threads. Each serves one connection at a time.</summary>
     public int WorkerCount { get; init; } = DefaultWorkerCount;
 
-    /// <summary>Whether numbers come as four bytes instead of text.</summary>
+    /// <summary>Whether clients send each number as a 32-bit big-endian integer instead of decimal text.</summary>
     public bool UseBinaryFraming { get; init; }
 
     public PrimeResponseFormat ResponseFormat { get; init; } = new();

@@ -3,8 +3,7 @@ using System.Net;
 namespace Ordo.Workers.Tcp;
 
 /// <summary>
-/// Formats an address as a Python tuple, to match the output of the Python course project that this system
-/// reimplements.
+/// Formats an address as a Python tuple, so that the output matches that of the original course project.
 /// </summary>
 internal static class PythonAddressFormatter
 {

@@ -4,7 +4,8 @@ using Ordo.Workers.Core.Broker;
 namespace Ordo.Workers.ZeroMq;
 
 /// <summary>
-/// Sends input lines to a broker, waiting for the acknowledgment of each, and prints what the broker publishes.
+/// Sends input lines to a broker, and prints what the broker publishes. The client sends the next line only after the
+/// broker has acknowledged the previous one.
 /// </summary>
 /// <remarks>
 /// The client emulates a REQ socket with request IDs (ZMQ_REQ_CORRELATE). If the connection breaks, it resends the
@@ -71,8 +72,8 @@ internal sealed class BrokerClient : IDisposable
             : Instant.DistantFuture;
 
     /// <summary>
-    /// The time at which the next line may be sent. No time is scheduled while the socket's send queue is full, because
-    /// the event loop wakes up when the queue has space again.
+    /// The time at which the next line may be sent. The value is <see cref="Instant.DistantFuture"/> while the socket's
+    /// send queue is full. The socket itself wakes the event loop when the queue has space again.
     /// </summary>
     private Instant NextSendTime =>
         (_unacknowledgedLine is null && _inputReader.IsQueueEmpty) || _requestConnection.PollSource.IsWaitingToSend

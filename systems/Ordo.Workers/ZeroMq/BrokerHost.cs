@@ -4,7 +4,7 @@ using Ordo.Workers.Core.Broker;
 
 namespace Ordo.Workers.ZeroMq;
 
-/// <summary>Where a broker listens.</summary>
+/// <summary>The host and the four ports on which a broker listens.</summary>
 internal sealed record BrokerEndpoints(
     string Host,
     int PortFromClients,

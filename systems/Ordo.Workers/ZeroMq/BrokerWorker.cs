@@ -4,8 +4,8 @@ using Ordo.Workers.Core.Broker;
 namespace Ordo.Workers.ZeroMq;
 
 /// <summary>
-/// A worker that handles requests from a broker, one at a time. It pauses while the broker is not subscribed to its
-/// responses.
+/// Handles requests from a broker one at a time, and publishes the responses. The worker pauses while the broker is not
+/// subscribed, because ZeroMQ would drop the responses.
 /// </summary>
 internal sealed class BrokerWorker : IDisposable
 {
@@ -70,8 +70,8 @@ internal sealed class BrokerWorker : IDisposable
     private ZmqSocket CreateResponseSocket()
     {
         var socket = new ZmqSocket(_loop.Context, ZmqSocketType.XPublisher);
-        // With this option, the socket reports a broken connection as the end of the broker's subscription. The worker
-        // then keeps its response until the broker has subscribed again.
+        // The Immediate option makes the socket report a broken connection as an unsubscribe. The worker then keeps its
+        // response until the broker has subscribed again.
         socket.SetOption(ZmqSocketOption.Immediate, 1);
         socket.SetOption(ZmqSocketOption.Linger, ZmqLimits.LingerMs);
         _isBrokerSubscribed = false;

@@ -17,7 +17,8 @@ internal static class LibzmqLoader
     ];
 
     /// <summary>
-    /// The first version with ZMQ_EVENT_HANDSHAKE_SUCCEEDED, which is used to detect new connections.
+    /// The oldest supported libzmq version. Older versions lack ZMQ_EVENT_HANDSHAKE_SUCCEEDED, which this project needs
+    /// to detect new connections.
     /// </summary>
     private static readonly Version MinVersion = new(4, 3, 0);
 

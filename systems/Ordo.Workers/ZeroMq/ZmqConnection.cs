@@ -13,7 +13,10 @@ internal sealed class ZmqConnection : IDisposable
 {
     private static readonly TimeSpan DisconnectWarningDelay = TimeSpan.FromSeconds(1);
 
-    /// <summary>Leaves libzmq time for five reconnect attempts before the socket is replaced.</summary>
+    /// <summary>
+    /// How long a socket may stay disconnected before this class replaces it. The delay gives libzmq time for five
+    /// reconnect attempts.
+    /// </summary>
     private static readonly TimeSpan RecreateSocketDelay = TimeSpan.FromMilliseconds(
         5 * ZmqLimits.MaxReconnectIntervalMs
     );
@@ -44,12 +47,16 @@ internal sealed class ZmqConnection : IDisposable
         (_loop, _endpoint, _createSocket, _log) = (loop, endpoint, createSocket, log);
         _disconnectWarningAt = loop.Now + DisconnectWarningDelay;
         var socket = CreateAndConnectSocket(out _monitor);
-        // Add the monitor first, so that the loop handles a connect event before the messages of that connection.
+        // Register the monitor's socket first. The loop then learns of a new connection before it handles any message
+        // from that connection.
         _monitorPollSource = loop.AddSocket(_monitor.EventSocket, HandleMonitorEvent);
         PollSource = loop.AddSocket(socket, onMessage);
     }
 
-    /// <summary>The registration with the event loop. Do not cache its socket, which can be replaced.</summary>
+    /// <summary>
+    /// This connection's entry in the event loop's list of sockets. Do not cache the entry's socket, because this class
+    /// may replace the socket after a disconnect.
+    /// </summary>
     public ZmqPollSource PollSource { get; }
 
     /// <summary>
@@ -63,7 +70,7 @@ internal sealed class ZmqConnection : IDisposable
 
     public void Tick()
     {
-        // Replacing a paused socket would lose its queued messages.
+        // While receiving is paused, unread messages wait in the socket. Replacing the socket would lose them.
         if (_loop.Now >= _recreateSocketAt && !PollSource.IsReceivePaused)
         {
             RecreateSocket();

@@ -56,7 +56,9 @@ internal sealed class ZmqEventLoop : IDisposable
         }
     }
 
-    /// <summary>Makes the loop run a step immediately. This method is thread-safe.</summary>
+    /// <summary>
+    /// Interrupts the loop's wait, so that the loop calls its <c>step</c> callback now. This method is thread-safe.
+    /// </summary>
     public void Wake() => _waker.Wake();
 
     /// <summary>Requests that the loop stop. This method is thread-safe.</summary>

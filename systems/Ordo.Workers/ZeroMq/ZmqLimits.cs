@@ -4,8 +4,8 @@ namespace Ordo.Workers.ZeroMq;
 internal static class ZmqLimits
 {
     /// <summary>
-    /// The maximum size of one frame of a message. With this limit, the queue for a slow subscriber holds at most about
-    /// 64 MB.
+    /// The maximum size of one message frame in bytes. With this limit, the queue for a slow subscriber holds at most
+    /// about 64 MB.
     /// </summary>
     public const int MaxFrameBytes = 64 * 1024;
 
@@ -32,10 +32,10 @@ internal static class ZmqLimits
     /// </summary>
     public const int KeepAliveIdleSeconds = 15;
 
-    /// <summary>The interval between unanswered probes.</summary>
+    /// <summary>The interval between TCP keep-alive probes while the peer does not answer.</summary>
     public const int KeepAliveIntervalSeconds = 5;
 
-    /// <summary>The number of unanswered probes after which the connection is closed.</summary>
+    /// <summary>How many TCP keep-alive probes may go unanswered before the connection is closed.</summary>
     public const int KeepAliveProbeCount = 3;
 
     /// <summary>How long a stopping worker waits for its last response to be sent.</summary>

@@ -4,7 +4,8 @@ using System.Text;
 namespace Ordo.Workers.ZeroMq;
 
 /// <summary>
-/// A libzmq socket. It is not thread-safe. Disposal discards unsent messages unless a linger time is set.
+/// A libzmq socket. It is not thread-safe. Disposing the socket discards unsent messages unless
+/// <see cref="ZmqSocketOption.Linger"/> gives them time to be sent.
 /// </summary>
 internal sealed class ZmqSocket : SafeHandle
 {
@@ -25,7 +26,7 @@ internal sealed class ZmqSocket : SafeHandle
             throw ZmqException.FromLastError("create socket");
         }
 
-        // Keep the context alive, because terminating it blocks for as long as a socket is open.
+        // Keep the context alive until this socket is closed. Terminating a context with an open socket would block.
         var addedRef = false;
         context.DangerousAddRef(ref addedRef);
         SetOption(ZmqSocketOption.Linger, 0);
@@ -79,7 +80,7 @@ internal sealed class ZmqSocket : SafeHandle
     {
         for (var index = 0; index < frames.Count; index++)
         {
-            // Only the first frame can be refused, so returning early never leaves a partly sent message.
+            // libzmq can reject only the first frame, so returning early never leaves a partly sent message.
             if (!TrySendFrame(frames[index], DontWaitFlag | (index < frames.Count - 1 ? SendMoreFlag : 0)))
             {
                 return false;

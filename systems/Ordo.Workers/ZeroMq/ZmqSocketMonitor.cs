@@ -20,7 +20,9 @@ internal sealed class ZmqSocketMonitor : IDisposable
 
     public ZmqSocket EventSocket { get; }
 
-    /// <summary>Returns true for a completed handshake, and false for a disconnect.</summary>
+    /// <summary>
+    /// Returns true if a monitor event reports a new connection, and false if it reports a disconnect.
+    /// </summary>
     public static bool IsConnectedEvent(byte[][] message) =>
         BitConverter.ToUInt16(message[0]) == HandshakeSucceededEvent; // The event ID is in native byte order.
 

@@ -9,7 +9,9 @@ internal enum ZmqSocketOption
     /// <summary>Whether the current message has more frames.</summary>
     ReceiveMore = 13,
 
-    /// <summary>How long unsent messages outlive the socket, in milliseconds.</summary>
+    /// <summary>
+    /// How long libzmq keeps trying to send queued messages after the socket is closed, in milliseconds.
+    /// </summary>
     Linger = 17,
 
     /// <summary>The longest pause between two attempts to connect, in milliseconds.</summary>
@@ -30,21 +32,21 @@ internal enum ZmqSocketOption
     /// <summary>Enables TCP keep-alive. Without it, a socket that only receives cannot detect a dead peer.</summary>
     KeepAlive = 34,
 
-    /// <summary>The number of unanswered probes after which the connection is closed.</summary>
+    /// <summary>How many TCP keep-alive probes may go unanswered before the connection is closed.</summary>
     KeepAliveCount = 35,
 
-    /// <summary>The idle time before the first probe, in seconds.</summary>
+    /// <summary>The idle time before the first TCP keep-alive probe, in seconds.</summary>
     KeepAliveIdle = 36,
 
-    /// <summary>The interval between unanswered probes, in seconds.</summary>
+    /// <summary>The interval between unanswered TCP keep-alive probes, in seconds.</summary>
     KeepAliveInterval = 37,
 
     /// <summary>Queues messages only for established connections, and discards them on a disconnect.</summary>
     Immediate = 39,
 
     /// <summary>
-    /// Enables IPv6. Set this option only for IPv6 addresses. It makes host names resolve to IPv6 first, which would
-    /// miss a broker that listens on the default IPv4 address.
+    /// Enables IPv6. Set this option only for IPv6 addresses, because it makes libzmq prefer IPv6 when resolving a host
+    /// name. A broker listens on IPv4 by default, so the connection would fail.
     /// </summary>
     IPv6 = 42,
 }

@@ -40,7 +40,7 @@ internal sealed class ZmqWaker : IDisposable
         {
             if (_isWakePending)
             {
-                // If the message has not arrived yet, it stays pending and causes one harmless extra wake-up.
+                // The wake-up message may still be in transit. It then wakes the loop once more, which is harmless.
                 _isWakePending = WakeReceiverSocket.TryReceive() is null;
             }
         }

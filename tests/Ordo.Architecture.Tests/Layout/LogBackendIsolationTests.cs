@@ -2,7 +2,7 @@ using Ordo.Architecture.Tests.Purity;
 
 namespace Ordo.Architecture.Tests.Layout;
 
-/// <summary>No code outside a log backend knows which backend is in use.</summary>
+/// <summary>Checks that no code outside the log backends depends on whether Raft or etcd is in use.</summary>
 public sealed class LogBackendIsolationTests
 {
     private const string EtcdNamespace = "Ordo.Server.Backends.Etcd";
@@ -51,7 +51,8 @@ public sealed class LogBackendIsolationTests
     }
 
     /// <summary>
-    /// Returns the names of the types that use a matching type. Lambdas count as their declaring type.
+    /// Returns the names of the candidates that reference a type for which <paramref name="isMatch"/> returns true.
+    /// Nested types and lambdas are reported under the name of the outermost type that contains them.
     /// </summary>
     private static List<string> FindUsers(IEnumerable<Type> candidates, Func<Type, bool> isMatch) =>
         [

@@ -4,14 +4,14 @@ using Ordo.Architecture.Tests.Purity;
 namespace Ordo.Architecture.Tests.Layout;
 
 /// <summary>
-/// Checks that neither the core of the state machine nor the member code references a feature module, such as sequences
-/// or topics.
+/// Checks that shared code references no feature module, such as sequences or topics. The shared code is the core of
+/// the state machine, Ordo.Replication and Ordo.Server.Runtime.
 /// </summary>
 public sealed partial class ModuleIsolationTests
 {
     private static readonly Type[] StateMachineTypes = ProjectAssembly.Load("Ordo.StateMachine").GetTypes();
 
-    /// <summary>The top-level types that are declared in the folder of the feature modules.</summary>
+    /// <summary>The names of the top-level types in src/Ordo.StateMachine/Modules.</summary>
     private static readonly HashSet<string> FeatureTypeNames =
     [
         .. Directory

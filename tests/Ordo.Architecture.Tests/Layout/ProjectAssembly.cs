@@ -2,7 +2,7 @@ using System.Reflection;
 
 namespace Ordo.Architecture.Tests.Layout;
 
-/// <summary>The assemblies of the repository as they were built together with these tests.</summary>
+/// <summary>Loads the repository's assemblies from the build output of this test project.</summary>
 internal static class ProjectAssembly
 {
     /// <summary>Loads an assembly by the name of its project.</summary>

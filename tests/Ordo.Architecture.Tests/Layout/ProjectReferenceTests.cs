@@ -56,7 +56,7 @@ public sealed class ProjectReferenceTests
                 "Ordo.Simulation",
             ],
             "samples" or "docs" => ["Ordo.Client", "Ordo.Server"],
-            // Tests and the other tools may use anything except another test project.
+            // Test projects and the remaining tools may reference any project except a test project.
             _ => ProjectFile
                 .All.Select(other => other.Name)
                 .Where(name => !name.EndsWith(".Tests", StringComparison.Ordinal)),

@@ -3,8 +3,8 @@ using Ordo.Architecture.Tests.Purity;
 namespace Ordo.Architecture.Tests.Layout;
 
 /// <summary>
-/// Ordo.Server has two layers in one project. The runtime and the log backends run a member, and everything else is a
-/// front end on top of them.
+/// Checks the references between the two layers of Ordo.Server. The lower layer runs a member, and consists of the
+/// Runtime and Backends namespaces. All other code counts as a front end, such as the HTTP API.
 /// </summary>
 public sealed class ServerLayerTests
 {
@@ -34,8 +34,8 @@ public sealed class ServerLayerTests
     [InlineData("Ordo.Server.Grpc")]
     public void Front_ends_reach_the_member_only_through_operations(string frontEnd)
     {
-        // The health endpoints are exempt from this rule. They bypass the shared API operations and ask the member
-        // directly whether it is ready.
+        // Skip the health endpoints. They bypass Ordo.Server.Operations and ask the member directly whether it is
+        // ready.
         var adapters = ServerTypes.Where(type =>
             IsInNamespace(type, frontEnd) && !type.FullName!.StartsWith($"{frontEnd}.Health", StringComparison.Ordinal)
         );

@@ -15,7 +15,7 @@ internal sealed record AssemblyExternalReferences(
     IReadOnlyList<string> MemberNames
 )
 {
-    /// <summary>Reads the assembly of <paramref name="project"/>, as it was built together with these tests.</summary>
+    /// <summary>Reads the assembly of <paramref name="project"/> from the build output of this test project.</summary>
     public static AssemblyExternalReferences FromProject(string project) =>
         FromFile(Path.Combine(AppContext.BaseDirectory, project + ".dll"));
 

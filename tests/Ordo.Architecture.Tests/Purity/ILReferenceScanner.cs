@@ -4,9 +4,9 @@ using System.Reflection.Emit;
 namespace Ordo.Architecture.Tests.Purity;
 
 /// <summary>
-/// Finds the types and members that a set of types references in signatures, fields, locals and method bodies. An
-/// assembly's metadata lists references only for the assembly as a whole. This scanner lets a test check a part of an
-/// assembly, such as one namespace.
+/// Scans the given types and lists the types and members that they reference. The scan covers signatures, fields,
+/// locals and method bodies. It lets a test check part of an assembly, such as one namespace. Assembly metadata lists
+/// references only for the whole assembly.
 /// </summary>
 internal sealed class ILReferenceScanner
 {

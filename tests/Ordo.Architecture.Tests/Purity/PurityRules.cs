@@ -41,7 +41,7 @@ internal static class PurityRules
             BannedNamespaces.Any(name => IsSameOrNestedName(type, name)) || BannedTypeNames.Contains(type)
         );
 
-        // Compiler-generated iterators read the current thread ID. All other members of Environment are banned.
+        // Ban all members of Environment except CurrentManagedThreadId, which compiler-generated iterators need.
         var members = references.MemberNames.Where(member =>
             (
                 IsSameOrNestedName(member, "System.Environment")

@@ -127,8 +127,8 @@ public sealed class OrdoLauncherScriptTests : IDisposable
     [Fact]
     public async Task Keeps_only_the_last_two_builds_and_builds_in_use()
     {
-        // A build counts as in use only while a process has one of the build's files mapped into memory, so the test
-        // needs a real binary. The test uses cat, which keeps running until its input is closed.
+        // The script deletes an old build unless a process has mapped one of the build's files into memory. The fake
+        // program must therefore be a real binary. Use cat, which runs until its input is closed.
         File.Copy("/bin/cat", _sandbox.GetFullPath(FakeProgramSourcePath), overwrite: true);
         var running = _sandbox.StartScript();
         await running.StandardInput.WriteAsync("alive\n");

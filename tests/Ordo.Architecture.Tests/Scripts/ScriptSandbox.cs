@@ -57,7 +57,7 @@ internal sealed class ScriptSandbox : IDisposable
         }
     }
 
-    /// <summary>Starts the script by its path.</summary>
+    /// <summary>Starts the sandbox's copy of the script, with the sandbox root as the working directory.</summary>
     public Process StartScript(params string[] arguments) =>
         StartScript(GetFullPath(_scriptPath), RootDirectory, arguments);
 

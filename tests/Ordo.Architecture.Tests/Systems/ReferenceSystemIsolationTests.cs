@@ -83,7 +83,9 @@ public sealed class ReferenceSystemIsolationTests
                 .GetField("Name")!
                 .GetRawConstantValue()!;
 
-    /// <summary>Returns the list of system commands that the CLI's build generates.</summary>
+    /// <summary>
+    /// Returns the CLI commands of the reference systems, such as <c>chord</c>. The build generates this list.
+    /// </summary>
     private static IEnumerable<(string Name, Delegate Create)> GetSystemCommandsRegisteredInCli()
     {
         var field = ProjectAssembly

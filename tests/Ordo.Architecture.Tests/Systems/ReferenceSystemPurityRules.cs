@@ -4,8 +4,8 @@ using Ordo.Architecture.Tests.Purity;
 namespace Ordo.Architecture.Tests.Systems;
 
 /// <summary>
-/// The rules for the <c>Core</c> folder of a reference system, which the simulator runs. That code must be pure and
-/// must not reference the rest of its project.
+/// The rules for the <c>Core</c> folder of a reference system. The simulator runs the code in this folder. The code
+/// must therefore follow <see cref="PurityRules"/>, and must not reference the rest of its project.
 /// </summary>
 internal static class ReferenceSystemPurityRules
 {
@@ -27,7 +27,7 @@ internal static class ReferenceSystemPurityRules
             .Concat(forbiddenTypes.Select(type => type.FullName!))
             .Distinct();
 
-        // Compiler-generated helper types have no namespace.
+        // The null check skips compiler-generated helper types, which have no namespace.
         bool IsOrdoType(Type type) =>
             type.Namespace is not null
             && (type.Assembly == assembly || type.Namespace.StartsWith("Ordo.", StringComparison.Ordinal));

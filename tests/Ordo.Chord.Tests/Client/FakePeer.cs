@@ -27,7 +27,7 @@ internal sealed class FakePeer : ChordServices.ChordServicesBase, IAsyncDisposab
 
     public Func<remove_output>? RemoveHandler { get; init; }
 
-    /// <summary>Builds the peer's self-description in Ordo's protocol, given its address.</summary>
+    /// <summary>Builds the response to the <c>Describe</c> gRPC call. The argument is this peer's address.</summary>
     public Func<string, NodeDescription>? DescribeHandler { get; init; }
 
     public async Task<FakePeer> StartAsync()

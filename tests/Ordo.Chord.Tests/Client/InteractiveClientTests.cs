@@ -216,7 +216,8 @@ public sealed class InteractiveClientTests : IDisposable
         webServer.Urls.Add($"http://{address}");
         await webServer.StartAsync(TestContext.Current.CancellationToken);
 
-        // If the server closes the connection before the request is sent, .NET reports only the closed connection.
+        // The error text depends on timing. The web server may close the connection before the client sends its
+        // request. The client then reports a connection error instead of the missing gRPC support.
         Assert.Matches(
             "^> There is no Registry/Node on this address: "
                 + "(the server does not support gRPC$|An HTTP/2 connection could not be established"

@@ -3,7 +3,10 @@ using Ordo.Chord.Core;
 
 namespace Ordo.Chord.Tests.Core;
 
-/// <summary>Tests modular ID arithmetic for all ring sizes, and that key hashes match other implementations.</summary>
+/// <summary>
+/// Tests modular ID arithmetic for all ring sizes. Also checks that keys hash to the same IDs as in other Chord
+/// implementations.
+/// </summary>
 public sealed class IdSpaceTests
 {
     private static readonly IdSpace FiveBitSpace = new(5, KeyHashAlgorithm.Adler32);

@@ -1,6 +1,6 @@
 namespace Ordo.Chord.Tests.EndToEnd;
 
-/// <summary>Runs the guide's commands in a shell, in the order in which they appear.</summary>
+/// <summary>Runs the commands from Chord's GUIDE.md in a shell, in the order in which they appear.</summary>
 [Tier(TestTier.Integration)]
 public sealed class GuideTests : IDisposable
 {

@@ -3,7 +3,10 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Tests.Legacy;
 
-/// <summary>Tests the wire format of table entries, including malformed input.</summary>
+/// <summary>
+/// Tests the text format of a node's ID and address, such as <c>(24, 127.0.0.1:5001)</c>. The tests include malformed
+/// input.
+/// </summary>
 public sealed class LegacyNodeEntryTests
 {
     [Theory]

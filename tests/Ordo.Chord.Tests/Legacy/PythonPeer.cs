@@ -3,8 +3,8 @@ using System.Text.Json;
 namespace Ordo.Chord.Tests.Legacy;
 
 /// <summary>
-/// Runs peer.py, which implements the classic protocol and writes JSON lines. Tests are skipped if python3-grpcio is
-/// unavailable.
+/// Runs peer.py, a Python implementation of the Chord protocol in classic.proto. The script prints one JSON value per
+/// line. Tests are skipped if python3-grpcio is unavailable.
 /// </summary>
 internal sealed class PythonPeer : IAsyncDisposable
 {
@@ -12,7 +12,10 @@ internal sealed class PythonPeer : IAsyncDisposable
 
     private PythonPeer(TestChildProcess process) => _process = process;
 
-    /// <summary>Starts the peer in a role, or skips the test if its dependencies are missing.</summary>
+    /// <summary>
+    /// Starts peer.py, or skips the test if the Python gRPC packages are missing. The first argument selects what the
+    /// script acts as, such as <c>node</c> or <c>ring</c>.
+    /// </summary>
     public static PythonPeer Start(params object[] arguments) =>
         new(
             Python.StartScript(
@@ -29,7 +32,9 @@ internal sealed class PythonPeer : IAsyncDisposable
     public async Task<JsonElement> ReadJsonLineAsync() =>
         JsonDocument.Parse(await _process.WaitForNextOutputLineAsync(_ => true)).RootElement;
 
-    /// <summary>Waits for a matching output line.</summary>
+    /// <summary>
+    /// Waits for a JSON line in which the property <paramref name="name"/> equals <paramref name="value"/>.
+    /// </summary>
     public async Task WaitForJsonLineWithValueAsync(string name, int value)
     {
         while (!(await ReadJsonLineAsync()).TryGetProperty(name, out var property) || property.GetInt32() != value)
@@ -49,7 +54,8 @@ internal sealed class PythonPeer : IAsyncDisposable
     {
         try
         {
-            await _process.CloseInputAndWaitAsync(); // A clean exit deletes the generated stubs.
+            // On a clean exit, peer.py deletes the gRPC stubs that it generated.
+            await _process.CloseInputAndWaitAsync();
         }
         finally
         {

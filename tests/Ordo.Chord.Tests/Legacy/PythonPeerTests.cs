@@ -5,7 +5,7 @@ using Ordo.Chord.Tests.Registry;
 
 namespace Ordo.Chord.Tests.Legacy;
 
-/// <summary>Tests Ordo's registry against Python implementations of the classic protocol.</summary>
+/// <summary>Tests Ordo's registry against Python programs that use the Chord protocol in classic.proto.</summary>
 [Tier(TestTier.Integration)]
 public sealed class PythonPeerTests : IDisposable
 {

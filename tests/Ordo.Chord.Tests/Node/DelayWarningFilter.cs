@@ -3,7 +3,9 @@ namespace Ordo.Chord.Tests.Node;
 /// <summary>Recognizes the warnings that a healthy node prints when a peer or the registry answers late.</summary>
 internal static class DelayWarningFilter
 {
-    /// <summary>Returns the lines without the warnings about late responses, which a busy machine can cause.</summary>
+    /// <summary>
+    /// Filters out the warnings about late responses. A busy machine can cause these warnings in a healthy ring.
+    /// </summary>
     public static string[] RemoveDelayWarnings(IEnumerable<string> lines) =>
         [.. lines.Where(line => !IsDelayWarning(line))];
 

@@ -20,14 +20,17 @@ internal sealed class FakeRegistry : ChordServices.ChordServicesBase, IAsyncDisp
     public HostAndPort Address { get; } = FreeAddress.Allocate();
 
     /// <summary>
-    /// The registered nodes, with the IDs 8, 16, 24, 1, 9, … of a 5-bit ring. An address that registers again gets the
-    /// next ID.
+    /// The registered nodes. The ring has 32 IDs, and this registry assigns them in the order 8, 16, 24, 1, 9, … An
+    /// address that registers again gets the next ID.
     /// </summary>
     public IReadOnlyList<LegacyNodeEntry> RegisteredNodes => _registeredNodes;
 
     public int FingerTableRequestCount => Volatile.Read(ref _fingerTableRequestCount);
 
-    /// <summary>Overrides the response, or is null to respond correctly.</summary>
+    /// <summary>
+    /// Builds the finger table response for a node ID. If this property is null, the registry returns the correct
+    /// table.
+    /// </summary>
     public Func<int, pft_output>? FingerTableResponseOverride { get; set; }
 
     public static async Task<FakeRegistry> StartAsync()

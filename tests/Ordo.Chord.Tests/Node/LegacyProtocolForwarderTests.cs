@@ -8,14 +8,16 @@ using Ordo.Chord.Tests.Client;
 
 namespace Ordo.Chord.Tests.Node;
 
-/// <summary>Checks how the response of a node that speaks only the classic protocol is translated.</summary>
+/// <summary>
+/// Tests how an Ordo node interprets responses from other Chord implementations, which support only classic.proto.
+/// </summary>
 public sealed class LegacyProtocolForwarderTests
 {
     private static readonly IdSpace IdSpace = new(5, KeyHashAlgorithm.Adler32);
 
     [Theory]
     [InlineData("31", 31)]
-    [InlineData("32", 26)] // This ID is outside the ring.
+    [InlineData("32", 26)] // The ring's IDs end at 31, so the forwarder reports the peer's own ID, 26.
     [InlineData("saved", 26)]
     public async Task A_save_reports_the_owner_although_it_is_not_in_the_local_table(string response, int owner)
     {
@@ -103,7 +105,7 @@ public sealed class LegacyProtocolForwarderTests
     [Fact]
     public async Task A_write_to_an_unreachable_node_is_rejected_only_on_its_first_attempt()
     {
-        await using var peer = new FakePeer(); // It is not started, so nothing listens at its address.
+        await using var peer = new FakePeer(); // The test never starts this peer, so nothing listens at its address.
 
         Assert.Equal(OutcomeKind.Rejected, (await ForwardAsync(peer, OperationKind.Put)).Kind);
         Assert.Equal(OutcomeKind.Unknown, (await ForwardAsync(peer, OperationKind.Put, isRetry: true)).Kind);

@@ -78,7 +78,7 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
         );
         var status = await StreamEnvelopesToFirstNodeAsync("160/sha1/3", [validEnvelope, otherSenderEnvelope]);
         Assert.Equal(
-            "invalid sender: the stream belongs to 127.0.0.1:1, but the message is from 127.0.0.1:2",
+            "invalid sender: 127.0.0.1:1 opened this stream, but the message claims to come from 127.0.0.1:2",
             status.Detail
         );
         await AssertRingServesRequestsAsync();

@@ -94,7 +94,7 @@ internal sealed class NodeHarness : IAsyncDisposable
             TestContext.Current.CancellationToken
         );
 
-    /// <summary>Returns the live keys that the node owns.</summary>
+    /// <summary>Returns the keys that the node owns. Deleted keys are omitted.</summary>
     public Task<string[]> GetOwnedKeysAsync() =>
         Server.NodeHost.InvokeOnEventLoopAsync(
             (nodes, _) =>
@@ -108,7 +108,9 @@ internal sealed class NodeHarness : IAsyncDisposable
             TestContext.Current.CancellationToken
         );
 
-    /// <summary>Returns all live keys on the node, including replicas.</summary>
+    /// <summary>
+    /// Returns all keys on the node, including its copies of other nodes' keys. Deleted keys are omitted.
+    /// </summary>
     public Task<string[]> GetStoredKeysAsync() =>
         Server.NodeHost.InvokeOnEventLoopAsync(
             (nodes, _) =>

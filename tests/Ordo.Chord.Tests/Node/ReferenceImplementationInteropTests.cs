@@ -85,7 +85,8 @@ public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output
             ordo31.Address
         );
 
-        // Only the keys that existed solely on the killed reference node are lost.
+        // The keys with ring IDs 25 and 26 exist only on the Python node that is killed here. All other keys must
+        // survive.
         await python26.KillAsync();
         await registry.WaitForTableConditionAsync(table => table.Nodes.Count == 3);
         await WaitUntilKeysFoundAsync(

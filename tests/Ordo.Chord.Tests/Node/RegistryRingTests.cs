@@ -188,8 +188,8 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
             () => "The registry is back, and keys are unreadable."
         );
 
-        // The lines must alternate between an outage and a recovery. Their number is not checked, because a slow
-        // response on a busy machine can be reported as another outage.
+        // Each node must alternately report that the registry is unreachable and that it has recovered. The test does
+        // not count the reports, because a slow response on a busy machine can look like another outage.
         Assert.All(ring.Nodes.SelectMany(node => node.ErrorLines.Index()), line =>
             Assert.StartsWith(
                 line.Index % 2 == 0 ? unreachableMessage : recoveredMessage,

@@ -10,8 +10,8 @@ namespace Ordo.Chord.Tests.Node;
 public sealed class RingMessageCodecTests(ITestOutputHelper output)
 {
     /// <summary>
-    /// The allocation budget for encoding and decoding an operation at its third hop. It covers the message objects,
-    /// the protobuf objects and six IDs.
+    /// The maximum bytes allocated to encode and decode one operation at its third hop around the ring. The limit
+    /// allows for the message objects, the protobuf objects and six IDs.
     /// </summary>
     private const long MaxAllocatedBytesPerOperation = 2_000;
 

@@ -78,7 +78,7 @@ internal sealed class RegistryHarness : IAsyncDisposable
             }
         });
 
-    /// <summary>Waits until the table satisfies a condition.</summary>
+    /// <summary>Waits until the registry's table of nodes satisfies a condition.</summary>
     public async Task<RegistryTable> WaitForTableConditionAsync(Func<RegistryTable, bool> condition)
     {
         await RingWait.UntilAsync(
@@ -88,7 +88,7 @@ internal sealed class RegistryHarness : IAsyncDisposable
         return Server.TableManager.Table;
     }
 
-    /// <summary>Waits for the first matching line on standard error.</summary>
+    /// <summary>Waits for the first line on standard error that satisfies <paramref name="predicate"/>.</summary>
     public async Task<string?> WaitForErrorLineAsync(Func<string, bool> predicate) =>
         (
             await _errorLines

@@ -5,7 +5,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Tests.Registry;
 
-/// <summary>Tests the registry's classic gRPC protocol and console output.</summary>
+/// <summary>Tests the registry's console output and its implementation of classic.proto.</summary>
 public sealed class RegistryServerTests : IDisposable
 {
     private readonly TemporaryFolder _tempFolder = new();

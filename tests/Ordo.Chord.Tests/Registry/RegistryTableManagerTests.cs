@@ -6,7 +6,9 @@ using Ordo.Storage;
 
 namespace Ordo.Chord.Tests.Registry;
 
-/// <summary>Tests the stored table after disk failures, crashes and a closed output stream.</summary>
+/// <summary>
+/// Tests the registry's stored table of nodes after disk failures, crashes and a closed output stream.
+/// </summary>
 public sealed class RegistryTableManagerTests
 {
     private static readonly HostAndPort NodeAddress = new("127.0.0.1", 5001);

@@ -7,8 +7,8 @@ using Experiment = Ordo.Chord.Simulator.Experiments.IExperiment;
 namespace Ordo.Chord.Tests.Scale;
 
 /// <summary>
-/// Runs the scale experiments on small rings. They must meet the same targets as on large rings, and their tables and
-/// charts must be well formed.
+/// Runs the simulator's scalability experiments on small rings. The results must meet the same targets as on large
+/// rings, such as the limit on hops per lookup. The generated tables and charts must be well formed.
 /// </summary>
 public sealed class ScaleExperimentTests
 {

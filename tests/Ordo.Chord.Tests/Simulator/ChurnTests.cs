@@ -2,7 +2,9 @@ using Ordo.Chord.Simulator;
 
 namespace Ordo.Chord.Tests.Simulator;
 
-/// <summary>Simulates rings under random churn. <c>./test simulate chord</c> runs any number of seeds.</summary>
+/// <summary>
+/// Simulates rings in which nodes join, leave and crash at random. To try more seeds, run <c>./test simulate chord</c>.
+/// </summary>
 public sealed class ChurnTests
 {
     [Theory]
@@ -31,8 +33,8 @@ public sealed class ChurnTests
     }
 
     /// <summary>
-    /// Regression test for seeds that once lost keys when nodes left or crashed right after a join. The seeds with
-    /// virtual nodes lost keys in a ring that started with one host.
+    /// Replays simulations that once lost keys when nodes left or crashed right after a join. Some of them start with a
+    /// single process, whose virtual nodes hold the only copy of every key.
     /// </summary>
     [Theory]
     [InlineData(1861955412, "Lossy", false)]

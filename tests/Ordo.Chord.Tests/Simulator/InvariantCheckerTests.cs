@@ -126,7 +126,8 @@ public sealed class InvariantCheckerTests
         Assert.NotNull(PartitionSafetyChecker.ValidateFinalValue([put], partitionTime, null));
         Assert.NotNull(PartitionSafetyChecker.ValidateFinalValue([put], partitionTime, "3"));
 
-        // During a partition, one side may store the value while the other reports that the key exists.
+        // During a partition, one side may store the value of a PutIfAbsent while the other side responds with
+        // AlreadyExists. The value may therefore survive despite that response.
         var exists = new KeyOperation(OperationKind.PutIfAbsent, "3", new Instant(110));
         exists.Complete(new Instant(120), OutcomeKind.AlreadyExists, null);
         Assert.Null(PartitionSafetyChecker.ValidateFinalValue([put, exists], partitionTime, "3"));

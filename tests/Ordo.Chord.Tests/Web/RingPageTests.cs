@@ -11,7 +11,7 @@ namespace Ordo.Chord.Tests.Web;
 [Tier(TestTier.Integration)]
 public sealed class RingPageTests(ChromiumFixture chromium) : IClassFixture<ChromiumFixture>
 {
-    // The example ring of the classic protocol.
+    // The first six IDs that the registry assigns in a 5-bit ring.
     private static readonly int[] NodeIds = [24, 26, 2, 16, 31, 25];
 
     [Fact]

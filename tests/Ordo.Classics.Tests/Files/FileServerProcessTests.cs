@@ -72,7 +72,8 @@ public sealed class FileServerProcessTests : IAsyncDisposable
         await CreateFileOnServerWithRetryAsync(survivors[0], "b");
         await WaitForEqualHistoryFilesAsync(survivors);
 
-        // The server is given its own history file, which is out of date and ends in the middle of a line.
+        // Restart the old leader with its history file as an argument. The file is out of date and ends in the middle
+        // of a line. The server must ignore it.
         File.AppendAllText(_tempFolder[$"server_{leader}.history"], "append a tw");
         StartServerWithoutWaiting(leader, $"server_{leader}.history");
         await _serverProcesses[leader]!.WaitForOutputLineAsync(line =>
@@ -186,7 +187,8 @@ public sealed class FileServerProcessTests : IAsyncDisposable
         );
         Assert.Contains("READING", await SendCommandOverTcpAsync(2, "read old"));
 
-        // Follow the recovery steps that the server's message gives to the operator.
+        // Recover as the server's message advises. Choose one history file, delete all data directories, and restart
+        // every server from that file.
         File.Copy(_tempFolder["server_2.history"], _tempFolder["chosen.history"]);
         await Task.WhenAll(_serverProcesses.Select(server => server!.KillAndWaitAsync()));
         DeleteDataDirectories(0, 1, 2);
@@ -232,7 +234,7 @@ public sealed class FileServerProcessTests : IAsyncDisposable
         await StartServersAndWaitUntilReadyAsync(2);
         await _serverProcesses[2]!.WaitForOutputLineAsync(line => line == "I AM THE LEADER");
 
-        // The third server is down, so the change needs the acknowledgment of the peer.
+        // Server 1 is down, so server 2 needs the Python follower's acknowledgment to create the file.
         await CreateFileOnServerWithRetryAsync(2, "a");
 
         await AssertPeerReceivedMessagesAsync(

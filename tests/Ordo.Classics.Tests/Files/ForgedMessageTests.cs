@@ -6,7 +6,9 @@ namespace Ordo.Classics.Tests.Files;
 /// <summary>Messages that are valid on the wire but contain absurd values must have no lasting effect.</summary>
 public sealed class ForgedMessageTests
 {
-    /// <summary>The largest count and the largest epoch that the wire protocol accepts.</summary>
+    /// <summary>
+    /// The upper limits for two kinds of message fields: 32-bit counts and epochs. An epoch is like a Raft term.
+    /// </summary>
     private const long MaxCountOnWire = int.MaxValue;
     private const long MaxEpochOnWire = long.MaxValue / 2;
 

@@ -7,7 +7,7 @@ namespace Ordo.Classics.Tests.Primary;
 
 /// <summary>
 /// Tests how a server handles messages with implausibly high IDs and counters. The tests send such messages to server 2
-/// of 3, with both ordering protocols.
+/// of 3. They cover both primary-based broadcast and Lamport's multicast.
 /// </summary>
 public sealed class CounterJumpFilterTests
 {
@@ -186,8 +186,8 @@ public sealed class CounterJumpFilterTests
         new(View: 1, id, RequestingServerNumber: 1, RequestIds: [], IsCommitted: false);
 
     /// <summary>
-    /// Sends the same high ID once per tick, as the other servers would. The ID is 50 times the increase that the node
-    /// allows per tick. Asserts that the node stores the ID only on the 50th attempt.
+    /// Asserts that the node eventually accepts a very high ID that is sent once per tick. The highest ID that the node
+    /// accepts rises by a fixed amount per tick. This ID is 50 times that amount, so only the 50th attempt succeeds.
     /// </summary>
     private void AssertNodeCatchesUpAfter50Jumps(Action<long> sendId)
     {

@@ -93,7 +93,7 @@ internal sealed class PrimaryBackupClusterHarness : IAsyncDisposable
     }
 
     /// <summary>
-    /// Starts the given servers as Python implementations of the original protocol, all in one process.
+    /// Starts the given servers in one Python process. They mimic the course project that this sequencer reimplements.
     /// </summary>
     public async Task<TestChildProcess> StartLegacyServersAsync(params int[] numbers)
     {
@@ -106,7 +106,9 @@ internal sealed class PrimaryBackupClusterHarness : IAsyncDisposable
     public async Task<long> RequestNextIdAsync(int server) =>
         (long)(await CallXmlRpcAsync(GetClientPort(server), "get_id"))!;
 
-    /// <summary>Runs one Python client for each given server at the same time, and returns all their IDs.</summary>
+    /// <summary>
+    /// Runs one Python client for each given server at the same time. Returns all IDs that the clients received.
+    /// </summary>
     public async Task<List<long>> RunPythonClientsAsync(int calls, params int[] servers)
     {
         string[] arguments = [$"{calls}", .. servers.Select(server => $"{GetClientPort(server)}")];

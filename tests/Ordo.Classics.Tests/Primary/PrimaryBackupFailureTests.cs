@@ -76,7 +76,8 @@ public sealed class PrimaryBackupFailureTests : IAsyncDisposable
         // Server 1 has multicast the request, failed to reach server 3, and skipped the ID that it had reserved.
         await WaitForLogMessageAsync(
             servers[1],
-            "skipped ID 2, which another server may have issued before a failure interrupted the multicast"
+            "skipped ID 2 to avoid duplicates. A failure interrupted the multicast, and another server may already "
+                + "have issued ID 2"
         );
         await WaitForLogMessageAsync(
             servers[1],
@@ -112,7 +113,7 @@ public sealed class PrimaryBackupFailureTests : IAsyncDisposable
         }
     }
 
-    /// <summary>Runs one client for each given server before, during and after a fault, and checks their IDs.</summary>
+    /// <summary>Injects a fault while one client per given server requests IDs. No ID may be issued twice.</summary>
     private async Task InjectFaultUnderLoadAsync(int[] servers, Func<Task> injectFault)
     {
         using var stop = new CancellationTokenSource();

@@ -26,8 +26,8 @@ public sealed class PrimaryBackupNodeTests
             )
         );
         Assert.Empty(DeliverAndDrainMessages(3, new UpdateAck(view, AcknowledgedId: 1, LastStoredId: 1)));
-        // A quorum has acknowledged the ID after this message. The primary must still wait for server 5, which it
-        // considers live.
+        // Server 4's acknowledgment completes a quorum. The primary must still wait for server 5, because it has not
+        // declared that server failed.
         Assert.Empty(DeliverAndDrainMessages(4, new UpdateAck(view, AcknowledgedId: 1, LastStoredId: 1)));
         Assert.DoesNotContain(AdvanceTimeAndDrainMessages(IdServerNodeSettings.TickInterval), sent =>
             sent is (2, UpdateIdMessage { LastAssignedId: 1 })
@@ -96,8 +96,8 @@ public sealed class PrimaryBackupNodeTests
         );
         Assert.Empty(DeliverAndDrainMessages(2, new Prepare(View: 2)));
 
-        // A view is a numbered period with one primary, like a Raft term. Only server 4 knows of view 4. The server
-        // under test must take that view into account, because it may have agreed to the view before it lost its disk.
+        // A view is like a Raft term. Only server 4 reports view 4. The server under test may have agreed to view 4
+        // before it lost its disk, so it must ignore requests for earlier views.
         DeliverAndDrainMessages(
             4,
             new StatusResponse(NodeIncarnationNumber, HasStoredState: true, HasPrimary: true, View: 4, LastStoredId: 39)

@@ -8,8 +8,8 @@ using static Ordo.Classics.Tests.Primary.PrimaryBackupClusterHarness;
 namespace Ordo.Classics.Tests.Primary;
 
 /// <summary>
-/// Tests that real processes of the primary-based sequencer behave as documented, including with Python clients and
-/// servers that implement the original protocol.
+/// Tests that real processes of the primary-based sequencer behave as documented. Some tests add Python clients and
+/// servers, which mimic the course project that this sequencer reimplements.
 /// </summary>
 [Tier(TestTier.Integration)]
 public sealed class PrimaryBackupProcessTests : IAsyncDisposable

@@ -65,7 +65,7 @@ public sealed class OrdoAndPythonRaftClusterTests
     [Fact]
     public async Task Legacy_server_stores_a_no_op_with_its_term_and_votes_in_the_next_election()
     {
-        // This is far above any term that server 0 can reach alone while the test starts.
+        // Server 0 raises its term with every failed election. It cannot reach this term while the test starts.
         const int OldTerm = 10_000;
         await using var servers = new RaftClusterHarness(3, startedCount: 1);
 

@@ -16,7 +16,8 @@ public sealed class RaftDocumentationTests
         await using var servers = TestChildProcess.StartShellCommand(cluster.FolderPath, $"exec {commands[0].Line}");
         await servers.WaitForOutputLineAsync(line => line.Contains("| I am a leader", StringComparison.Ordinal));
 
-        // The session is repeated, because a follower learns of a commit only with the next heartbeat.
+        // Repeat the client commands until they print the documented output. A read from a follower can be stale,
+        // because the follower learns of a commit only with the next heartbeat.
         var session = commands[1].Line.Replace("127.0.0.1 5000", cluster.GetServerAddress(0), StringComparison.Ordinal);
         var output = "";
         await Eventually.TrueAsync(

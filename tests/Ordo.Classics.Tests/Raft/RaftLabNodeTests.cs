@@ -46,7 +46,7 @@ public sealed class RaftLabNodeTests
 
         var noOp = Assert.Single(WinElectionAndGetSentEntries());
 
-        // Field 1 is index 2, field 2 is term 5, and field 3 holds two empty strings.
+        // Protobuf field 1 holds the log index, 2. Field 2 holds the term, 5. Field 3 holds two empty strings.
         Assert.Equal("0802" + "1005" + "1A00" + "1A00", Convert.ToHexString(noOp.ToByteArray()));
         Assert.Equal(["a"], _node.KeyValueStore.Keys);
     }
@@ -74,7 +74,7 @@ public sealed class RaftLabNodeTests
     }
 
     [Theory]
-    [InlineData(1, 0)] // An entry in another field layout.
+    [InlineData(1, 0)] // The entry's term is 0, as can happen if the sender uses different protobuf fields.
     [InlineData(2, 1)] // The entry's index leaves a gap after the previous index.
     [InlineData(1, 2)] // The entry's term is later than the leader's term.
     public void Invalid_entry_is_rejected_but_counts_as_a_heartbeat(int index, int term)

@@ -1,7 +1,8 @@
 namespace Ordo.Classics.Tests.Raft;
 
 /// <summary>
-/// Checks the lab's requirements with real processes, using Python clients that share no code with Ordo.
+/// Tests real <c>ordo classic raft</c> processes against the requirements of the course assignment. The Python clients
+/// share no code with Ordo.
 /// </summary>
 [Tier(TestTier.Integration)]
 public sealed class RaftLabProcessTests
@@ -35,7 +36,8 @@ public sealed class RaftLabProcessTests
     public async Task Published_client_session_produces_the_published_output()
     {
         await using var servers = new RaftClusterHarness(3);
-        // The published session uses three servers, A, B and C. Kill one follower, which takes the role of C.
+        // The example session in the course assignment has servers A, B and C, and C is down. Kill one follower to
+        // match it.
         await servers.KillServerAsync(((await servers.WaitForLeaderAsync()).Id + 1) % 3);
         await using var client = TestChildProcess.StartOrdo(servers.FolderPath, "classic", "raft", "client");
         await client.WaitForNextOutputLineAsync(line => line == "The client starts");
@@ -52,7 +54,7 @@ public sealed class RaftLabProcessTests
         Assert.Equal("None", await SendCommandAndReadResponseAsync(client, "getval key1"));
         await Eventually.TrueAsync("B has the value", async () =>
         {
-            // This prints nothing if it succeeds, and "False" otherwise.
+            // The setval command prints nothing if it succeeds, and "False" otherwise.
             await client.WriteInputLineAsync("setval key1 100");
             var line = await SendCommandAndReadResponseAsync(client, "getval key1");
             var value = line == "False" ? await ReadResponseAsync(client) : line;

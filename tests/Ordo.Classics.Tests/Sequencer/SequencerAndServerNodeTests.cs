@@ -143,7 +143,7 @@ public sealed class SequencerAndServerNodeTests
         );
         Assert.Equal([(ServerBAddress, Broadcast(1))], DeliverAndGetSentMessages(ServerBAddress, ClosedWithoutAck(5)));
 
-        // The server has queued 5 and 6, and acknowledges them together with 4.
+        // Server B has queued IDs 5 and 6. When ID 4 arrives, the server acknowledges all three.
         Assert.Equal(
             CreateBroadcasts(ServerBAddress, 2, 4),
             DeliverAndGetSentMessages(ServerBAddress, Acknowledgment(1))

@@ -49,7 +49,9 @@ public sealed class SequencerDirectoryTests : IDisposable
     private static void AssertRejected(string reason, Action action) =>
         Assert.Contains(reason, Assert.Throws<CommandException>(action).Message, StringComparison.Ordinal);
 
-    /// <summary>Opens the directory as the sequencer does, and returns the counter that is then stored.</summary>
+    /// <summary>
+    /// Opens the data directory as the sequencer does at startup. Returns the last issued ID according to the journal.
+    /// </summary>
     private long OpenJournalAndGetLastIssuedId(bool hasExternalServers, long? continueAfter = null)
     {
         new SequencerDataDirectory(_tempFolder.Path)

@@ -49,7 +49,9 @@ public sealed partial class SequencerProcessTests : IDisposable
     [Fact]
     public Task Forty_eight_servers_serve_three_clients() => Run48ServerScenarioAsync();
 
-    /// <summary>This test is in the highest tier, because 48 processes occupy all cores for several seconds.</summary>
+    /// <summary>
+    /// This test runs only with ./test --all, because 48 processes occupy all cores for several seconds.
+    /// </summary>
     [Fact]
     [Tier(TestTier.All)]
     public Task Forty_eight_server_processes_serve_three_clients() => Run48ServerScenarioAsync("--processes");
@@ -300,7 +302,8 @@ public sealed partial class SequencerProcessTests : IDisposable
             .ToList();
         Assert.Equal(documentedBlocks[0], clientOutput.Select(line => line.TrimEnd()));
 
-        // Ports differ between runs, and a slow machine may add lines about skipped servers.
+        // Ignore port numbers, which differ between runs. Also ignore extra lines, because on a slow machine the
+        // sequencer may report that it skipped a server.
         foreach (var expected in documentedBlocks[1].CountBy(MaskPorts))
         {
             await Eventually.TrueAsync($"{expected.Value} lines like '{expected.Key}'", () =>

@@ -55,7 +55,7 @@ public sealed class LoadRunTests
         );
         Assert.Equal("no more", (await Assert.ThrowsAsync<CommandException>(() => running)).Message);
         Assert.Equal(0, workload.InFlightRequestCount);
-        // The other callers stopped before the recorder was full.
+        // One caller's failure must stop the other callers. Otherwise, they would run until the result buffer is full.
         Assert.InRange(workload.RequestedMemberIndexes.Count, 10, capacity - 1);
     }
 
@@ -144,7 +144,7 @@ public sealed class LoadRunTests
         Assert.InRange(result.TotalRequestCount, capacity, capacity + 3);
         Assert.Null(result.IdViolation);
         Assert.Contains(
-            "of 3600 s at the limit of 100000 recorded requests",
+            "of 3600 s, because it reached the limit of 100000 recorded requests",
             Assert.Single(result.Warnings),
             StringComparison.Ordinal
         );
@@ -169,8 +169,9 @@ public sealed class LoadRunTests
     private static LoadPlan CreatePlan(int callers, string target) => new(callers, target, OneHour, OneHour);
 
     /// <summary>
-    /// Runs the warm-up and the measurement. Each phase ends after enough requests have completed and the given number
-    /// of members have received one.
+    /// Runs the benchmark's warm-up phase and then its measurement phase. Each phase waits for
+    /// <see cref="RequestsPerPhase"/> responses. It also waits until requests have reached <paramref name="members"/>
+    /// different members.
     /// </summary>
     private static async Task<LoadResult> RunLoadThroughBothPhasesAsync(
         FakeBenchmarkWorkload workload,

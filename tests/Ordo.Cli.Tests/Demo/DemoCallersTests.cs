@@ -5,7 +5,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Cli.Tests.Demo;
 
-/// <summary>Tests the demo's callers and their statistics.</summary>
+/// <summary>Tests the loops that request IDs in <c>ordo demo</c>, and the statistics that they collect.</summary>
 public sealed class DemoCallersTests : IDisposable
 {
     private const int RecorderCapacity = 1000;
@@ -27,7 +27,8 @@ public sealed class DemoCallersTests : IDisposable
         ]);
         Assert.Equal("none", (await Assert.ThrowsAsync<CommandException>(() => running)).Message);
         Assert.True(_stopCallersTokenSource.IsCancellationRequested);
-        Assert.False(_statistics.IsRecorderFull); // The failure stopped the callers, not a full recorder.
+        // A full recorder would also stop the callers, so rule out that cause.
+        Assert.False(_statistics.IsRecorderFull);
     }
 
     [Fact]
@@ -64,7 +65,8 @@ public sealed class DemoCallersTests : IDisposable
         _statistics.RecordId(caller: 0, id: 1, Stopwatch.GetTimestamp() - minute);
         Assert.True(_statistics.GetLongestCallerWait() >= TimeSpan.FromMinutes(1));
         var stall = _statistics.GetLongestGapBetweenIds();
-        Assert.True(_statistics.GetLongestGapBetweenIds() >= stall); // The current stall is included.
+        // The time since the latest ID also counts as a gap.
+        Assert.True(_statistics.GetLongestGapBetweenIds() >= stall);
         _statistics.RecordId(caller: 1, id: 2, Stopwatch.GetTimestamp());
         Assert.True(_statistics.GetLongestGapBetweenIds() >= stall);
         _statistics.ResetWaitTimes();

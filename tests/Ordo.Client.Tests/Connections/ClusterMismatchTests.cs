@@ -114,7 +114,7 @@ public sealed class ClusterMismatchTests
         await member.StopAsync();
         await using var foreignMember = await FakeMember.StartAsync(otherCluster, port: member.Port);
         var exception = await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => call);
-        // The message shows that the call failed before its timeout.
+        // This message proves that the call failed early and did not wait for its timeout.
         Assert.Contains("can no longer ask any member", exception.Message, StringComparison.Ordinal);
         Assert.Equal((1, 0), (cluster.GetIssuedIdCount("orders"), otherCluster.GetIssuedIdCount("orders")));
     }

@@ -14,7 +14,7 @@ public sealed class ResourceLeakTests
         var growthBytes = long.MaxValue;
         for (var attempt = 0; attempt < 5 && growthBytes >= 1_000_000; attempt++)
         {
-            // Concurrent tests also allocate memory, but only a leak grows the heap in every attempt.
+            // Concurrent tests can also grow the heap, so measure up to five times. Only a leak grows it every time.
             var before = CollectGarbageAndMeasureHeap();
             await RunCallsWithInjectedFailuresAsync(harness, orders, rounds: 50);
             growthBytes = CollectGarbageAndMeasureHeap() - before;

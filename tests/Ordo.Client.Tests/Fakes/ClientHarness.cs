@@ -28,8 +28,8 @@ internal sealed class ClientHarness : IAsyncDisposable
     public static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(40);
 
     /// <summary>
-    /// The stall timeout for tests in which members do not respond. Other tests use <see cref="LongTimeout"/>, so that
-    /// a slow machine does not cause a failover.
+    /// How long the client waits for a silent member before it fails over. Only tests with silent members use this
+    /// value. Other tests use <see cref="LongTimeout"/>, so that a slow machine does not cause a failover.
     /// </summary>
     public static readonly TimeSpan ShortStallTimeout = TimeSpan.FromSeconds(5);
 

@@ -60,7 +60,9 @@ internal sealed class FakeMember : IAsyncDisposable
     public Func<NextItem, NextIdRequestHandling> NextIdHandlingSelector { get; set; } =
         _ => NextIdRequestHandling.Apply;
 
-    /// <summary>Returns the error for a unary call by method name, or null to execute the call.</summary>
+    /// <summary>
+    /// Receives the method name of each unary call. Returns an error to fail the call, or null to execute it.
+    /// </summary>
     public Func<string, RpcException?> UnaryCallErrorSelector { get; set; } = _ => null;
 
     /// <summary>

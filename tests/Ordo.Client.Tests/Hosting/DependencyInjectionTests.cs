@@ -100,7 +100,7 @@ public sealed class DependencyInjectionTests
             .Services.GetRequiredService<HealthCheckService>()
             .CheckHealthAsync(TestContext.Current.CancellationToken);
         Assert.Equal(HealthStatus.Unhealthy, unhealthy.Status);
-        // The description shows that the check failed before its timeout.
+        // This description proves that the health check failed early and did not wait for its timeout.
         Assert.StartsWith(
             "No member is available. Last error: ",
             unhealthy.Entries["ordo"].Description,

@@ -257,7 +257,7 @@ internal static class ReadmeSamples
     {
         #region Administration
         var adminToken = OrdoAdmin.GenerateToken();
-        await saveToken(adminToken); // The cluster keeps only its hash.
+        await saveToken(adminToken); // The cluster stores only a hash of the token.
         await client.Admin.GrantAsync("admin", new UserPermissions { Admin = [""] }, adminToken);
 
         await using var admin = new OrdoClient(new OrdoClientOptions { Endpoints = [endpoint], Token = adminToken });

@@ -342,7 +342,7 @@ public sealed class CheckpointCodecTests
 
     private sealed class Counter(int value)
     {
-#pragma warning disable MA0143 // The state is deliberately kept in a captured parameter.
+#pragma warning disable MA0143 // The test needs state that is stored in a primary constructor parameter.
         public void Increment() => value++;
 #pragma warning restore MA0143
 

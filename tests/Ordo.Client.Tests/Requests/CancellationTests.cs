@@ -102,7 +102,8 @@ public sealed class CancellationTests
                 await cancellationSource.CancelAsync();
             }
 
-            connectGate.TrySetResult(); // In the first round, this ensures that the cancellation precedes every send.
+            // Let the client connect only now, so that the first round cancels before any request is sent.
+            connectGate.TrySetResult();
             foreach (var call in calls)
             {
                 try

@@ -48,7 +48,8 @@ public sealed class IdAllocationTests
         };
         member.NextIdHandlingSelector = _ => NextIdRequestHandling.ApplyWithoutReply;
         var calls = Enumerable.Range(0, 3000).Select(_ => orders.NextAsync().AsTask()).ToList();
-        await allReceived.Task; // The client has no reason to retry, so these requests are distinct.
+        // The client has no reason to retry, so the member has received 3,000 different requests.
+        await allReceived.Task;
         Assert.Equal(3, harness.Cluster.OpenSessionCount);
         member.NextIdHandlingSelector = _ => NextIdRequestHandling.Apply;
         member.AbortConnections();

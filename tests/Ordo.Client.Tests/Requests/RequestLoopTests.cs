@@ -5,7 +5,8 @@ using Ordo.Client.Tests.Fakes;
 namespace Ordo.Client.Tests.Requests;
 
 /// <summary>
-/// Tests the execution context of a session stream's background loop, and how failures in the loop affect callers.
+/// Tests the background loop that sends a client's ID requests. The tests check the loop's <c>ExecutionContext</c>, and
+/// how failures in the loop affect callers.
 /// </summary>
 public sealed class RequestLoopTests
 {
@@ -56,7 +57,7 @@ public sealed class RequestLoopTests
     [Fact]
     public async Task Throwing_listener_of_abandoned_IDs_does_not_affect_callers()
     {
-        // The meter is shared by the whole process, so this count must be unique to this test.
+        // The listener sees the metrics of all concurrent tests. It recognizes this test by this unusual count.
         const int AbandonedCount = 7919;
         await using var harness = await ClientHarness.StartAsync();
         var member = harness.FakeMembers[0];
@@ -96,7 +97,8 @@ public sealed class RequestLoopTests
     [Fact]
     public async Task Throwing_listener_of_retries_does_not_stop_the_send_loop()
     {
-        const int RetriedCount = 337; // No other test retries this many requests in one frame.
+        // The listener recognizes this test by this count. No other test retries 337 requests at once.
+        const int RetriedCount = 337;
         await using var harness = await ClientHarness.StartAsync();
         var member = harness.FakeMembers[0];
         var thrown = 0;
@@ -219,8 +221,8 @@ public sealed class RequestLoopTests
         harness.FakeMembers[0].NextIdHandlingSelector = _ => NextIdRequestHandling.ApplyWithoutReply;
         var orders = harness.Client.GetSequence("orders");
 
-        // Enqueue the request directly. NextAsync would wrap it in an ordinary task whenever a concurrent test has a
-        // telemetry listener attached.
+        // Enqueue the request directly, because this test needs the request's own ValueTask. NextAsync would wrap it in
+        // an ordinary task whenever a concurrent test has a telemetry listener attached.
         var request = harness.Client.EnqueueNextIdRequest(
             (SequenceHandle)orders,
             1,
@@ -237,7 +239,9 @@ public sealed class RequestLoopTests
         Assert.Equal(2, await other);
     }
 
-    /// <summary>Starts calls while the first connection is blocked, so that they are sent in one frame.</summary>
+    /// <summary>
+    /// Starts calls before the client can connect, so that the client sends them all in one gRPC message.
+    /// </summary>
     private static async Task<Task<long>[]> StartCallsBatchedInOneFrameAsync(
         FakeMember member,
         Func<Task<long>[]> startCalls

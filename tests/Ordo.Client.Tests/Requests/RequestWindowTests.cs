@@ -3,8 +3,8 @@ using Ordo.Client.Requests;
 namespace Ordo.Client.Tests.Requests;
 
 /// <summary>
-/// Tests that request numbers increase, and that pending requests stay within the session's window, which is the range
-/// of request numbers that the cluster can deduplicate.
+/// Tests how a client numbers the requests in its session. The numbers must increase. The cluster deduplicates only a
+/// limited range of numbers, called the window, so all pending requests must stay within that range.
 /// </summary>
 public sealed class RequestWindowTests
 {

@@ -3,7 +3,8 @@ namespace Ordo.Primitives.Tests;
 public sealed class Hash64Tests
 {
     /// <summary>
-    /// Members compare hashes, so the optimized code must agree with the definition on every processor.
+    /// Members compare their hashes with each other. The optimized hash function must therefore return the same value
+    /// as the plain algorithm on every processor.
     /// </summary>
     [Fact]
     public void The_hash_matches_its_definition_for_every_length()

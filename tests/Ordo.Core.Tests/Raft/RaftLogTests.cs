@@ -3,7 +3,8 @@ using System.Text;
 namespace Ordo.Raft.Tests;
 
 /// <summary>
-/// Tests the in-memory log, including its flushed index when the log is truncated or compacted during a flush.
+/// Tests the in-memory log. It must track the last flushed entry correctly, even if it is truncated or compacted during
+/// a flush.
 /// </summary>
 public sealed class RaftLogTests
 {

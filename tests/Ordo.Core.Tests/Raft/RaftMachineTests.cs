@@ -130,7 +130,7 @@ public sealed class RaftMachineTests
 
         Assert.Throws<RaftInvariantException>(() =>
             machine.Receive(Member2Id, new Heartbeat(new Term(2), new LogIndex(7), 1), StartTime)
-        ); // Such a heartbeat means that the member has lost entries that it acknowledged.
+        ); // A commit index beyond the log means that the member has lost entries that it acknowledged.
     }
 
     [Fact]

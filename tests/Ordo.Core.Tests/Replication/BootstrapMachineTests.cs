@@ -173,7 +173,8 @@ public sealed class BootstrapMachineTests
             staleMember.HandleHandshake(machines[0].CreateOutgoingHandshake(staleMember.Identity.Member));
         }
 
-        // The old data directory of member 2 has reappeared, but it has already been replaced.
+        // Member 2 has returned with its old data directory. The cluster has replaced that directory in the meantime,
+        // so the member must learn that it was removed.
         Assert.Equal((BootstrapState.Removed, BootstrapState.Bootstrapped), (machines[1].State, machines[2].State));
         Assert.Equal(
             new MemberId(2, Generation: 1),
@@ -313,7 +314,7 @@ public sealed class BootstrapMachineTests
         Assert.Equal(
             BootstrapState.RolledBack,
             GetStateAfterHandshake(copy, new IncarnationRecord(9, 5), new IncarnationRecord(8, 5))
-        ); // The copy lacks an incarnation that the peer has seen.
+        ); // The peer has seen incarnation 8, a process start that the copied directory does not record.
         Assert.Equal(
             BootstrapState.RolledBack,
             GetStateAfterHandshake(copy, new IncarnationRecord(9, 5), new IncarnationRecord(7, 5))

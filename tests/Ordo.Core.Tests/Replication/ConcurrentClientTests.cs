@@ -42,7 +42,7 @@ public sealed class ConcurrentClientTests
         for (var round = 0; round < TestRun.ChooseRoundCountByTier(defaultTier: 3, higherTiers: 7); round++)
         {
             InjectFault(fault, _cluster.LeaderId);
-            RunClientsFor(1501); // The odd duration shifts each fault to a different point in the request cycle.
+            RunClientsFor(1501); // The extra millisecond makes each fault hit the requests at a different stage.
             ClearFault(fault);
             RunClientsFor(1500);
             _cluster.RunUntil(() => !_cluster.LeaderId.IsNone);
@@ -75,7 +75,7 @@ public sealed class ConcurrentClientTests
 
         RunClientsFor(200);
         _memberIdsWhoseClientsLeft.AddRange([new MemberId(2), new MemberId(3)]);
-        RunClientsFor(50); // Let the last requests of the departed clients complete.
+        RunClientsFor(50); // The clients of members 2 and 3 now stop sending. Let their last requests complete.
         var before = _issuedIds.Count;
         RunClientsFor(500);
         Assert.True(_issuedIds.Count - before > 100, $"Only {_issuedIds.Count - before} IDs were issued in 500 ms.");

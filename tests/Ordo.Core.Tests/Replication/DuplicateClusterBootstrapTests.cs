@@ -12,8 +12,9 @@ public sealed class DuplicateClusterBootstrapTests
     private readonly SimulatedBootstrapNetwork _network = new();
 
     /// <summary>
-    /// The original members of a grown cluster lose their data and start with their original command lines, with or
-    /// without a partition. Handshakes, restarts and the ends of the discovery periods happen in random order.
+    /// A cluster adds members. Its original members then lose their data and restart with their original command lines,
+    /// sometimes during a partition. Each of them first searches for an existing cluster. The test delivers handshakes,
+    /// restarts members and ends these searches in random order.
     /// </summary>
     [Fact]
     public void Wiped_members_never_keep_a_duplicate_cluster_running()
@@ -194,7 +195,8 @@ public sealed class DuplicateClusterBootstrapTests
         _network.EndDiscovery(first);
         _network.EndDiscovery(second);
         _network.Dial(second, new MemberId(1));
-        Assert.Equal(BootstrapState.Bootstrapping, first.State); // Member 3 has not been dialed yet.
+        // Member 1 must wait, because it has not yet tried to connect to member 3.
+        Assert.Equal(BootstrapState.Bootstrapping, first.State);
 
         _network.ReceiveHandshake(first, recoveringHandshake);
         first.BootstrapMachine.OnDialFailed(new MemberId(3), isReachable: true);
@@ -377,7 +379,8 @@ public sealed class DuplicateClusterBootstrapTests
         var unrelated = _network.StopHost(1);
         _network.BootstrapAndGrowCluster(initialSize: 3, finalSize: 3, newerName);
 
-        _network.RestartHost(unrelated); // It reuses the address of member 1.
+        // The unrelated cluster's only member takes over the address of the newer cluster's member 1.
+        _network.RestartHost(unrelated);
         _network.EndDiscoveryAndRunHandshakeRounds();
         Assert.All(_network.RunningHosts, host => Assert.True(_network.IsHostInQuorum(host)));
     }
@@ -496,7 +499,8 @@ public sealed class DuplicateClusterBootstrapTests
         }
         else if (random.NextBool(0.3))
         {
-            // The discovery period is long enough for every reachable member that lists the address to dial it.
+            // Before a host bootstraps, it waits to discover an existing cluster. Assume that this wait is long enough
+            // for all reachable peers to connect to the host.
             foreach (var other in network.RunningHosts)
             {
                 other
@@ -512,7 +516,10 @@ public sealed class DuplicateClusterBootstrapTests
         }
     }
 
-    /// <summary>Starts member 1 of three from a backup whose last command has the given time.</summary>
+    /// <summary>
+    /// Starts member 1 of a three-member cluster from a backup. The backup's last command has the timestamp
+    /// <paramref name="backupMs"/>.
+    /// </summary>
     private void StartRestoredMember(Guid predecessor, long backupMs, string clusterName)
     {
         var first = new MemberId(1);
@@ -559,7 +566,10 @@ public sealed class DuplicateClusterBootstrapTests
         Array.ForEach(remaining, address => _network[address].BootstrapMachine.ApplyNewerConfiguration(configuration));
     }
 
-    /// <summary>Bootstraps a cluster behind a partition, and heals the partition. Returns the first member.</summary>
+    /// <summary>
+    /// Cuts off the given addresses from the network, bootstraps a cluster on them, and then reconnects them. Returns
+    /// the host at the first address.
+    /// </summary>
     private SimulatedBootstrapNetwork.Host BootstrapInPartitionThenHeal(
         int[] addresses,
         int[]? configured = null,

@@ -51,9 +51,9 @@ public sealed class MemberQuotaTests
         Run(Enumerable.Range(0, 2000).Select(key => new NextIdsCommand("ids", IdempotencyKey: $"key-{key}")));
         var snapshots = _cluster.TotalSnapshotsTaken;
 
-        // These commands add about 30 times the configured snapshot interval to the log. However, the effective
-        // interval grows with the state, which is larger than all these commands together. They must therefore cause
-        // very few snapshots.
+        // These commands write enough log bytes for about 30 snapshots at the configured interval. However, a member
+        // lengthens the interval as its state grows. The state here is larger than all these commands together, so very
+        // few snapshots are expected.
         for (var round = 0; round < 30; round++)
         {
             Run(Enumerable.Repeat(new NextIdsCommand("ids"), 20));

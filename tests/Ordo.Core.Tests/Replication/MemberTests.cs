@@ -163,7 +163,7 @@ public sealed class MemberTests
         var cluster = StartClusterWithLeader(snapshotIntervalBytes: 4096);
         var laggingFollower = cluster.FirstFollowerId;
         cluster.IsolatedMemberIds.Add(laggingFollower);
-        cluster.RunFor(1500); // After this time, the leader no longer retains entries for the follower.
+        cluster.RunFor(1500); // Wait until the leader stops retaining log entries for the isolated follower.
         var original = cluster.SubmitCommand(cluster.LeaderId, new NextIdsCommand("orders", IdempotencyKey: "k1"));
         cluster.RunUntil(() => original.Result is not null);
         for (var i = 0; i < 300; i++)
@@ -318,7 +318,8 @@ public sealed class MemberTests
                 GetOtherMemberIds(cluster.LeaderId)
                     .All(id => cluster[id].State.Topics.Find("news")?.LastOffset == message)
             );
-            Assert.InRange(cluster.NowMicroseconds - startedAt, 0, 2000); // This is far below the heartbeat interval.
+            // The followers must apply the message within 2 ms, without waiting for the next heartbeat.
+            Assert.InRange(cluster.NowMicroseconds - startedAt, 0, 2000);
         }
     }
 
@@ -394,7 +395,10 @@ public sealed class MemberTests
     private static MemberId[] GetOtherMemberIds(MemberId member) =>
         [.. Enumerable.Range(1, 3).Select(id => new MemberId(id)).Where(id => id != member)];
 
-    /// <summary>Sends a member handshakes from peers that support the given feature level.</summary>
+    /// <summary>
+    /// Queues one handshake from each of <paramref name="members"/> for the member <paramref name="to"/>. Each
+    /// handshake says that its sender supports the given feature level.
+    /// </summary>
     private static void EnqueueHandshakesWithFeatureLevel(
         ThreeMemberCluster cluster,
         MemberId to,

@@ -116,7 +116,8 @@ public sealed class ReconfigurationTests
 
         SendHandshakeToLeader(second, isCorrupt: true);
         _cluster.RunFor(1500);
-        // The first member has not recovered yet, so discarding a second copy of the data would be unsafe.
+        // Repairing a corrupt member discards its data. The leader must not start to repair the second member until the
+        // first has recovered.
         Assert.False(_cluster[leader].Configuration[second.Value]!.IsWaitingToJoin);
     }
 

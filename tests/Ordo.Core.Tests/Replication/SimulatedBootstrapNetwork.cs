@@ -204,8 +204,8 @@ internal sealed class SimulatedBootstrapNetwork
             return false;
         }
 
-        // If the cluster has a configured name, a member that lost its data can get the same directory ID as before.
-        // Its peers reject that directory as an outdated copy, so the member does not count toward the quorum.
+        // In a named cluster, a wiped data directory can get the same directory ID as before. The peers then treat the
+        // directory as an outdated copy and reject its member. Do not count such a member toward the quorum.
         var configuration = host.BootstrapMachine.Identity.Configuration!;
         var reachableVoters = _runningHosts.Values.Count(other =>
             other.State == BootstrapState.Bootstrapped

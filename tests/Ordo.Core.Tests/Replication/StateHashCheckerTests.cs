@@ -45,8 +45,8 @@ public sealed class StateHashCheckerTests
         ReceivePeerStateHash(Member3Id, peerIndex: 1, _state.Hash, appliedIndex: 1);
         ReceivePeerStateHash(Member2Id, peerIndex: 1, MismatchingStateHash, appliedIndex: 1);
         ReceivePeerStateHash(Member2Id, peerIndex: 1, MismatchingStateHash, appliedIndex: 1);
-        // The peer's hash is for an index that this member has already passed, so the hash is ignored. Of two members,
-        // the one that is behind does the comparison.
+        // This member has applied index 1, so it ignores a hash for index 0. When two members are at different indexes,
+        // the member that is behind compares the hashes.
         ReceivePeerStateHash(Member2Id, peerIndex: 0, default, appliedIndex: 1);
         _checker.RemovePeer(Member3Id);
         Assert.Throws<StateCorruptException>(() =>

@@ -37,7 +37,7 @@ internal sealed class EventRecordingListener : IStateListener
 /// </summary>
 internal sealed class ThreeMemberCluster
 {
-    /// <summary>The time of an accurate wall clock at instant 0, in Unix milliseconds.</summary>
+    /// <summary>The correct wall-clock time when the simulation starts, in Unix milliseconds.</summary>
     public const long StartUnixMs = 1_790_812_800_000;
 
     private static readonly MemberId[] MemberIds = [new(1), new(2), new(3)];

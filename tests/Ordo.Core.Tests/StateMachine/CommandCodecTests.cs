@@ -200,12 +200,12 @@ public sealed class CommandCodecTests
     [InlineData("0002030000" + "00" + "1000")] // member 0
     [InlineData("80020203" + "0000" + "00" + "1000")] // member 256
     [InlineData("0100030000" + "00" + "1000")] // incarnation 0
-    [InlineData("0102000000" + "00" + "1000")] // number 0
+    [InlineData("0102000000" + "00" + "1000")] // command number 0
     [InlineData("010203FFFFFFFFFFFFFFFFFF0100" + "00" + "1000")] // time out of range
     [InlineData("0102030000" + "08" + "1000")] // unknown flag
     [InlineData("0102030000" + "01000101" + "1000")] // session 0
     [InlineData("0102030000" + "01010102" + "1000")] // lowest pending number above the request number
-    [InlineData("0102030000" + "00" + "0000")] // kind 0
+    [InlineData("0102030000" + "00" + "0000")] // command kind 0
     [InlineData("0102030000" + "00" + "1200")] // unknown kind
     [InlineData("0102030000" + "00" + "1100" + "00")] // close session 0
     [InlineData("0102030000" + "00" + "01" + "00" + "01" + "00" + "00")] // no name
@@ -220,7 +220,7 @@ public sealed class CommandCodecTests
     [InlineData("0102030000" + "00" + "02" + "0161" + "00" + "8194EBDC03" + "00")] // step 1,000,000,001
     [InlineData("0102030000" + "00" + "02" + "0161" + "00" + "01" + "01")] // key retention of 1 ms
     [InlineData("0102030000" + "00" + "04" + "0161" + "00")] // key retention of 0 ms
-    [InlineData("0102030000" + "00" + "2000" + "00")] // level 0
+    [InlineData("0102030000" + "00" + "2000" + "00")] // feature level 0
     [InlineData("0102030000" + "00" + "2000" + "02")] // unsupported feature level
     [InlineData("0102030000" + "00" + "37" + "0161")] // a trim command without its fields
     [InlineData("0102030000" + "00" + "30" + "0161" + "00" + "01" + "00" + "00")] // no message
@@ -230,7 +230,7 @@ public sealed class CommandCodecTests
     [InlineData("0102030000" + "00" + "30" + "0161" + "00" + "01" + "00" + "01" + "010A" + "00")]
     [InlineData("0102030000" + "00" + "33" + "0161" + "00" + "01" + "00" + "00")] // empty consumer name
     [InlineData("0102030000" + "00" + "34" + "0161" + "00" + "00")] // offset 0
-    [InlineData("0102030000" + "00" + "10" + "0161")] // a target name on a command that has none
+    [InlineData("0102030000" + "00" + "10" + "0161")] // a name on a command kind that takes no name
     public void Rejects_malformed_bytes(string hex) =>
         Assert.False(CommandCodec.TryRead(Convert.FromHexString(hex), out _));
 

@@ -116,7 +116,8 @@ public sealed class NumberFormatTests
             var texts = new Dictionary<string, (DateOnly, long)>();
             for (var round = 0; round < 200; round++)
             {
-                // The second format applies from 2050, unless it could collide with the first.
+                // Use the second format for periods from 2050 on. Keep the first format if both could produce the same
+                // text.
                 var date = PeriodRule.MinDocumentDate.AddDays(random.Next(36_159));
                 var periodStart = rule.GetPeriodStartDate(date);
                 var format = periodStart.Year < 2050 || first.CanProduceSameTextAs(second) ? first : second;

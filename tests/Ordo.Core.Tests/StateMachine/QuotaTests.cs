@@ -3,7 +3,7 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine.Tests;
 
-/// <summary>The quotas of the cluster and of each user.</summary>
+/// <summary>Tests the quotas of the cluster and of each user.</summary>
 public sealed class QuotaTests
 {
     private static readonly Quotas SmallQuotas = new(MaxTotalTopicBytes: 400_000, MaxNonTopicStateBytes: 2_000_000);
@@ -329,7 +329,9 @@ public sealed class QuotaTests
         };
     }
 
-    /// <summary>Sends commands until one is rejected, and returns its number and its result.</summary>
+    /// <summary>
+    /// Sends commands until one is rejected. Returns how many commands were sent, and the result of the rejected one.
+    /// </summary>
     private (int Number, CommandResult Rejection) FloodUntilRejected(Principal principal, Func<int, Command> command)
     {
         for (var number = 1; number < 20_000; number++)

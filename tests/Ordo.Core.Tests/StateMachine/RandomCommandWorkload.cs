@@ -112,13 +112,15 @@ internal sealed class RandomCommandWorkload(ulong seed, bool topicsOnly = false)
         switch (_random.Next(40))
         {
             case 0:
-                return new Origin(member, incarnation, Math.Max(1, number)); // a duplicate
+                return new Origin(member, incarnation, Math.Max(1, number)); // Repeat the member's last command number.
             case 1:
-                return new Origin(member, incarnation, number + 2); // a gap
+                return new Origin(member, incarnation, number + 2); // Skip a command number.
             case 2:
-                return new Origin(member, incarnation + 1, 2); // an incarnation that does not start at command 1
+                // Simulate a restart after which the member's first command is missing.
+                return new Origin(member, incarnation + 1, 2);
             case 3 when incarnation > 1:
-                return new Origin(member, incarnation - 1, number + 1); // from before the restart
+                // Simulate a late command from before the member's last restart.
+                return new Origin(member, incarnation - 1, number + 1);
             case 4:
                 incarnation += (ulong)_random.NextInRange(1, 3);
                 number = 0;

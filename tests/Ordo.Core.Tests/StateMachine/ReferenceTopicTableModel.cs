@@ -234,8 +234,8 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
     }
 
     /// <summary>
-    /// Frees space for a publish, and returns whether it fits the quota. The required space is the maximum encoded size
-    /// of the new messages, minus the size of the messages that retention trims as a result.
+    /// Trims old messages to free space, and returns whether the new messages then fit the quota. Each new message
+    /// counts with its maximum encoded size. Messages that retention would trim after the publish count as free space.
     /// </summary>
     private bool TryTrimMessagesToFitQuota(ModelTopic? topic, PublishCommand publish, long quotaBytes, long timeMs)
     {

@@ -32,7 +32,8 @@ public sealed class RegisterModelTests
         private readonly List<IssuedNumber> _issuedNumbers = [];
         private readonly HashSet<int> _closedYears = [];
 
-        // The earliest date that the next number of each year can have in a chronological register.
+        // A chronological register requires the dates within a year to be in order. This maps each year to the earliest
+        // date allowed for its next number.
         private readonly Dictionary<int, DateOnly> _lastDocumentDateByYear = [];
         private readonly bool _isChronological = random.NextBool(0.5);
         private StateMachineDriver _driver = new();
@@ -167,7 +168,7 @@ public sealed class RegisterModelTests
                 _lastDocumentDateByYear[number.PeriodStartYear] =
                     predecessor is null ? default
                     : predecessor.ArchiveMarker is null ? predecessor.DocumentDate
-                    : _lastDocumentDateByYear[number.PeriodStartYear]; // The register no longer has archived dates.
+                    : _lastDocumentDateByYear[number.PeriodStartYear]; // Archiving erased the predecessor's date.
             }
         }
 
@@ -203,7 +204,8 @@ public sealed class RegisterModelTests
                 var number in _issuedNumbers.Where(number => !changed && exported.ContainsKey(number.FormattedNumber))
             )
             {
-                // The export must have the final state of every number that is removed.
+                // Archiving deletes the number from the register, so the export must show whether the number was
+                // voided.
                 Assert.Equal(number.VoidReason, exported[number.FormattedNumber].VoidReason);
                 number.ArchiveMarker = "written";
             }

@@ -325,8 +325,8 @@ public sealed class RegisterTests
             CommandStatus.FormattedNumberRequired,
             restored.Apply(new ReleaseFenceCommand("invoices", LastUsedId: 4)).Status
         );
-        // After a restore, an operator can unblock plain sequences by skipping IDs. A register must stay blocked after
-        // this command, because its numbers must not have gaps.
+        // A restore blocks all sequences, because the backup may lack their latest IDs. The next command unblocks plain
+        // sequences by skipping 10 IDs. The register must stay blocked, because it must not have gaps.
         restored.Apply(new ReleaseFenceCommand("", SkipIdCount: 10));
         Assert.Equal(
             CommandStatus.FencedAfterRestore,

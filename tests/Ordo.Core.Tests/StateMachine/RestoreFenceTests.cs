@@ -222,8 +222,8 @@ public sealed class RestoreFenceTests
     public void Release_without_a_last_number_does_not_lift_an_inherited_fence(string name, long skipCount)
     {
         BackUpAndRestoreState();
-        // This command lets the register issue numbers in new periods. The periods that the register already has stay
-        // blocked.
+        // The restore has blocked the register from issuing numbers. This command unblocks only new periods. The
+        // register's existing periods stay blocked.
         ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("inv") { AllowNewNamesOrPeriods = true });
         BackUpAndRestoreState();
         Assert.Equal(
@@ -295,8 +295,8 @@ public sealed class RestoreFenceTests
         BackUpAndRestoreState();
         ApplyAndReloadFromSnapshot(ReleaseFenceForNewNamesCommand);
         ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("inv") { AllowNewNamesOrPeriods = true });
-        // Release the period January 2026. It has the same start date as the yearly period of the register that is
-        // created below, but the yearly period must stay fenced.
+        // Unblock the month January 2026. The test later creates a register with yearly periods. The year 2026 also
+        // starts on January 1, but must stay blocked.
         ReleaseFenceWithLastNumbers("INV-202601-002");
         ApplyAndReloadFromSnapshot(new ArchiveNumbersCommand("inv", "", _driver.State.Position));
         Assert.Equal(CommandStatus.Ok, ApplyAndReloadFromSnapshot(new RemoveSequenceCommand("inv")));
@@ -388,7 +388,9 @@ public sealed class RestoreFenceTests
         _driver = new StateMachineDriver(state);
     }
 
-    /// <summary>Applies a command, and continues from a snapshot of the result.</summary>
+    /// <summary>
+    /// Applies a command. Then saves the state to a snapshot and reloads the state from that snapshot.
+    /// </summary>
     private CommandStatus ApplyAndReloadFromSnapshot(Command command)
     {
         var status = _driver.Apply(command).Status;
@@ -402,7 +404,9 @@ public sealed class RestoreFenceTests
             ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("inv") { LastUsedNumbers = lastNumbers })
         );
 
-    /// <summary>Returns the printed number, or the status of the rejection.</summary>
+    /// <summary>
+    /// Requests a document number. Returns the formatted number, or the status name if the request is rejected.
+    /// </summary>
     private string IssueNumberOrGetStatusName(DateOnly date, string name = "inv", string? key = null)
     {
         var result = _driver.Apply(new IssueNumbersCommand(name, date, IdempotencyKey: key));

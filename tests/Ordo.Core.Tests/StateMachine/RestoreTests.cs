@@ -29,14 +29,17 @@ public sealed class RestoreTests
             CommandStatus.FencedAfterRestore,
             restored.NextIds("new since the backup".Replace(' ', '.')).Status
         );
-        Assert.Equal(1, restored.NextIds("b", key: "k").Ids.FirstId); // A result in the backup is still replayed.
+        // The backup contains the idempotency key "k", so a retry still gets the original ID.
+        Assert.Equal(1, restored.NextIds("b", key: "k").Ids.FirstId);
 
         Assert.Equal(CommandStatus.Ok, restored.Apply(new ReleaseFenceCommand("a", LastUsedId: 500)).Status);
         Assert.Equal(501, restored.NextIds("a").Ids.FirstId);
-        restored.Apply(new ReleaseFenceCommand("a", LastUsedId: 500)); // Repeating a release skips no IDs.
+        // The sequence is already unblocked, so the next two commands must not skip any IDs.
+        restored.Apply(new ReleaseFenceCommand("a", LastUsedId: 500));
         restored.Apply(new ReleaseFenceCommand("a", SkipIdCount: 500));
         Assert.Equal(502, restored.NextIds("a").Ids.FirstId);
-        restored.Apply(new ReleaseFenceCommand("a", LastUsedId: 900)); // A higher last ID takes effect.
+        // Reporting a higher last used ID still advances the sequence.
+        restored.Apply(new ReleaseFenceCommand("a", LastUsedId: 900));
         Assert.Equal(901, restored.NextIds("a").Ids.FirstId);
         Assert.Equal(CommandStatus.FencedAfterRestore, restored.NextIds("b").Status);
     }

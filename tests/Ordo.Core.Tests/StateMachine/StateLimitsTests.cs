@@ -29,7 +29,8 @@ public sealed class StateLimitsTests
         Assert.All(["a", "b", "c"], name => Assert.Equal(CommandStatus.SequenceRemoved, driver.NextIds(name).Status));
         Assert.Equal(CommandStatus.Ok, driver.NextIds("d").Status);
         Assert.Equal(CommandStatus.SequenceRemoved, driver.NextIds("a").Status);
-        Assert.Equal(CommandStatus.Ok, driver.NextIds("c").Status); // Only the tombstone of b remains after this.
+        // After this request recreates "c", the state remembers only "b" as a removed sequence.
+        Assert.Equal(CommandStatus.Ok, driver.NextIds("c").Status);
         Assert.Equal(CommandStatus.SequenceRemoved, driver.NextIds("b").Status);
         Assert.Equal(CommandStatus.Ok, driver.NextIds("a").Status);
         Assert.Equal(QuotaResource.Sequences, driver.NextIds("b").ExhaustedResource);

@@ -28,7 +28,7 @@ internal sealed class StateMachineDriver(OrdoState state)
     /// <summary>The cluster time that the driver attaches to each command, in Unix milliseconds.</summary>
     public long ClusterTimeMs { get; set; } = state.ClusterTimeMs == 0 ? 1_700_000_000_000 : state.ClusterTimeMs;
 
-    /// <summary>The wall clock of the member that receives the commands.</summary>
+    /// <summary>The wall-clock time of the member that receives the commands, in Unix milliseconds.</summary>
     public long WallClockMs { get; set; } = 1000;
 
     /// <summary>The sender of the commands.</summary>
@@ -37,7 +37,7 @@ internal sealed class StateMachineDriver(OrdoState state)
     public void SetTopicQuota(long bytes) =>
         Apply(new SetQuotasCommand(State.Quotas.CurrentQuotas with { MaxTotalTopicBytes = bytes }));
 
-    /// <summary>Applies one command for another principal.</summary>
+    /// <summary>Applies one command with <paramref name="principal"/> as its sender.</summary>
     public CommandResult ApplyAs(Principal principal, Command command, SessionRequestId? sessionRequestId = null)
     {
         var previous = SenderPrincipal;

@@ -323,7 +323,7 @@ public sealed class StateSnapshotTests
     }
 
     /// <summary>Asserts that a snapshot consists of the format version, these records and the end record.</summary>
-    /// <param name="records">In hexadecimal, without their length. Spaces separate the fields.</param>
+    /// <param name="records">The expected records in hex, without length prefixes. Spaces separate fields.</param>
     private static void AssertSnapshotRecordsHex(OrdoState state, params string[] records)
     {
         var expected = records

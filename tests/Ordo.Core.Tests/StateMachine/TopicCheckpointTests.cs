@@ -4,8 +4,8 @@ namespace Ordo.StateMachine.Tests;
 
 public sealed class TopicCheckpointTests
 {
-    // The quota check assumes that each message has the longest possible header. That header is this many bytes longer
-    // than the headers in these tests.
+    // How many bytes the quota check overestimates per message. The check assumes the longest possible message header,
+    // but the headers in these tests are shorter.
     private const int MessageHeaderSlackBytes = 23;
 
     private readonly TopicDriver _topicDriver = new();

@@ -95,7 +95,8 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
     }
 
     /// <summary>
-    /// Enables password authentication with a root user and a user that can read and write only under the prefix.
+    /// Enables password authentication and creates two users. <paramref name="rootUser"/> has full access.
+    /// <paramref name="clusterUser"/> can access only the keys that start with <paramref name="prefix"/>.
     /// </summary>
     public async Task CreateUsersAndEnableAuthAsync(string rootUser, string clusterUser, string prefix)
     {

@@ -6,7 +6,10 @@ internal static class OlderVersionBuild
     /// <summary>The commit to upgrade from. It must use the current storage and peer formats.</summary>
     private const string BaselineCommit = "4be3762249c2ad64de4366f89d53117ff13bc6dd";
 
-    /// <summary>Returns the executable's path. The commit is a <see cref="Prerequisite"/> of the test.</summary>
+    /// <summary>
+    /// Returns the path of the older executable, and builds it if necessary. As a <see cref="Prerequisite"/>, the Git
+    /// repository must contain <see cref="BaselineCommit"/>.
+    /// </summary>
     public static async Task<string> GetOrBuildExecutableAsync()
     {
         var folder = Path.Combine(Repository.Root, "artifacts", "earlier", BaselineCommit);

@@ -5,7 +5,10 @@ namespace Ordo.EndToEnd.Tests.Docs;
 /// </summary>
 public sealed class ClientProgramsFixture : IDisposable
 {
-    /// <summary>Commands that succeed if a language's tools are installed. Other languages need no check.</summary>
+    /// <summary>
+    /// Maps a language to a shell command that succeeds if the language's tools are installed. Unlisted languages need
+    /// no check.
+    /// </summary>
     private static readonly Dictionary<string, string> PrerequisiteCommandsByLanguage = new()
     {
         ["Python"] = "python3 -c 'import grpc, google.protobuf, grpc_tools'",
@@ -65,7 +68,10 @@ public sealed class ClientProgramsFixture : IDisposable
         return true;
     }
 
-    /// <summary>Starts a built program with the last command of its section and an optional argument.</summary>
+    /// <summary>
+    /// Starts a language's example program, which must already be built. Uses the last shell command that the guide
+    /// shows for the language.
+    /// </summary>
     internal TestChildProcess StartProgram(ClientsDocPage.LanguageSection section, string servers, string argument = "")
     {
         var command = section.ShellCommands[^1];

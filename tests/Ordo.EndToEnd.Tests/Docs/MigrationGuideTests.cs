@@ -156,7 +156,7 @@ public sealed partial class MigrationGuideTests
         Assert.Equal($"{last}|{(isNew ? "f" : "t")}", await postgres.QueryAsync(readSql));
         if (isNew)
         {
-            // The guide prescribes this step for an unused sequence.
+            // If the sequence has never been used, the guide tells the reader to call nextval once before locking it.
             Assert.Equal(last, await postgres.QueryAsync($"SELECT nextval('{sequence}')"));
             Assert.Equal($"{last}|t", await postgres.QueryAsync(readSql));
         }

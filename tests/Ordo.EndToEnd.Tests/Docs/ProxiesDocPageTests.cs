@@ -44,7 +44,7 @@ public sealed class ProxiesDocPageTests
             async () => (await RunCurlAsync($"{url}/health/ready")).ExitCode == 0
         );
 
-        // The command "client" keeps one stream of the client library open for all of its requests.
+        // `ordo client` sends all its requests over one gRPC stream, so the proxy must keep that stream open.
         const int requests = 50;
         var ids = (await RunOrdoAsync(string.Concat(Enumerable.Repeat("get\n", requests)), "client")).AssertSuccess();
         Assert.Contains(ids, line => line.EndsWith($"Received id: {requests}", StringComparison.Ordinal));

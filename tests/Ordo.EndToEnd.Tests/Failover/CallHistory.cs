@@ -46,8 +46,8 @@ internal sealed class CallHistory(IReadOnlyList<IdCallRecord> calls)
     }
 
     /// <summary>
-    /// Returns the time from the leader's kill until the first call completed. Only calls that started after the
-    /// leader's process exited are considered.
+    /// Returns the time from killing the leader to the next completed call. Ignores calls that started before the
+    /// leader's process exited, because the old leader may have served them.
     /// </summary>
     public TimeSpan GetFailoverTime(long killedAt, long exitedAt) =>
         Stopwatch.GetElapsedTime(

@@ -108,7 +108,8 @@ public sealed class FailoverTests
 
     /// <summary>
     /// Creates a caller that uses no idempotency keys, so only the client session deduplicates its requests. The caller
-    /// cancels some calls, and then gets their IDs from the outcome that the cancellation exception provides.
+    /// cancels some calls. A canceled call may still consume an ID, which the caller gets through the cancellation
+    /// exception.
     /// </summary>
     private static LoadCaller CreateClientLibraryLoadCaller(IOrdoClient client, int number)
     {
@@ -139,7 +140,10 @@ public sealed class FailoverTests
         });
     }
 
-    /// <summary>Runs the callers until both the number of leader kills and the number of IDs are reached.</summary>
+    /// <summary>
+    /// Runs the callers while killing the leader <paramref name="killCount"/> times. Continues until the callers have
+    /// received at least <paramref name="idCount"/> IDs.
+    /// </summary>
     private static async Task<(CallHistory History, IReadOnlyList<LeaderKill> Kills)> RunLoadWhileKillingLeadersAsync(
         OrdoUpCluster cluster,
         List<LoadCaller> callers,
@@ -188,7 +192,9 @@ public sealed class FailoverTests
         return kill;
     }
 
-    /// <summary>Waits until a call completes that started at least <paramref name="duration"/> from now.</summary>
+    /// <summary>
+    /// Lets the callers run for <paramref name="duration"/>, and then waits for a new call to start and complete.
+    /// </summary>
     private static Task WaitWhileLoadRunsAsync(List<LoadCaller> callers, TimeSpan duration)
     {
         var deadline = Stopwatch.GetTimestamp() + (long)(duration.TotalSeconds * Stopwatch.Frequency);

@@ -16,7 +16,10 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
 {
     private const string InitialUrlFragment = "#seed=7&members=5";
 
-    /// <summary>The tours that use an injected bug, each with the invariant that the bug violates.</summary>
+    /// <summary>
+    /// The lab's guided tours that demonstrate a deliberate bug. Each test case has the tour's name and the invariant
+    /// that the bug violates.
+    /// </summary>
     public static TheoryData<string, string> InjectedBugTourTestCases
     {
         get
@@ -78,8 +81,8 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
 
         await Expect(page.Locator("#members .down")).ToHaveCountAsync(1);
         await Expect(page.Locator("#invariants .violated")).ToHaveCountAsync(0);
-        // The open page continued from saved copies of the members' state. A new page replays the simulation from the
-        // start, and must reach the same state.
+        // This page resumed the simulation from a saved state. A new page with the same URL runs the simulation from
+        // the start. Both pages must show the same state.
         await AssertUrlReproducesStateAsync(page);
         browserErrors.AssertNoErrors();
     }
@@ -94,7 +97,8 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
             .ToHaveTextAsync("Not quite. The answer was: “One of the others leads within a moment”.");
         await Expect(page.Locator("#members .leader")).ToHaveAttributeAsync("aria-label", "Member 3, leader in term 2");
         await Expect(page.Locator("#members .down")).ToHaveCountAsync(1);
-        await page.Keyboard.PressAsync("Enter"); // The first answer of the next question has the focus.
+        // Answer the tour's next question. Its first answer button already has the keyboard focus.
+        await page.Keyboard.PressAsync("Enter");
         await Expect(page.GetByRole(AriaRole.Button, new() { Name = "Restart the tour" })).ToBeVisibleAsync();
         browserErrors.AssertNoErrors();
     }

@@ -36,7 +36,8 @@ public sealed class ShopInMemoryTests : IDisposable
         "Ordo:cluster:members:1:id=2",
         "Ordo:cluster:members:1:address=192.0.2.2"
     )]
-    [InlineData("Ordo:Endpoints:0=192.0.2.1:7410")] // This setting makes the shop register a remote client.
+    // This setting normally makes the shop connect to an external cluster.
+    [InlineData("Ordo:Endpoints:0=192.0.2.1:7410")]
     public async Task In_memory_member_uses_no_files_or_ports_regardless_of_configuration(params string[] settings)
     {
         using var shop = CreateShopAppFactory(settings);
@@ -88,7 +89,8 @@ public sealed class ShopInMemoryTests : IDisposable
         new WebApplicationFactory<Program>().WithWebHostBuilder(http =>
         {
             http.UseContentRoot(Directory.CreateDirectory(_folder["shop"]).FullName);
-            http.ConfigureLogging(logging => logging.ClearProviders()); // The console belongs to the test runner.
+            // Keep the shop's log out of the test runner's console output.
+            http.ConfigureLogging(logging => logging.ClearProviders());
             Array.ForEach(settings, setting => http.UseSetting(setting.Split('=')[0], setting.Split('=')[1]));
             http.ConfigureTestServices(services => services.UseOrdoInMemory().AddSingleton<TimeProvider>(_clock));
         });

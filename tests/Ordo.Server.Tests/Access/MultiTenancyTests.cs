@@ -197,7 +197,7 @@ public sealed class MultiTenancyTests
         };
         http.DefaultRequestHeaders.Add(header, token);
 
-        // Flow control keeps the first response, which is 3 MB as JSON, in the member's memory.
+        // The client does not read the first response, so the member must keep its 3 MB of JSON in memory.
         using var unread = await http.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, cancellation);
         using var second = await http.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, cancellation);
 

@@ -6,7 +6,10 @@ namespace Ordo.Server.Tests.Access;
 
 internal static class TestUsers
 {
-    /// <summary>Creates a user with a permission on all names, and returns that user's authorization header.</summary>
+    /// <summary>
+    /// Creates a user who has <paramref name="permission"/> on every sequence and topic. Returns the user's
+    /// authorization header.
+    /// </summary>
     /// <remarks>
     /// This method retries, because a new cluster cannot create users until all its members have connected to each
     /// other.

@@ -110,7 +110,10 @@ public sealed class FailureContractTests : IAsyncLifetime
         Assert.True(await after.RemoveAsync(TestCancellationToken));
     }
 
-    /// <summary>Issues ID 1, blocks the member's event loop, and cancels a request that has been sent.</summary>
+    /// <summary>
+    /// Gets ID 1 and then blocks the member's event loop. Sends a second request and cancels it before the member can
+    /// respond.
+    /// </summary>
     private async Task<OrdoCanceledException> CancelInFlightAsync(ISequence sequence)
     {
         Assert.Equal(1, await sequence.NextAsync(TestCancellationToken));
@@ -126,7 +129,7 @@ public sealed class FailureContractTests : IAsyncLifetime
         );
         await blocked.Task;
 
-        // A request that is canceled before it is sent has no effect, so it can be repeated.
+        // The cancellation may happen before the client sends the request. Such a request uses no ID, so try again.
         Exception? failure = null;
         await Eventually.TrueAsync("a request is canceled in flight", async () =>
         {

@@ -101,7 +101,7 @@ public sealed class ReplicaContractTests(ClientContractFixture clients) : IClass
         await Eventually.TrueAsync("both replicas are at offset 1", () =>
             replica.AppliedOffset == 1 && otherReplica.AppliedOffset == 1
         );
-        // The partial change of the failed command has been discarded.
+        // The command changed the state before it threw. The replica must have discarded that change.
         Assert.Equal(5, otherReplica.Read(state => state.Counters["a"]));
 
         await topic.SkipAsync(2, TestCancellationToken);
@@ -274,7 +274,9 @@ public sealed class ReplicaContractTests(ClientContractFixture clients) : IClass
         }
     }
 
-    /// <summary>A topic whose messages have all been skipped by the time they are read.</summary>
+    /// <summary>
+    /// Wraps a topic and marks every message that it returns as skipped. Replicas do not apply skipped messages.
+    /// </summary>
     public class SkippingTopic : DispatchProxy
     {
         public ITopic? Inner { get; set; }

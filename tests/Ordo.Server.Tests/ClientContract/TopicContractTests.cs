@@ -236,7 +236,8 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
         var first = messages.FirstAsync(TestCancellationToken).AsTask();
         for (var roundTrip = 0; roundTrip < 20; roundTrip++)
         {
-            Assert.Null(await topic.GetAsync(cancellationToken: TestCancellationToken)); // Reading does not create it.
+            // The waiting reader must not create the topic.
+            Assert.Null(await topic.GetAsync(cancellationToken: TestCancellationToken));
         }
 
         await topic.PublishAsync("one", cancellationToken: TestCancellationToken);
@@ -322,7 +323,8 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
         );
         Assert.Equal(4, await topic.PublishAsync("unconditional", cancellationToken: TestCancellationToken));
 
-        // A retry gets the stored result, although the topic has grown.
+        // A retry with the same idempotency key gets the original result, although offset 1 is no longer the next
+        // offset.
         Assert.Equal(1, await topic.PublishAsync("one", "k", expectedOffset: 1, TestCancellationToken));
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>("expectedOffset", async () =>
             await topic.PublishAsync("zero", expectedOffset: 0, cancellationToken: TestCancellationToken)

@@ -52,7 +52,8 @@ public sealed partial class StatusPageTests(SingleMemberFixture member) : IClass
     }
 
     /// <summary>
-    /// The total includes a full hour of chart data, but not the lists that the page loads from the API.
+    /// The size limit applies to the page together with one hour of chart data. The lists that the page loads from the
+    /// API do not count.
     /// </summary>
     [Fact]
     public async Task Total_page_size_is_at_most_100_KB()

@@ -9,7 +9,7 @@ namespace Ordo.Server.Tests.Embedded;
 /// <summary>An application can collect the metrics of its embedded member with its own telemetry.</summary>
 public sealed class EmbeddedMetricsTests : IAsyncDisposable
 {
-    // A listener receives the metrics of all concurrent tests, so no other test may use this ID.
+    // The metrics listener also receives the metrics of concurrent tests. No other test may use this member ID.
     private const int UniqueMemberId = 201;
 
     private readonly EmbeddedHostHarness _embeddedHostHarness = new();

@@ -141,8 +141,8 @@ public sealed class GrpcFailureTests
         const int FrameCount = 100;
         const int ItemsPerFrame = 1000;
 
-        // A stream allows 8,192 outstanding items. In addition, two 64 KiB buffers hold replies of at least 10 bytes
-        // each.
+        // The member accepts up to 8,192 items per stream before it must write replies. Written replies then fill two
+        // 64 KiB buffers, and each reply takes at least 10 bytes.
         const int MaxBufferedItems = 8192 + (2 * 64 * 1024 / 10);
         await using var cluster = new TestCluster(1);
         await cluster.StartMemberAsync(1);
@@ -217,8 +217,8 @@ public sealed class GrpcFailureTests
         using var channel = CreateChannel(cluster, leader);
         using (var call = CreateSequencesClient(channel).NextStream(cancellationToken: TestCancellationToken))
         {
-            // Send more items than the member allows to be pending. The reply to the excess item shows that the earlier
-            // items have arrived and are pending.
+            // Send one item more than the limit on pending requests. When the member rejects that item, the test knows
+            // that all earlier items are pending.
             await call.RequestStream.WriteAsync(
                 new NextFrame
                 {

@@ -83,10 +83,7 @@ public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<S
             })
         );
         Assert.Equal((int)StatusCode.InvalidArgument, result.StatusCode);
-        Assert.Equal(
-            "A frame has 1025 items. Send at most 1024 in each frame (one NextFrame message of the gRPC " + "stream).",
-            result.StatusDetail
-        );
+        Assert.Equal("A frame has 1025 items. Send at most 1024 in each NextFrame message.", result.StatusDetail);
         Assert.Equal(
             (int)StatusCode.NotFound,
             (

@@ -12,8 +12,8 @@ using Ordo.Server.Tests.Runtime;
 namespace Ordo.Server.Tests.Grpc;
 
 /// <summary>
-/// A stopping member ends every stream with an explicit status. These tests use no sockets, because the .NET client can
-/// lose a status that is followed by a reset.
+/// Tests that a stopping member ends every stream with a gRPC status. The tests use no sockets, because the .NET client
+/// can lose the status if the server sends a reset right after it.
 /// </summary>
 public sealed class GrpcShutdownTests
 {
@@ -76,7 +76,8 @@ public sealed class GrpcShutdownTests
         };
         await topics.PublishAsync(request, cancellationToken: TestCancellationToken);
 
-        // The first write sends the headers. It cannot complete, because the message exceeds the response buffer.
+        // The member sends the response headers when it starts to write the message. The write then blocks, because the
+        // message is larger than the response buffer.
         using var call = topics.Subscribe(
             new SubscribeRequest { Topic = "a", Next = 1 },
             cancellationToken: TestCancellationToken

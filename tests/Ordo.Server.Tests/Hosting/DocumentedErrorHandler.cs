@@ -32,7 +32,10 @@ internal sealed class DocumentedErrorHandler(HttpMessageHandler inner) : Delegat
         return response;
     }
 
-    /// <summary>Adds to each error response the codes that its route declares for that status.</summary>
+    /// <summary>
+    /// Adds a header to each error response. The header lists the error codes that the route declares for the
+    /// response's HTTP status.
+    /// </summary>
     internal sealed class ServerSide : IStartupFilter
     {
         public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) =>

@@ -14,7 +14,10 @@ using Ordo.StateMachine;
 
 namespace Ordo.Server.Tests.Hosting;
 
-/// <summary>Members on real ports lose their data and start again with <c>bootstrap</c> on.</summary>
+/// <summary>
+/// Tests members that lose their data and restart with <c>bootstrap</c> enabled. Such members could create a second
+/// cluster beside the original one.
+/// </summary>
 public sealed class DuplicateClusterTests : IAsyncDisposable
 {
     /// <summary>
@@ -196,7 +199,8 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
     private MemberHost GetMemberHost(int id) => _runningServers[id].MemberHost;
 
     /// <summary>
-    /// Starts a member with <c>bootstrap</c> enabled. Its configuration lists only the requested number of members.
+    /// Starts a member with <c>bootstrap</c> enabled. Its configuration lists <paramref name="configuredMembers"/>
+    /// members.
     /// </summary>
     private async Task StartMemberAsync(
         int id,

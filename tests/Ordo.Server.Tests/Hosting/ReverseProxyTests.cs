@@ -11,7 +11,8 @@ public sealed class ReverseProxyTests
     private const byte SettingsFrameType = 4;
     private const byte EndStreamAndHeadersFlags = 5;
 
-    // Entries of the HPACK static table from RFC 7541, appendix A. The high bit means that the value is indexed too.
+    // These are indexes into the HPACK static table (RFC 7541, appendix A). With the high bit set, the byte stands for
+    // a header's name and value. Otherwise, it stands only for the name.
     private const byte HpackAuthorityHeaderIndex = 1;
     private const byte HpackPathHeaderIndex = 4;
     private const byte HpackIndexedMethodGet = 0x82;

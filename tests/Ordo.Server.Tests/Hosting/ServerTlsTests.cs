@@ -82,7 +82,8 @@ public sealed class ServerTlsTests : IDisposable
         );
         // The status code depends on whether the client sees the closed connection while it writes or while it reads.
         // In both cases the cause is a transport error, and the call has not consumed an ID.
-        Assert.NotNull(failure.Status.DebugException); // This would be null if the server had sent the status.
+        // The gRPC client sets DebugException for its own errors, but not for a status that the server sent.
+        Assert.NotNull(failure.Status.DebugException);
         var next = await new Sequences.SequencesClient(channel).NextAsync(
             new NextRequest { Name = "a" },
             cancellationToken: TestCancellationToken

@@ -30,7 +30,8 @@ public sealed class SlowClientTests
     {
         await using var cluster = new TestCluster(1);
         var server = await cluster.StartMemberAsync(1);
-        // With a server-wide minimum rate, Kestrel would close the connection while the window is zero.
+        // The client's flow-control window is zero, so the server cannot send the response body. Kestrel would close
+        // such a connection if MinResponseDataRate were set.
         Assert.Null(
             server.Services.GetRequiredService<IOptions<KestrelServerOptions>>().Value.Limits.MinResponseDataRate
         );

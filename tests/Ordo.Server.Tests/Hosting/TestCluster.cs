@@ -19,7 +19,10 @@ internal sealed class TestCluster : IAsyncDisposable
 
     public IReadOnlyList<ClusterFileMember> MemberConfigEntries { get; }
 
-    /// <summary>Creates member entries with IDs from 1, free ports, and data directories in the given folder.</summary>
+    /// <summary>
+    /// Creates the configuration of members 1 to <paramref name="count"/>. Each member gets free ports and a data
+    /// directory in <paramref name="folder"/>.
+    /// </summary>
     public static IReadOnlyList<ClusterFileMember> CreateMemberConfigEntries(TemporaryFolder folder, int count) =>
         [
             .. Enumerable

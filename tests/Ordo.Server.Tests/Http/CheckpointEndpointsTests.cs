@@ -6,7 +6,8 @@ namespace Ordo.Server.Tests.Http;
 
 public sealed class CheckpointEndpointsTests
 {
-    private const int CheckpointSizeInBytes = 1_500_000; // Three parts, the last one not full.
+    // A checkpoint of this size is stored as two full parts and one shorter part.
+    private const int CheckpointSizeInBytes = 1_500_000;
 
     [Theory]
     [InlineData("1.1")]

@@ -277,8 +277,8 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
         var stale = await _api.SendAsync("POST", $"{Path}?expectOffset=1", "b");
         Assert.Equal((HttpStatusCode.PreconditionFailed, "offset-mismatch"), (stale.Status, stale.ErrorCode));
 
-        // A retry with the same idempotency key receives the original result, although the expected offset now holds
-        // the message of the first attempt.
+        // The first attempt has already used offset 1. The retry still gets the original result, because it has the
+        // same idempotency key.
         var retry = await _api.SendAsync("POST", $"{Path}?expectOffset=1", "a", headers: ("Idempotency-Key", "k"));
         Assert.Equal(first.BodyText, retry.BodyText);
 

@@ -162,7 +162,7 @@ public sealed class MessageSseStreamerTests
         for (var isKeepAliveTimer = false; !isKeepAliveTimer; )
         {
             var timer = await clock.WaitForNextCreatedTimerAsync();
-            // Skip the timer that detects clients that have stopped reading.
+            // Fire only the keep-alive timer. The stream also creates a timer to detect a stalled client.
             isKeepAliveTimer = timer.DueTime == TimeSpan.FromSeconds(15);
             if (isKeepAliveTimer)
             {

@@ -135,10 +135,7 @@ public sealed class RestRouteTests(SingleMemberFixture member) : IClassFixture<S
     public async Task Monitoring_endpoints_ignore_unknown_query_parameters(string path) =>
         Assert.Equal(HttpStatusCode.OK, (await _api.GetAsync(path)).Status);
 
-    /// <summary>
-    /// Lists the operations under /v1 with sample values in their paths, their query parameters, and whether they
-    /// accept an idempotency key.
-    /// </summary>
+    /// <summary>Lists the operations under /v1. In each path, sample values replace the placeholders.</summary>
     private async IAsyncEnumerable<(
         string Method,
         string Path,

@@ -164,8 +164,8 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
         var rejected = await _api.PostAsync("/v1/sequences/gone/next");
         Assert.Equal((HttpStatusCode.Conflict, "sequence-removed"), (rejected.Status, rejected.ErrorCode));
         Assert.Equal(
-            "The sequence 'gone' was removed. Create it again. To continue its numbering, use start 6 and the same "
-                + "step (the increment between IDs) as before.",
+            "The sequence 'gone' was removed. Create it again. To continue where it stopped, create it with "
+                + "--start 6 and its original --step.",
             (string?)rejected.BodyJson["detail"]
         );
         Assert.Equal("sequence-not-found", (await _api.PostAsync("/v1/sequences/gone/next?create=false")).ErrorCode);
@@ -248,7 +248,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
     [Fact]
     public async Task Long_list_is_returned_completely()
     {
-        const int Count = 2345; // This is more than one page.
+        const int Count = 2345; // The list of this many sequences takes more than one page.
         await Task.WhenAll(
             Enumerable
                 .Range(0, Count)

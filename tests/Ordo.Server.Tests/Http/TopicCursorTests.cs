@@ -3,7 +3,10 @@ using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Http;
 
-/// <summary>Every cursor of the HTTP API identifies its topic.</summary>
+/// <summary>
+/// Tests cursors, which mark a reader's position in a topic. A cursor contains the topic's ID, so it becomes invalid
+/// when the topic is deleted and created again.
+/// </summary>
 public sealed class TopicCursorTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
 {
     private readonly TestApiClient _api = member.Api;
@@ -84,7 +87,8 @@ public sealed class TopicCursorTests(SingleMemberFixture member) : IClassFixture
     }
 
     /// <summary>
-    /// Recreates the topic with more messages, so that only the topic ID makes an old cursor invalid.
+    /// Deletes the topic and creates it again with three messages. The offset of an old cursor then exists again, so
+    /// only the cursor's topic ID shows that it is outdated.
     /// </summary>
     private async Task RecreateTopicWithMessagesAsync(string topic)
     {

@@ -129,7 +129,7 @@ public sealed partial class ClusterMetricsTests(TwoMemberTlsFixture fixture) : I
         Assert.Empty(referenced.Except(exported));
     }
 
-    // Matches metric names, and label names that have the same prefixes.
+    // Matches names that start with ordo_, process_, dotnet_ or http_. These can be metric names or label names.
     [GeneratedRegex(
         @"\b(ordo|process|dotnet|http)_[a-z_]+[a-z]\b",
         RegexOptions.ExplicitCapture,

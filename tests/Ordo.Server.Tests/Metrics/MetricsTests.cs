@@ -46,8 +46,8 @@ public sealed partial class MetricsTests(SingleMemberFixture member) : IClassFix
     }
 
     /// <summary>
-    /// Sends the Accept header that Prometheus uses. It allows dots in metric names, but the member must still export
-    /// the names with underscores.
+    /// Sends the same Accept header as Prometheus. That header allows dots in metric names, but the member must still
+    /// use underscores.
     /// </summary>
     [Fact]
     public async Task OpenMetrics_format_uses_the_same_metric_names()

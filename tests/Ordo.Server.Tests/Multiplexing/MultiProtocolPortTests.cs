@@ -4,7 +4,10 @@ using Ordo.Server.Multiplexing;
 
 namespace Ordo.Server.Tests.Multiplexing;
 
-/// <summary>HTTP/1.1 and HTTP/2 with prior knowledge on one port, over sockets.</summary>
+/// <summary>
+/// Tests that one TCP port serves both HTTP/1.1 and HTTP/2. The HTTP/2 clients start directly with HTTP/2, without
+/// negotiation.
+/// </summary>
 public sealed class MultiProtocolPortTests
 {
     private const string Http1Request = "GET / HTTP/1.1\r\nHost: x\r\n\r\n";

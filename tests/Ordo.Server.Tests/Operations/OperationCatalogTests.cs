@@ -6,7 +6,10 @@ namespace Ordo.Server.Tests.Operations;
 
 public sealed class OperationCatalogTests
 {
-    /// <summary>Every rpc that was generated from the protos, found without the help of the catalog.</summary>
+    /// <summary>
+    /// All RPCs in the .proto files. The list comes from reflection, so tests can use it to check the server's
+    /// operation catalog.
+    /// </summary>
     internal static IEnumerable<MethodDescriptor> AllRpcs =>
         typeof(Sequences)
             .Assembly.GetExportedTypes()

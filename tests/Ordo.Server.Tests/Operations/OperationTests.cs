@@ -80,9 +80,9 @@ public sealed class InProcessOperationTests(SingleMemberFixture member) : Operat
         using var stream = topics.PublishStream(cancellationToken: Cancellation);
         var invalidItems = new NextFrame { Items = { Enumerable.Repeat(new NextItem(), 1024) } };
 
-        // The replies to the first frames are not read yet, which keeps the stream open during shutdown. The later
-        // frames exceed the limit of outstanding items. The stopping member must discard them without blocking the
-        // sender.
+        // The test leaves the replies to the first three frames unread, so the stream stays open during shutdown. The
+        // next nine frames hold more items than a stream may have pending. The stopping member must discard those
+        // frames without blocking the sender.
         await SendFramesAsync(3);
         await stopping.CancelAsync();
         await SendFramesAsync(9).WaitAsync(Eventually.DefaultTimeout, Cancellation);
@@ -513,7 +513,7 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
                 Number = 3,
                 Name = "expected",
                 ExpectOffset = 3,
-            }, // Without a message, this item requests an ID, so ExpectOffset is invalid.
+            }, // Item 3 has no message to publish, so it must not set ExpectOffset.
         ];
         await stream.RequestStream.WriteAsync(new NextFrame { Items = { items } }, Cancellation);
         await stream.RequestStream.CompleteAsync();

@@ -65,13 +65,15 @@ public sealed class MemberDirectoryTests
             using var reopened = DataDirectories.Open(disk, "data", LocalMemberId);
             if (reopened.Identity.DirectoryId == oldDirectoryId)
             {
-                Assert.InRange(operations, 0, 4); // The reset had no effect, so the member can repeat it.
+                // The disk failed before QuarantineAndReset took effect. The member can run it again.
+                Assert.InRange(operations, 0, 4);
                 reopened.OpenStorage(new WalOptions()).Dispose();
                 continue;
             }
 
             Assert.Null(reopened.Identity.Configuration);
-            // With a new cluster ID, opening the storage fails if any of the old log remains.
+            // Check that the old log is gone. Assign a new cluster ID, so that OpenStorage fails if it finds any part
+            // of the old log.
             reopened.UpdateIdentity(
                 BootstrapMachine.CreateBootstrappedIdentities(Guid.NewGuid(), [LocalMemberId], () =>
                     reopened.Identity.DirectoryId

@@ -217,8 +217,8 @@ public sealed class MemberHostTests : IDisposable
             SenderConfiguration: null,
             MaxFeatureLevel: FeatureLevel.Initial
         );
-        // The host learns the cluster's feature level in the first step of its event loop. This read waits until that
-        // step has run.
+        // The host rejects outdated peers only after it knows which feature level the cluster requires. It learns that
+        // level in the first step of its event loop. This read waits for that step.
         await host.ReadAsync(state => state.Position, local: false, LongRequestDeadline);
         Assert.DoesNotContain("Update Ordo", host.Peers.HandleHandshake(handshake), StringComparison.Ordinal);
 
@@ -556,9 +556,8 @@ public sealed class MemberHostTests : IDisposable
         );
 
     /// <summary>
-    /// Creates a handshake from member 2 to member 1. The handshake contains the last incarnation (process start) and
-    /// log record number that member 2 saw from member 1. Member 1 uses these values to detect that its own data is
-    /// outdated.
+    /// Creates a handshake from member 2 to member 1. In it, member 2 reports the latest process start and log record
+    /// of member 1 that it knows about. Member 1 compares the report with its disk to detect lost data.
     /// </summary>
     private static Handshake CreatePeerHandshake(MemberHost host, IncarnationRecord lastKnownIncarnation)
     {

@@ -3,7 +3,9 @@ using Ordo.Replication;
 
 namespace Ordo.Server.Tests.Runtime;
 
-/// <summary>Records the inputs that are posted to the event loop, except for written snapshot parts.</summary>
+/// <summary>
+/// Records the inputs that are posted to a member's event loop. Ignores <see cref="SnapshotPartWrittenInput"/>.
+/// </summary>
 internal sealed class MemberInputRecorder
 {
     /// <summary>A timeout that is far longer than any expected event takes.</summary>

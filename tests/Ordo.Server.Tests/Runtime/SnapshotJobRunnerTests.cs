@@ -8,8 +8,8 @@ using Ordo.Storage;
 namespace Ordo.Server.Tests.Runtime;
 
 /// <summary>
-/// Tests background snapshot jobs. A snapshot compacts the log that it covers, and a full disk does not stop the
-/// member.
+/// Tests background snapshot jobs. After saving a snapshot, the member compacts its log up to the snapshot's index. A
+/// full disk must not stop the member.
 /// </summary>
 public sealed class SnapshotJobRunnerTests : IDisposable
 {

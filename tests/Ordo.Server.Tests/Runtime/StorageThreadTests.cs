@@ -26,8 +26,9 @@ public sealed class StorageThreadTests
         using (var thread = StartStorageThread(storage))
         {
             thread.EnqueueRecord(TestStorage.CreateLogRecord(last));
-            // Wait for three free space checks. The first may have started before the record was queued, but the second
-            // is made for the record. By the third check, the thread has reported the result of the second.
+            // Wait until the thread has checked the free space three times. Check 1 may have started before the record
+            // was queued. Check 2 is certain to see the record. When check 3 starts, the thread has reported the result
+            // of check 2.
             await WaitForFreeSpaceCheckAsync(observableDisk);
             await WaitForFreeSpaceCheckAsync(observableDisk);
             await WaitForFreeSpaceCheckAsync(observableDisk);

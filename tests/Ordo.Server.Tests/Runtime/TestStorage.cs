@@ -68,7 +68,9 @@ internal static class TestStorage
         ];
     }
 
-    /// <summary>Creates the effects of a step that has received a complete snapshot from the leader.</summary>
+    /// <summary>
+    /// Creates the disk writes that a member requests after it receives a complete snapshot from the leader.
+    /// </summary>
     public static MemberEffects CreateInstallSnapshotEffects(long index)
     {
         var effects = new MemberEffects();

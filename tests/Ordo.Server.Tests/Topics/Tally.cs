@@ -3,7 +3,10 @@ using Ordo.Client;
 
 namespace Ordo.Server.Tests.Topics;
 
-/// <summary>A replicated state that <see cref="JsonSerializer"/> would restore as empty.</summary>
+/// <summary>
+/// A replicated state whose properties have no setters. By default, <see cref="JsonSerializer"/> therefore loses their
+/// values when it deserializes the state.
+/// </summary>
 internal sealed class Tally : IReplicatedState<int, int>
 {
     private int _sum;

@@ -19,8 +19,8 @@ internal static class CheckerTestHelpers
         new(new LogIndex(index), new Term(term), EntryKind.Command, new[] { content });
 
     /// <summary>
-    /// Creates an execution. By default, its result has the IDs or offsets from <paramref name="first"/> to
-    /// <paramref name="last"/>.
+    /// Creates the record of an applied command and its result. The default result contains the IDs or offsets from
+    /// <paramref name="first"/> to <paramref name="last"/>.
     /// </summary>
     public static CommandExecution CreateCommandExecution(
         ulong position,

@@ -107,7 +107,7 @@ public sealed class RegisterNumberCheckerTests
                 result: CreateVoidResult(1, LastDayOfYear)
             )
         );
-        // The archive was written before the number was voided.
+        // The archived copy does not show that the number is void, so the register must still list the number.
         AssertViolation(CheckerName, () => _checker.CheckFinalState([]));
         _checker.CheckFinalState([CreateNumberDescription(voidReason: "x")]);
     }

@@ -5,7 +5,9 @@ namespace Ordo.Server.Backends.Etcd.Tests;
 
 public sealed class EtcdCommandBatchCodecTests
 {
-    /// <summary>Uses few lengths and byte values, so that many commands resemble the previous one.</summary>
+    /// <summary>
+    /// Generates commands from only a few lengths and byte values, so that consecutive commands are often similar.
+    /// </summary>
     private static readonly Gen<byte[]> CommandBytesGenerator =
         from length in Gen.Elements(1, 9, 9, 9, 255, 255, 256)
         from bytes in Gen.Frequency((20, Gen.Constant((byte)0)), (1, Gen.Elements<byte>(1, 255))).ArrayOf(length)

@@ -6,7 +6,8 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Backends.Etcd.Tests;
 
 /// <summary>
-/// Tests cases that the simulator does not produce, such as cloned members and foreign writes to etcd.
+/// Tests cases that the simulator does not produce. For example, two processes run as the same member, or another
+/// program changes Ordo's keys in etcd.
 /// </summary>
 public sealed class EtcdSequencerTests
 {
@@ -112,7 +113,8 @@ public sealed class EtcdSequencerTests
     }
 
     /// <summary>
-    /// Returns the first batch of commands that a newly started member process writes, as etcd would store the batch.
+    /// Passes commands to a new sequencer. Returns the etcd key and value that the sequencer writes for this first
+    /// batch.
     /// </summary>
     private static EtcdKeyValue ForwardCommandsAndBuildEtcdBatch(
         EtcdSequencer sequencer,

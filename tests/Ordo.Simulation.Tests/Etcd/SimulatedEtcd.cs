@@ -103,8 +103,8 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
         );
 
     /// <summary>
-    /// Deletes the log keys whose commands are contained in every member's snapshot. A delayed put can create a deleted
-    /// key again.
+    /// Deletes a log key once every member has a snapshot that includes the key's commands. A delayed put can create a
+    /// deleted key again.
     /// </summary>
     private void TrimKeysCoveredBySnapshots()
     {
@@ -160,8 +160,8 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
         }
 
         /// <summary>
-        /// Prevents the trimming of the last command batch that the member's snapshot covers, and checks that this
-        /// batch still exists in etcd.
+        /// Registers a starting member. The member resumes from the last command batch in its snapshot. This method
+        /// protects that batch from deletion and checks that etcd has it.
         /// </summary>
         private Action RegisterMember()
         {
@@ -255,8 +255,9 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
         }
 
         /// <summary>
-        /// Renews the lease, exchanges member statuses and reports which keys may be trimmed. The member that holds the
-        /// lease advances the cluster time.
+        /// Renews the etcd lease and exchanges statuses with the other members. Also reports the revision of this
+        /// member's snapshot, so that older log keys can be deleted. Only the lease holder advances the cluster's
+        /// shared clock.
         /// </summary>
         private void RenewLeaseAndSyncClusterState() => _etcd.SimulateRequestWithRetries(_memberProcess, () =>
             {

@@ -34,11 +34,11 @@ public sealed class LabExperimentTests
         interactive.ReplaceScheduledFaults([
             new ManualFault(MillisecondsToInstant(500), "power-1"),
             new ManualFault(MillisecondsToInstant(3_500), "start-2"),
-        ]); // This replaces the initial fault. The fault at 500 ms is in the past and is ignored.
+        ]); // This cancels the fault at 5,000 ms. The new fault at 500 ms is in the past and is ignored.
         RunInSteps(interactive, 2_000, stepMs: 16);
         interactive.InjectFault("kill-2");
         RunInSteps(interactive, 3_500, stepMs: 3);
-        interactive.InjectFault("power-4"); // This runs before the fault that is scheduled for the same time.
+        interactive.InjectFault("power-4"); // This fault runs before "start-2", which is also due at 3,500 ms.
         RunInSteps(interactive, 6_000, stepMs: 250);
 
         ManualFault[] faults =

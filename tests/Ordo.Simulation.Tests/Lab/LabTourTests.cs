@@ -6,7 +6,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Simulation.Tests.Lab;
 
-/// <summary>Tests that the lab's tours match what happens in the simulation.</summary>
+/// <summary>Tests that the guided tours of <c>ordo lab</c> describe what really happens in the simulation.</summary>
 public sealed class LabTourTests
 {
     private static readonly JsonDocument ToursJson = JsonDocument.Parse(
@@ -45,7 +45,7 @@ public sealed class LabTourTests
             );
         }
 
-        // No bug is injected here, so even the tours of injected bugs must not violate an invariant.
+        // Some tours demonstrate an injected bug. This test runs them without the bug, so every invariant must hold.
         Assert.Null(experiment.Violation);
     }
 

@@ -62,8 +62,8 @@ public sealed class WorkloadTests
     }
 
     /// <summary>
-    /// This test runs the state machine without a simulated cluster. That is fast enough to take a snapshot after every
-    /// second command, and to run more restores than a full simulation does.
+    /// This test runs the state machine without a simulated cluster, which is much faster. It can therefore take a
+    /// snapshot after about half of the commands, and restore more backups than a full simulation does.
     /// </summary>
     [Fact]
     public void The_state_machine_depends_only_on_its_snapshot_and_repeats_no_number_after_restores()

@@ -82,7 +82,8 @@ public sealed class GuideTests : IAsyncLifetime
         Assert.True(exitCode == 0, $"{line}: {string.Join('\n', errors)}");
         if (line.EndsWith("notes.txt --classic", StringComparison.Ordinal))
         {
-            // A busy machine adds timeouts and repeated lines to the output that the page shows.
+            // On a busy machine, the sender also prints timeouts and repeats lines. Remove those lines before comparing
+            // the output with the guide.
             var lines = output.Where(text => !text.StartsWith("Timeout", StringComparison.Ordinal)).Distinct();
             var block = $"```text\n{string.Join('\n', lines.Select(text => text.TrimEnd()))}\n```";
             Assert.Contains(

@@ -54,8 +54,8 @@ public sealed class TransferFaultTests : IAsyncDisposable
         await relay.KillAndWaitAsync();
         Assert.False(File.Exists(_inboxFolder[FileName]));
 
-        // The new receiver listens on the port of the relay that slowed the transfer, so the rest of the file arrives
-        // at full speed.
+        // Start the new receiver on the relay's port. The sender then reaches the receiver directly, and the relay no
+        // longer slows the transfer.
         await StartReceiverAsync(_relayPort);
         await AssertFileArrivesIntactAsync(sender);
     }

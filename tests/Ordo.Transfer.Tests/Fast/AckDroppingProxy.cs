@@ -5,8 +5,8 @@ using Ordo.Transfer.Core.Wire;
 namespace Ordo.Transfer.Tests.Fast;
 
 /// <summary>
-/// Simulates an outage by dropping all acknowledgments, so that the sender cannot know which files were stored. The
-/// outage ends with an UnknownSession datagram, which forces a new session.
+/// Simulates an outage by dropping all acknowledgments. The sender then cannot know which files were stored. To end the
+/// outage, the proxy sends an UnknownSession datagram, which makes the sender start a new session.
 /// </summary>
 internal sealed class AckDroppingProxy : IDisposable
 {

@@ -330,7 +330,8 @@ public sealed class FastReceiverRobustnessTests : IDisposable
 
             if (datagram.Length >= DatagramHeader.EncodedSize)
             {
-                // Use a valid checksum, and the real session ID half of the time, to reach the frame parser.
+                // A datagram reaches the frame parser only if its checksum and session ID are valid. Always write a
+                // valid checksum, and use the real session ID half of the time.
                 new DatagramHeader(
                     (DatagramKind)(0xC0 + random.Next(8)),
                     random.NextBool(0.5) ? sessionId : random.NextUInt64(),

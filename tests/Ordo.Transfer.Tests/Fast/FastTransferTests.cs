@@ -8,7 +8,7 @@ using Ordo.Transfer.Storage;
 
 namespace Ordo.Transfer.Tests.Fast;
 
-/// <summary>The fast mode over real sockets and disks.</summary>
+/// <summary>Tests fast mode, the sliding-window protocol, with real sockets and disks.</summary>
 public sealed class FastTransferTests
 {
     private const long ThrottledBytesPerSecond = 20_000_000;

@@ -55,7 +55,9 @@ internal sealed class IncomingFileWorkerHarness : IReceiverReporter, IDisposable
             ? reply
             : throw new TimeoutException("The worker did not reply in time.");
 
-    /// <summary>Writes the begin, content and end records of a file that was already offered.</summary>
+    /// <summary>
+    /// Writes the begin, content and end records of a file. The test must first announce the file with an offer record.
+    /// </summary>
     public void WriteFileContentRecords(int fileIndex, byte[] content)
     {
         RecordWriter.Write(new BeginFileRecord(fileIndex, StartOffset: 0));

@@ -34,7 +34,8 @@ public sealed class NetworkOutageTests : IDisposable
 
     private static Task WaitForSomeStoredFilesAsync(FastReceiverFixture receiver)
     {
-        const int MinStoredFiles = 40; // About half of the files that fit in the initial congestion window.
+        // The sender can send about twice this many files before it needs the first acknowledgment.
+        const int MinStoredFiles = 40;
         return Eventually.TrueAsync("some files are stored", () => receiver.StoredFileNames.Count >= MinStoredFiles);
     }
 

@@ -10,8 +10,9 @@ namespace Ordo.Transfer.Tests.Fast;
 public sealed class OutgoingFileWorkerTests : IDisposable
 {
     /// <summary>
-    /// The size of the test file. It is larger than the stream buffer, so the worker blocks partway through the file.
-    /// It is also below the minimum size for resuming a transfer, so the worker does not wait for the receiver's reply.
+    /// The size of the test file in bytes. The file is larger than the stream buffer, so the worker blocks partway
+    /// through it. The file is too small to be resumable, so the worker sends it without waiting for the receiver's
+    /// reply.
     /// </summary>
     private const int FileSize = (int)FileOffer.MinResumableSize - 1;
 

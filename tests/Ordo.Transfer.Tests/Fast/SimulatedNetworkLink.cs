@@ -39,7 +39,10 @@ internal sealed class SimulatedNetworkLink(NetworkConditions path, SeededRandom 
     public Instant NextArrivalTime =>
         _inFlightDatagrams.TryPeek(out var next, out _) ? next.ArrivalTime : Instant.DistantFuture;
 
-    /// <summary>Schedules a callback for each copy of the datagram that arrives.</summary>
+    /// <summary>
+    /// Sends a datagram. The link calls <paramref name="onArrival"/> once for each copy that arrives, and never if the
+    /// datagram is lost.
+    /// </summary>
     public void Send(int size, Action<Instant> onArrival, Instant now)
     {
         if (path.IsInOutage(now))

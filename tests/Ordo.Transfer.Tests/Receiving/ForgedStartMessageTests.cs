@@ -5,7 +5,10 @@ using Ordo.Transfer.Tests.Fast;
 
 namespace Ordo.Transfer.Tests.Receiving;
 
-/// <summary>Start messages can be forged, so they must not reserve disk space or destroy data.</summary>
+/// <summary>
+/// An attacker can forge the message that starts a transfer. The receiver must therefore not reserve disk space or
+/// destroy data in response to that message.
+/// </summary>
 public sealed class ForgedStartMessageTests : IDisposable
 {
     private readonly TransferDirectories _directories = new();

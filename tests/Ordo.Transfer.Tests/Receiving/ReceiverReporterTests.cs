@@ -78,7 +78,7 @@ public sealed class ReceiverReporterTests
             $$"""{"event":"rejected","name":"a","size":5,"from":"{{SenderIpAddress}}:5000","reason":"so it is"}""",
             _outputLines[0]
         );
-        Assert.Equal(3, _errorLines.Count); // Interrupted files produce no warning of their own.
+        Assert.Equal(3, _errorLines.Count); // The two "interrupted" events write no error line.
     }
 
     [Fact]

@@ -9,9 +9,9 @@ using Ordo.Transfer.Tests.Fast;
 namespace Ordo.Transfer.Tests.Receiving;
 
 /// <summary>
-/// Tests the receiver's session limits. Fast-mode sessions count toward the limit for stop-and-wait sessions.
-/// Stop-and-wait sessions do not count toward the fast-mode limit, because an attacker could forge them to block
-/// fast-mode transfers.
+/// Tests the receiver's session limits. To admit a stop-and-wait session, the receiver counts the sessions of both
+/// protocols. To admit a fast-mode session, it counts only fast-mode sessions. Otherwise, an attacker could block fast
+/// mode by forging stop-and-wait sessions.
 /// </summary>
 public sealed class SessionLimitTests : IDisposable
 {
@@ -43,7 +43,8 @@ public sealed class SessionLimitTests : IDisposable
         await SendDatagramAsync(stopAndWaitClient, "s | 0 | b | 5");
         await SendDatagramAsync(stopAndWaitClient, "s | 0 | b | 05");
 
-        // The first start message is ignored. The second offers fast mode, so it is acknowledged despite the limit.
+        // The receiver is at its session limit, so it ignores the first start message. It acknowledges the second,
+        // because the leading zero in "05" asks for fast mode.
         Assert.Equal(
             "a | 1 | 01024",
             Encoding.ASCII.GetString(

@@ -9,7 +9,7 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Tests.Sending;
 
-/// <summary>Tests batches in which some files fail, with both protocols.</summary>
+/// <summary>Tests sending several files when some of them fail, in both stop-and-wait mode and fast mode.</summary>
 public sealed class FileSenderTests : IDisposable
 {
     private readonly TransferDirectories _directories = new();

@@ -9,7 +9,9 @@ public sealed class LossyTransferTests
 {
     private const int DataMessageHeaderBytes = 8;
 
-    /// <summary>Includes sizes near the payload capacity of one and two datagrams.</summary>
+    /// <summary>
+    /// The file sizes to test. Some are close to the number of bytes that fit in one or two datagrams.
+    /// </summary>
     public static TheoryData<int> FileSizes =>
         [
             0,

@@ -24,7 +24,7 @@ internal sealed class StopAndWaitReceiverHarness : IStopAndWaitReceiverEffects
 
     public List<StopAndWaitSessionEvent> SessionEvents { get; } = [];
 
-    /// <summary>Files that are neither finished nor dropped.</summary>
+    /// <summary>The number of files that the receiver has opened but not yet finished or discarded.</summary>
     public int OpenFileCount => _openFiles.Count;
 
     public int SessionLimitRejectionCount { get; private set; }

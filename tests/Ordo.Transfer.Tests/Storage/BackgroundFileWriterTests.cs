@@ -122,7 +122,9 @@ public sealed class BackgroundFileWriterTests : IDisposable
             resumeWriter.Wait
         );
         Assert.True(writer.TryBeginFile(0, "first"));
-        writer.FinishFile(0, "first"); // The writer thread blocks when it reports this result.
+
+        // The writer thread finishes this file, and then blocks on resumeWriter. Later requests stay in the queue.
+        writer.FinishFile(0, "first");
         var nextSessionId = 1L;
         while (writer.TryBeginFile(nextSessionId, "a"))
         {

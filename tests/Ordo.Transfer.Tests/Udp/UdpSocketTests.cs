@@ -5,7 +5,10 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Tests.Udp;
 
-/// <summary>Tests the batching and portable sockets over loopback.</summary>
+/// <summary>
+/// Tests both UDP socket implementations over loopback. The Linux socket batches several datagrams per system call. The
+/// portable socket makes one call per datagram.
+/// </summary>
 public sealed class UdpSocketTests
 {
     private static readonly IPEndPoint EphemeralLoopbackEndPoint = new(IPAddress.Loopback, 0);

@@ -4,7 +4,9 @@ using Ordo.Workers.Core.Arithmetic;
 
 namespace Ordo.Workers.Tests.Arithmetic;
 
-/// <summary>Compares the arithmetic that the primality tests use with <see cref="BigInteger"/>.</summary>
+/// <summary>
+/// Tests the arithmetic behind the primality tests. Its results must equal those of <see cref="BigInteger"/>.
+/// </summary>
 public sealed class MontgomeryArithmeticTests
 {
     private static readonly BigInteger MontgomeryRadix = BigInteger.One << 64;

@@ -4,8 +4,8 @@ using Ordo.Workers.Core.Arithmetic;
 namespace Ordo.Workers.Tests.Arithmetic;
 
 /// <summary>
-/// Tests composite numbers that pass individual primality tests. Matching the published lists of such numbers shows
-/// that each algorithm is implemented exactly.
+/// Tests pseudoprimes, which are composite numbers that a primality test mistakes for primes. A correct implementation
+/// of each test accepts exactly the pseudoprimes in that test's published list.
 /// </summary>
 public sealed class PseudoprimeTests
 {
@@ -103,8 +103,8 @@ public sealed class PseudoprimeTests
         Assert.All(table, number => Assert.False(Primality.IsPrime(number)));
     }
 
-    // Each number is the smallest strong pseudoprime to the first baseCount primes (Jaeschke 1993; Jiang and Deng
-    // 2014).
+    // Each number is the smallest composite that passes the Miller-Rabin test with the first `baseCount` primes as
+    // bases. For example, 1373653 passes with bases 2 and 3. See Jaeschke (1993) and Jiang and Deng (2014).
     [Theory]
     [InlineData(1373653UL, 2)]
     [InlineData(25326001UL, 3)]

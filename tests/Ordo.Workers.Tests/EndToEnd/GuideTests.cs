@@ -3,7 +3,9 @@ using Ordo.Workers.ZeroMq;
 
 namespace Ordo.Workers.Tests.EndToEnd;
 
-/// <summary>Runs the commands of each page in a shell, and compares their output with the page.</summary>
+/// <summary>
+/// Runs the commands from guides such as PRIMES.md in a shell. The output must match what the guide shows.
+/// </summary>
 [Tier(TestTier.Integration)]
 public sealed partial class GuideTests : IAsyncLifetime
 {
@@ -62,8 +64,8 @@ public sealed partial class GuideTests : IAsyncLifetime
     }
 
     /// <summary>
-    /// Waits until a command prints one of the output blocks of the page. It is repeated because the broker's client
-    /// waits only one second for an answer, which a busy machine can miss.
+    /// Repeats a command until its output matches an output block in the guide. One attempt can fail on a busy machine,
+    /// because the broker's client waits only one second for a response.
     /// </summary>
     private static async Task AssertDocumentedOutputAsync(string line, string page)
     {

@@ -40,7 +40,7 @@ public sealed class GrpcServerCommandTests
         await client.WaitForOutputLineAsync(line => line == "14567 is not prime");
         Assert.Equal(0, await client.InterruptAndWaitAsync());
 
-        // The signal races with the next prompt, so that prompt is not checked.
+        // The client may print one more prompt before the interrupt signal arrives, so check only the first four lines.
         Assert.Equal(
             [">2 is prime", "10 is not prime", "5555 is not prime", "14567 is not prime"],
             client.OutputLines.Take(4)

@@ -50,7 +50,9 @@ public sealed class BrokerClientTests
         Assert.Equal("2 _ b", BrokerMessageTextNotation.FormatFrames((await ReceiveAsync(second)).Skip(1)));
         Assert.True(second.TrySend([resent[0], .. BrokerMessageTextNotation.ParseFrames("2 _ whatever")]));
         await Eventually.TrueAsync("the client exits after its input ends", () => hosts.HaveAllHostsExited);
-        Assert.True(client.HasUndeliveredLines); // One line was too long.
+
+        // The client did not send one of the input lines, because that line was too long.
+        Assert.True(client.HasUndeliveredLines);
         Assert.False(client.IsStopRequested);
     }
 

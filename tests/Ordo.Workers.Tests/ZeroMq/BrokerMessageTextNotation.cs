@@ -3,7 +3,10 @@ using Ordo.Workers.Core.Broker;
 
 namespace Ordo.Workers.Tests.ZeroMq;
 
-/// <summary>A text notation for messages and effects. Spaces separate frames, and <c>_</c> is an empty frame.</summary>
+/// <summary>
+/// Writes ZeroMQ messages and the broker's actions as text. Spaces separate frames, and <c>_</c> is an empty frame. For
+/// example, <c>1 _ ack</c> is a message with three frames.
+/// </summary>
 internal static class BrokerMessageTextNotation
 {
     public static byte[][] ParseFrames(string text) =>

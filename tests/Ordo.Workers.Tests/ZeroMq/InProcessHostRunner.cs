@@ -1,7 +1,8 @@
 namespace Ordo.Workers.Tests.ZeroMq;
 
 /// <summary>
-/// Runs each host on a dedicated thread. Disposal stops all hosts and waits for them before disposing any.
+/// Runs hosts, each on its own thread. A host is a broker, client or worker. When this runner is disposed, it stops
+/// all hosts and waits for them to exit. Only then does it dispose them.
 /// </summary>
 internal sealed class InProcessHostRunner : IAsyncDisposable
 {

@@ -4,8 +4,8 @@ using Ordo.Workers.ZeroMq;
 namespace Ordo.Workers.Tests.ZeroMq;
 
 /// <summary>
-/// Tests that workers and clients recover from a peer with an incompatible socket type, after which libzmq does not
-/// reconnect by itself.
+/// Tests that workers and clients reconnect after they reach a peer with an incompatible socket type. In this case,
+/// libzmq does not reconnect by itself.
 /// </summary>
 [Tier(TestTier.Integration)]
 public sealed class IncompatiblePeerTests
@@ -61,7 +61,10 @@ public sealed class IncompatiblePeerTests
         );
     }
 
-    /// <summary>Binds a PAIR socket to each endpoint until it has rejected one connection.</summary>
+    /// <summary>
+    /// Listens on each endpoint in turn with an incompatible PAIR socket. Closes each socket after it rejects one
+    /// connection.
+    /// </summary>
     private static void RunIncompatiblePeers(string[] endpoints)
     {
         using var context = new ZmqContext(); // Disposing the context waits until the ports are released.
@@ -75,8 +78,9 @@ public sealed class IncompatiblePeerTests
     }
 
     /// <summary>
-    /// Repeats a line until signaled. A publisher drops messages until a subscription has reached it, and ZeroMQ does
-    /// not confirm subscriptions.
+    /// Console input that repeats one line until <c>stopSignal</c> completes. The first copies may be lost, because a
+    /// ZeroMQ publisher drops messages until a subscription arrives. ZeroMQ does not tell the subscriber when that
+    /// happens.
     /// </summary>
     private sealed class RepeatingLineReader(string line, Task stopSignal) : TextReader
     {

@@ -3,11 +3,11 @@ using Ordo.Workers.ZeroMq;
 
 namespace Ordo.Workers.Tests.ZeroMq;
 
-/// <summary>Tests TCP keep-alive, without which a socket that only receives cannot detect a dead peer.</summary>
+/// <summary>Tests TCP keep-alive. A socket that never sends needs keep-alive to detect a dead peer.</summary>
 [Tier(TestTier.Integration)]
 public sealed class TcpKeepAliveTests
 {
-    /// <summary>The code of the keep-alive timer in /proc/net/tcp.</summary>
+    /// <summary>The value that the timer column of /proc/net/tcp shows while the keep-alive timer is active.</summary>
     private const string KeepAliveTimerCode = "02";
 
     [Fact]

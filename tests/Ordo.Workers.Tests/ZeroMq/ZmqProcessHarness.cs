@@ -18,7 +18,9 @@ internal sealed class ZmqProcessHarness : IAsyncDisposable
     public ZmqProcessHarness() =>
         Prerequisite.Require(Record.Exception(LibzmqLoader.EnsureLoaded) is null, "the package libzmq5");
 
-    /// <summary>Starts <c>ordo work zmq …</c> with the ports that the role takes.</summary>
+    /// <summary>
+    /// Starts <c>ordo work zmq</c> in a role such as <c>broker</c>, and passes the ports that the role needs.
+    /// </summary>
     public TestChildProcess StartOrdoProcess(string role, params string[] options) =>
         TrackProcessForDisposal(WorkCommandRunner.Start(["zmq", role, .. GetPortsForRole(role), .. options]));
 

@@ -34,7 +34,10 @@ internal sealed class EtcdPutWorkload : IBenchmarkWorkload, IDisposable
     /// <inheritdoc/>
     public int MemberCount => _grpcChannels.Length;
 
-    /// <summary>Whether a client watches all benchmark keys through the last member.</summary>
+    /// <summary>
+    /// Whether a client watches all keys that the benchmark writes. That client connects to the last etcd member in the
+    /// list.
+    /// </summary>
     public bool WatchesWrittenKeys { get; init; }
 
     /// <inheritdoc/>

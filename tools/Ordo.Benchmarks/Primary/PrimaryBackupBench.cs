@@ -5,7 +5,10 @@ using Ordo.CommandLine;
 
 namespace Ordo.Benchmarks.Primary;
 
-/// <summary>Measures both protocols of the primary-based sequencer, and its failover time.</summary>
+/// <summary>
+/// Measures <c>ordo classic primary</c> with primary-based broadcast and with Lamport's multicast. Also measures the
+/// failover time.
+/// </summary>
 internal static class PrimaryBackupBench
 {
     private static readonly string[] ProtocolNames = ["primary", "multicast"];
@@ -116,7 +119,9 @@ internal static class PrimaryBackupBench
         static string Format(double result, int column) => column % 2 == 0 ? $"{result:F2}" : $"{result:N0}";
     }
 
-    /// <summary>Returns the median in milliseconds, for one client that calls the servers in rotation.</summary>
+    /// <summary>
+    /// Returns the median latency of an ID request, in milliseconds. One client calls the servers in turn.
+    /// </summary>
     private static async Task<double> MeasureMedianLatencyMsAsync(
         PrimaryBackupCluster cluster,
         RunSettings settings,

@@ -100,6 +100,9 @@ internal sealed class PrimaryBackupCluster(string directory, string protocol) : 
         }
     }
 
-    /// <summary>Finds a free range that covers the internal ports and the client ports above them.</summary>
+    /// <summary>
+    /// Returns the first port of a free range. The servers use the low ports of the range for peers, and the high ports
+    /// for clients.
+    /// </summary>
     private static int FindFreeBasePort() => LocalPorts.FindFreePortRangeStart(ClientPortOffset + ServerCount);
 }

@@ -83,7 +83,8 @@ internal sealed class RedisStreamWorkload : IBenchmarkWorkload, IAsyncDisposable
     public async ValueTask<long> RequestIdsAsync(int member)
     {
         await _database.StreamAddAsync($"bench-{_runCount}", "m", MessagePayload);
-        // Redis stream IDs are timestamps, so a local counter is returned. Loss and duplication are not checked.
+        // The benchmark expects consecutive IDs, but Redis stream IDs are timestamps, so return a local count. As a
+        // result, the benchmark cannot detect lost or duplicated Redis messages.
         return Interlocked.Increment(ref _messageCount);
     }
 

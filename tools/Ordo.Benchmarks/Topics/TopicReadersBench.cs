@@ -6,11 +6,15 @@ using Ordo.CommandLine;
 
 namespace Ordo.Benchmarks.Topics;
 
-/// <summary>Measures the delivery latency, replay throughput and fan-out of a topic.</summary>
+/// <summary>
+/// Measures how fast a topic delivers new messages, replays stored messages and serves many readers at once.
+/// </summary>
 internal static class TopicReadersBench
 {
     private const int FanOutReaderCount = 1000;
-    private const int WarmUpSeconds = 3; // Allows for JIT compilation in the clients and members.
+
+    // The warm-up gives the JIT compiler time to optimize the clients and members.
+    private const int WarmUpSeconds = 3;
 
     /// <summary>Runs the three measurements in sequence and prints the results.</summary>
     public static async Task RunAsync(IReadOnlyList<BenchMember> members, TimeSpan duration, CancellationToken stop)

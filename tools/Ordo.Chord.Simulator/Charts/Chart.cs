@@ -7,7 +7,7 @@ namespace Ordo.Chord.Simulator.Charts;
 /// <param name="ErrorBarHigh">The upper end of the error bar, if any.</param>
 internal readonly record struct ChartPoint(double X, double Y, double? ErrorBarLow = null, double? ErrorBarHigh = null);
 
-/// <summary>Determines how a series is drawn.</summary>
+/// <summary>Determines how one line of a chart is drawn.</summary>
 internal enum ChartSeriesRole
 {
     /// <summary>Measured values, drawn as a solid line with markers.</summary>
@@ -89,6 +89,6 @@ internal sealed record Chart(
     IReadOnlyList<ChartSeries> DataSeries
 )
 {
-    /// <summary>The number of distinct series styles.</summary>
+    /// <summary>The maximum number of lines in a chart. Each line needs its own color and marker.</summary>
     public const int MaxSeriesCount = 4;
 }

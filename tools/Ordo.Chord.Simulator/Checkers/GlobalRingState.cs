@@ -30,7 +30,8 @@ internal sealed class GlobalRingState
     public NodeRef FindOwner(RingId keyId) => StableRingBuilder.FindOwner(_nodeRefs, keyId);
 
     /// <summary>
-    /// Returns the expected replicas of a node's keys, which are the node and its next successors on distinct hosts.
+    /// Returns the nodes that should store a node's keys: the node itself and its nearest successors. A successor is
+    /// skipped if its host already has a copy.
     /// </summary>
     public List<SimulatedChordNode> GetReplicaSet(int index)
     {

@@ -46,7 +46,8 @@ internal static class KeyLinearizabilityChecker
         new LinearizationSearch(operations).Run();
 
     /// <summary>
-    /// Computes the value after an operation. Returns false if the recorded result contradicts the previous value.
+    /// Computes a key's value after an operation. Returns false if the client's result is impossible for a key with the
+    /// value <paramref name="before"/>.
     /// </summary>
     private static bool TryApplyOperation(KeyOperation operation, string? before, out string? after)
     {

@@ -81,7 +81,10 @@ internal static class PartitionSafetyChecker
             : null;
     }
 
-    /// <summary>Finds a write that was acknowledged before the partition and that no removal can have undone.</summary>
+    /// <summary>
+    /// Finds a write that proves that the key must still exist. Such a write was acknowledged before the partition, and
+    /// no remove operation can have taken effect after it.
+    /// </summary>
     private static KeyOperation? FindWriteThatMustSurvive(IReadOnlyList<KeyOperation> operations, Instant partitionedAt)
     {
         foreach (var write in operations)

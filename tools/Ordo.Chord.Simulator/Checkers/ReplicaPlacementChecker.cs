@@ -3,7 +3,8 @@ using Ordo.Chord.Core.Keys;
 namespace Ordo.Chord.Simulator;
 
 /// <summary>
-/// Checks that each live key has the same version on all of its replicas, and exists on no other node.
+/// Checks that all replicas of a key store the same version, and that no other node stores the key. Deleted keys are
+/// not checked.
 /// </summary>
 internal sealed class ReplicaPlacementChecker : IRingChecker
 {

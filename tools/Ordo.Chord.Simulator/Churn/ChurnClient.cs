@@ -61,8 +61,8 @@ internal sealed class ChurnClient(ChordSimulationWorld world, OperationHistory h
     }
 
     /// <summary>
-    /// Gives up on an operation whose node has crashed. One timer serves all operations, which keeps the event queue
-    /// small.
+    /// Abandons the pending operation if it has timed out, for example because its node crashed. One timer serves all
+    /// operations, which keeps the event queue small.
     /// </summary>
     private void CheckOperationTimeout()
     {

@@ -67,7 +67,9 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
         }
     }
 
-    /// <summary>Lets a host join. As soon as it is in the ring, some or all of the other hosts leave at once.</summary>
+    /// <summary>
+    /// Adds a host to the ring. Right after it has joined, some or all of the other hosts leave simultaneously.
+    /// </summary>
     public void JoinHostThenMakeOthersLeave()
     {
         var oldHosts = GetActiveRingHosts();
@@ -172,7 +174,8 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
 
     private void MakeHostsLeave(List<SimulatedChordHost> hosts, string kind)
     {
-        // A crash during the handover could remove more replicas at once than the ring tolerates.
+        // Delay the next fault until the leaving nodes have handed over their keys. An earlier crash could remove more
+        // copies of a key than the ring tolerates.
         MustConvergeBeforeNextFault = true;
         foreach (var host in hosts)
         {
@@ -403,7 +406,9 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
         }
     }
 
-    /// <summary>Picks hosts whose first nodes are consecutive in ring order.</summary>
+    /// <summary>
+    /// Picks hosts that are neighbors on the ring. A host's first virtual node determines the host's position.
+    /// </summary>
     private List<SimulatedChordHost> PickAdjacentHosts(List<SimulatedChordHost> hosts, int count)
     {
         hosts.Sort(static (left, right) => left.Nodes[0].Self.Id.CompareTo(right.Nodes[0].Self.Id));

@@ -3,7 +3,9 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.Simulator;
 
-/// <summary>The parameters of a churn run, derived from its seed.</summary>
+/// <summary>
+/// The parameters of one simulation in which nodes join, leave and crash. They are derived from the random seed.
+/// </summary>
 /// <param name="Mode">The set of possible faults.</param>
 /// <param name="ChordOptions">The options of every node.</param>
 /// <param name="NetworkProfile">The latency and loss of the network.</param>
@@ -25,7 +27,7 @@ internal sealed record ChurnProfile(
 {
     private static readonly int[] IdBitWidths = [12, 32, 160, 160, 160];
 
-    /// <summary>Whether only the first host starts, so that one process holds the only copy of every key.</summary>
+    /// <summary>Whether the ring starts with a single host. That host then holds the only copy of every key.</summary>
     public bool StartsWithOneHost { get; init; }
 
     /// <summary>A one-line description for failure messages.</summary>

@@ -124,7 +124,8 @@ internal sealed class ChurnRun
             }
         }
 
-        // This fault comes last because it often leaves a single host, on which further faults would test little.
+        // Let several hosts leave right after a join. This fault comes last, because often only one host remains.
+        // Further faults would test little on one host.
         if (_random.NextBool(0.5))
         {
             WaitForTopologyConvergence();

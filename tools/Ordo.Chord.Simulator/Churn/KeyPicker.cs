@@ -3,8 +3,9 @@ using Ordo.Primitives;
 namespace Ordo.Chord.Simulator;
 
 /// <summary>
-/// Picks from a few heavily contended keys and many rarely used ones. A key is replaced before its history grows too
-/// long for the linearizability checker.
+/// Picks the key for a client's next operation, from a few heavily used keys and many rarely used ones. The
+/// linearizability checker cannot handle long histories, so a new key replaces any key that has had too many
+/// operations.
 /// </summary>
 internal sealed class KeyPicker
 {

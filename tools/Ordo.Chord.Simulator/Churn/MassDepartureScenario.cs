@@ -87,7 +87,10 @@ internal static class MassDepartureScenario
         return failed.Count == 0;
     }
 
-    /// <summary>Stores a key at the node's own ID, so that the loss of any node's store is noticed.</summary>
+    /// <summary>
+    /// Stores one key on a node, using the node's ID as the key's ring position. Every node gets such a key, so the
+    /// scenario notices if any node's data is lost.
+    /// </summary>
     private static EntryName StoreOneKey(SimulatedChordNode node)
     {
         var name = new EntryName(node.Self.Id, "key");
@@ -117,8 +120,8 @@ internal static class MassDepartureScenario
         }
     }
 
-    /// <summary>Ends the processes whose nodes have all left.</summary>
-    /// <returns>Whether only the survivor is still running.</returns>
+    /// <summary>Terminates each host whose nodes have all left the ring.</summary>
+    /// <returns>Whether every host except <paramref name="survivor"/> has terminated.</returns>
     private static bool StopHostsThatHaveLeft(ChordSimulationWorld world, SimulatedChordHost? survivor)
     {
         foreach (var host in world.Hosts)

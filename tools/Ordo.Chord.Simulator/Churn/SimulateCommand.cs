@@ -9,7 +9,9 @@ internal static class SimulateCommand
 {
     private const int DefaultSeedCount = 100;
 
-    /// <summary>A run with at least this many seeds must inject every kind of fault.</summary>
+    /// <summary>
+    /// If the command simulates at least this many seeds, it also checks that every kind of fault occurred.
+    /// </summary>
     private const int MinSeedsForFaultCoverageCheck = 60;
 
     /// <summary>Runs the command. Returns 0 on success, 1 if a check failed, or 2 for invalid arguments.</summary>

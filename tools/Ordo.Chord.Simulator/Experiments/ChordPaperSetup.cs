@@ -11,7 +11,7 @@ internal static class ChordPaperSetup
     /// <summary>The mean maintenance interval. Each actual interval is a random 50% to 150% of this value.</summary>
     public static readonly TimeSpan MaintenanceInterval = TimeSpan.FromSeconds(30);
 
-    /// <summary>The one-way latency. It is constant, so messages stay in order without per-link state.</summary>
+    /// <summary>The one-way latency. It is constant, so no message can overtake another.</summary>
     public static readonly TimeSpan MessageLatency = TimeSpan.FromMilliseconds(50);
 
     /// <summary>

@@ -26,7 +26,9 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
     private static readonly TimeSpan LargeRingDuration = TimeSpan.FromMinutes(30);
     private static readonly TimeSpan MinSimulatedDuration = TimeSpan.FromMinutes(10);
 
-    /// <summary>The rates in figure 12, plus two higher rates.</summary>
+    /// <summary>
+    /// The churn rates to measure, in joins per second. All but the last two come from figure 12 of the Chord paper.
+    /// </summary>
     public static double[] DefaultChurnRates =>
         [0.01, 0.02, 0.03, 0.04, 0.05, 0.06, 0.07, 0.08, 0.09, MaxPaperChurnRate, 0.20, 0.40];
 

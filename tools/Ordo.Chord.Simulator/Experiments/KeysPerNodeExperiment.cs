@@ -10,8 +10,8 @@ internal sealed class KeysPerNodeExperiment : IExperiment
     private const int RepetitionCount = 20;
 
     /// <summary>
-    /// Selects which of the measured key counts is shown as a histogram. At the default ring size, the fifth
-    /// measurement has 500,000 keys on 10,000 nodes.
+    /// The experiment measures the ring with increasing numbers of keys. The histogram shows the fifth measurement. By
+    /// default, that measurement has 500,000 keys on 10,000 nodes.
     /// </summary>
     private const int HistogramKeyCountStep = 5;
 

@@ -16,13 +16,19 @@ internal sealed class MassFailureExperiment : IExperiment
     /// <summary>The default replication factor. A key is lost only if this many adjacent nodes fail.</summary>
     private const int ReplicationFactor = 3;
 
-    /// <summary>An interval long enough that no node stabilizes during the first batch of lookups.</summary>
+    /// <summary>
+    /// The mean time between a node's stabilization rounds. It is long, so that the experiment can measure lookups
+    /// before any node repairs the ring.
+    /// </summary>
     private static readonly TimeSpan StabilizeInterval = TimeSpan.FromMinutes(2);
 
     /// <summary>The time that nodes get to finish starting before the failure.</summary>
     private static readonly TimeSpan DelayBeforeFailure = TimeSpan.FromSeconds(1);
 
-    /// <summary>The time limit for a batch. The first batch must end before any node stabilizes.</summary>
+    /// <summary>
+    /// The time limit for one batch of lookups. The first batch measures the unrepaired ring, so it must end before any
+    /// node stabilizes.
+    /// </summary>
     private static readonly TimeSpan LookupBatchDuration = (StabilizeInterval / 2) - (DelayBeforeFailure * 2);
 
     private static readonly double[] KilledNodeFractions = [0, 0.1, 0.2, 0.3, 0.4, 0.5];

@@ -9,7 +9,9 @@ internal sealed class PathLengthExperiment : IExperiment
 {
     private const int MinRingSizeLog2 = 3;
 
-    /// <summary>The amount by which the mean path length may exceed ½·log₂N.</summary>
+    /// <summary>
+    /// The mean lookup in a ring of N nodes should contact ½·log₂N nodes. The experiment allows this many more.
+    /// </summary>
     private const double MeanPathTolerance = 0.5;
 
     private const int FullScaleLookupCount = 20_000;

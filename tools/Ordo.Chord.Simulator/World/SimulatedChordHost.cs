@@ -100,8 +100,9 @@ internal sealed class SimulatedChordHost(ChordSimulationWorld world, int number,
     }
 
     /// <summary>
-    /// Routes a message by node ID, as the real host does. A request without an ID goes to any ring member on this
-    /// host. A request for an unknown node gets a not-on-ring response.
+    /// Passes a message to the virtual node with the destination ID, as the real host does. A request for ID zero goes
+    /// to any node on this host that has joined the ring. A request for an unknown node gets a
+    /// <see cref="NotOnRingResponse"/>.
     /// </summary>
     private void DispatchToNode(in Envelope envelope)
     {

@@ -10,7 +10,10 @@ namespace Ordo.Chord.Simulator;
 /// <summary>Drives a production node state machine with simulated time and the simulated network.</summary>
 internal sealed class SimulatedChordNode
 {
-    /// <summary>More ticks than this at one instant indicate a livelock that would stop simulated time.</summary>
+    /// <summary>
+    /// How often a node's timer may fire at one simulated instant. A node that exceeds this limit is in an endless
+    /// loop, which would keep simulated time from advancing.
+    /// </summary>
     private const int MaxTicksPerInstant = 64;
 
     private readonly ChordSimulationWorld _world;

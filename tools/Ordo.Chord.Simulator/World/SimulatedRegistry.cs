@@ -12,7 +12,9 @@ internal sealed class SimulatedRegistry(ChordSimulationWorld world)
 
     private readonly List<SimulatedChordNode> _registeredNodes = [];
 
-    /// <summary>The node, if any, that has not yet reached any of the peers in its table.</summary>
+    /// <summary>
+    /// The node that is simulated as unable to reach the other registered nodes, or null if there is no such node.
+    /// </summary>
     public SimulatedChordNode? NodeWithUnreachablePeers { get; set; }
 
     /// <summary>

@@ -9,9 +9,9 @@ namespace Ordo.Simulation;
 /// </summary>
 /// <param name="memberCount">The number of members.</param>
 /// <param name="isRestored">
-/// Whether the cluster was restored from a backup. Elapsed time normally counts from the first command. After a
-/// restore, faults can make that command execute seconds later than its timestamp, so elapsed time counts from the
-/// run's start.
+/// Whether the cluster was restored from a backup. If true, the checker measures real time from the start of the run.
+/// If false, it measures from the first applied command. After a restore, that command is a poor starting point,
+/// because faults can delay it for seconds after it gets its timestamp.
 /// </param>
 internal sealed class ClusterTimeChecker(int memberCount, bool isRestored = false)
 {

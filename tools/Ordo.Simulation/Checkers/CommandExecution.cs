@@ -3,11 +3,13 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// An applied command and its result. The position is the command's number in the order of all executed commands.
+/// An applied command and its result. <c>Position</c> is the command's place in the order of execution.
 /// </summary>
 internal sealed record CommandExecution(ulong Position, CommandEnvelope Envelope, CommandResult Result)
 {
-    /// <summary>Whether the command issued new IDs instead of replaying a stored result.</summary>
+    /// <summary>
+    /// Whether the command issued new IDs. This is false for a retry that received the IDs of an earlier attempt.
+    /// </summary>
     public bool IssuesNewIds =>
         Envelope.Command is NextIdsCommand && Result is { Status: CommandStatus.Ok, IsReplayed: false };
 }

@@ -4,8 +4,8 @@ using Ordo.Raft;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Checks that a quorum has flushed every committed entry, and that a member still has its flushed, committed entries
-/// after a restart. The checker tracks each disk through its completed flushes.
+/// Checks that a quorum has flushed every committed entry. Also checks that a restarted member still has the committed
+/// entries that it had flushed. The checker records every completed flush to know what each disk holds.
 /// </summary>
 internal sealed class DurabilityChecker
 {
@@ -54,9 +54,12 @@ internal sealed class DurabilityChecker
     public void OnSnapshotInstalled(MemberId member, LogIndex index) =>
         GetOrCreateDurableLog(member).SnapshotIndex = LogIndex.Max(GetOrCreateDurableLog(member).SnapshotIndex, index);
 
-    /// <summary>Checks an entry when the first member applies it.</summary>
+    /// <summary>
+    /// Checks that a quorum has flushed an entry. The check runs the first time that any member applies the entry.
+    /// </summary>
     /// <param name="memberships">
-    /// The memberships that may be in effect. A leader uses the newest one before the other members learn of it.
+    /// The cluster configurations that may be in effect. A quorum in any one of them is enough, because a leader uses a
+    /// new configuration before the other members learn of it.
     /// </param>
     public void OnCommitted(MemberId member, LogIndex index, Term term, IEnumerable<Membership> memberships)
     {

@@ -5,11 +5,11 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Checks that a member's process delivers the same state change events, in the same order, as the reference state (the
-/// checkers' own copy of the state machine). The process must deliver each event before any reply or read that can show
-/// the change.
+/// Checks the events with which a member reports state changes. The checkers run their own copy of the state machine,
+/// called the reference state. The member must deliver the same events as that copy, in the same order. It must deliver
+/// each event before any response that can show the change.
 /// </summary>
-/// <param name="member">The member of the process.</param>
+/// <param name="member">The member to check.</param>
 /// <param name="referenceEvents">The events of the reference state. The list grows during the run.</param>
 internal sealed class EventOrderChecker(MemberId member, IReadOnlyList<StateEvent> referenceEvents) : IStateListener
 {
@@ -43,8 +43,8 @@ internal sealed class EventOrderChecker(MemberId member, IReadOnlyList<StateEven
     }
 
     /// <summary>
-    /// Checks, when the member answers a command or read, that it has already delivered the events of all commands
-    /// whose effects the answer can show.
+    /// Runs when the member responds to a command or read. The response can reflect earlier commands, so the member
+    /// must already have delivered the events of those commands.
     /// </summary>
     public void OnAnswer(ulong position)
     {

@@ -4,10 +4,10 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Checks that no request is applied twice. A request is identified by its idempotency key, its session request number,
-/// or its origin (the proposing member process and that process's command number). The commands of one process must be
-/// applied in order. Every response must match the single execution of its request, and a request that failed as
-/// unavailable must have no effect.
+/// Checks that no request is applied twice. The checker recognizes a request by its idempotency key, or by its serial
+/// number in a client session. Each member process also numbers the commands that it proposes, and they must be applied
+/// in that order. Every response must match the result of applying the request. A request that failed as unavailable
+/// must have no effect.
 /// </summary>
 internal sealed class ExactlyOnceChecker
 {
@@ -32,7 +32,10 @@ internal sealed class ExactlyOnceChecker
         public int UnknownOutcomeCount { get; set; }
     }
 
-    /// <summary>Returns a command's idempotency key and its scope. Sequences and topics have separate scopes.</summary>
+    /// <summary>
+    /// Returns a command's idempotency key and the name of its sequence or topic, or null if it has no key. Topic names
+    /// get the prefix "/", so that they cannot collide with sequence names.
+    /// </summary>
     public static (string Name, string Key)? GetScopedIdempotencyKey(Command command) =>
         command switch
         {
@@ -43,8 +46,9 @@ internal sealed class ExactlyOnceChecker
         };
 
     /// <summary>
-    /// Checks that the command has the next command number of the member process that proposed it. Randomly generated
-    /// commands get only this check, because they misuse idempotency keys and sessions on purpose.
+    /// Each member process numbers its proposed commands 1, 2, 3 and so on. This method checks that they are applied in
+    /// that order, without gaps. Randomly generated commands get only this check, because they misuse idempotency keys
+    /// and sessions on purpose.
     /// </summary>
     public void CheckCommandNumberIsConsecutive(CommandExecution execution)
     {
@@ -84,7 +88,10 @@ internal sealed class ExactlyOnceChecker
         }
     }
 
-    /// <summary>Checks the response for an idempotency key, and returns the execution that it matches.</summary>
+    /// <summary>
+    /// Finds and returns the applied command with the given idempotency key. Checks that the client received that
+    /// command's result.
+    /// </summary>
     public CommandExecution CheckResponse(string name, string key, in CommandResult result)
     {
         var original = _executionsByIdempotencyKey.GetValueOrDefault((name, key))
@@ -92,7 +99,10 @@ internal sealed class ExactlyOnceChecker
         return CheckSameResult(original, result, $"key {key} of {name}");
     }
 
-    /// <summary>Checks the response to a session request, and returns the execution that it matches.</summary>
+    /// <summary>
+    /// Finds and returns the applied command for a request in a client session. Checks that the client received that
+    /// command's result.
+    /// </summary>
     public CommandExecution CheckResponse(SessionRequestId request, in CommandResult result)
     {
         var description = $"request {request.RequestNumber} of session {request.SessionId}";
@@ -101,7 +111,9 @@ internal sealed class ExactlyOnceChecker
         return CheckSameResult(original, result, description);
     }
 
-    /// <summary>Checks that a key that was rejected as reused has been used before.</summary>
+    /// <summary>
+    /// Runs when the cluster rejects an idempotency key as reused. Checks that an earlier command really used the key.
+    /// </summary>
     public void CheckKeyReuseRejection(string name, string key)
     {
         if (!_executionsByIdempotencyKey.ContainsKey((name, key)))
@@ -123,7 +135,9 @@ internal sealed class ExactlyOnceChecker
         counts.UnknownOutcomeCount += acknowledged ? 0 : 1;
     }
 
-    /// <summary>Checks that a request had no effect after all of its attempts failed as unavailable.</summary>
+    /// <summary>
+    /// Checks that a request was never applied. Call this if every attempt to send the request failed as unavailable.
+    /// </summary>
     public void CheckNeverApplied(string name, string key)
     {
         if (_executionsByIdempotencyKey.ContainsKey((name, key)))
@@ -133,8 +147,8 @@ internal sealed class ExactlyOnceChecker
     }
 
     /// <summary>
-    /// Checks the requests without an idempotency key or session. At least as many must have been applied as were
-    /// acknowledged. The surplus must not exceed the number of requests with an unknown outcome.
+    /// Checks how many requests without an idempotency key or session were applied. For example, if 10 were
+    /// acknowledged and 2 have an unknown outcome, the cluster must have applied 10 to 12.
     /// </summary>
     public void CheckFinalState()
     {

@@ -35,7 +35,10 @@ internal sealed class IdOrderChecker
         }
     }
 
-    /// <summary>Checks that the IDs were issued and returned only once, and returns their execution.</summary>
+    /// <summary>
+    /// Checks that the cluster issued the IDs in a response, and that no other request received them. Returns the
+    /// execution of the command that issued them.
+    /// </summary>
     public CommandExecution CheckResponse(string name, in CommandResult result)
     {
         if (
@@ -64,7 +67,7 @@ internal sealed class IdOrderChecker
     private void OnIdsIssued(NextIdsCommand next, CommandExecution execution)
     {
         var result = execution.Result;
-        // The first request for an ID creates a missing sequence.
+        // If the sequence does not exist, the first request for an ID creates it.
         var (last, step) = _lastIdAndStepBySequence.GetValueOrDefault(next.Name, (0, 1));
         if (
             result.Ids.FirstId != last + step

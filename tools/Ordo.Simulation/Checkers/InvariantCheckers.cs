@@ -5,9 +5,9 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Holds the checkers of a run and the reference state, which is the checkers' own copy of the state machine. When the
-/// first member applies an entry, the reference state applies that entry too. The checkers compare responses and reads
-/// with the resulting <see cref="CommandExecution"/>.
+/// Holds the checkers of a run and their own copy of the state machine, called the reference state. The reference state
+/// applies each entry as soon as any member does. Each command yields a <see cref="CommandExecution"/>, with which the
+/// checkers compare responses and reads.
 /// </summary>
 internal sealed class InvariantCheckers
 {
@@ -106,7 +106,10 @@ internal sealed class InvariantCheckers
     /// <summary>Creates the checker for the events of one process.</summary>
     public EventOrderChecker CreateEventOrderChecker(MemberId member) => new(member, _referenceEvents);
 
-    /// <summary>Adds the checkers for generated commands. Call it before the first entry is applied.</summary>
+    /// <summary>
+    /// Adds the checkers for the random commands of <see cref="CommandGenerator"/>. Call this method before any member
+    /// applies an entry.
+    /// </summary>
     public void EnableGeneratedCommandChecks(
         NumberUniquenessChecker numbers,
         SeededRandom random,
@@ -169,8 +172,8 @@ internal sealed class InvariantCheckers
         _onCommandApplied?.Invoke(execution);
         if (CommandGenerator.TargetsGeneratedName(execution.Envelope.Command))
         {
-            // This command was generated at random. Skip the checkers below, because they model only the commands of
-            // clients that predict their results.
+            // This command was generated at random. Skip the checkers below, because they cannot predict the results of
+            // random commands.
             ExactlyOnceChecker.CheckCommandNumberIsConsecutive(execution);
             return;
         }

@@ -1,9 +1,10 @@
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Checks that commands and reads are linearizable (Herlihy and Wing, 1990). They are ordered by position, which is the
-/// number of commands that the state machine has executed. If command A was acknowledged before command B was sent, B
-/// must take effect after A. A read must see all commands that were acknowledged before the read began.
+/// Checks that commands and reads are linearizable (Herlihy and Wing, 1990). If command A was acknowledged before
+/// command B was sent, B must take effect after A. A read must see all commands that were acknowledged before the read
+/// began. The checker compares positions. For example, the fifth executed command has position 5, and so does a read
+/// that sees exactly five commands.
 /// </summary>
 internal sealed class LinearizabilityChecker
 {
@@ -11,8 +12,8 @@ internal sealed class LinearizabilityChecker
     public ulong HighestAcknowledgedPosition { get; private set; }
 
     /// <summary>
-    /// Checks that a command was executed after all commands that clients had seen when it was sent.
-    /// <paramref name="startPosition"/> is the number of the last of those commands.
+    /// Checks that a command took effect after <paramref name="startPosition"/>. Pass the value that
+    /// <see cref="HighestAcknowledgedPosition"/> had when the client sent the command.
     /// </summary>
     public void OnCommandCompleted(ulong startPosition, ulong position, string description)
     {
@@ -28,8 +29,8 @@ internal sealed class LinearizabilityChecker
     }
 
     /// <summary>
-    /// Checks that a linearizable read saw all commands that clients had seen when the read was sent.
-    /// <paramref name="startPosition"/> is the number of the last of those commands.
+    /// Checks that a linearizable read saw all commands up to <paramref name="startPosition"/>. Pass the value that
+    /// <see cref="HighestAcknowledgedPosition"/> had when the client sent the read.
     /// </summary>
     public void OnReadCompleted(ulong startPosition, ulong position, string description)
     {

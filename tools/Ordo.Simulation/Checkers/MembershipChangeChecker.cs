@@ -5,8 +5,8 @@ namespace Ordo.Simulation;
 
 /// <summary>
 /// Checks that each membership change affects at most one voter, so that the old and new quorums overlap (Ongaro's
-/// thesis, section 4.1). It also checks that a removed member never returns with the same generation, the number that
-/// distinguishes a member's successive data directories.
+/// thesis, section 4.1). Also checks that a removed member returns only with a new generation. The generation is a
+/// number that changes when the member's data directory is replaced.
 /// </summary>
 internal sealed class MembershipChangeChecker(Membership initial)
 {
@@ -18,8 +18,9 @@ internal sealed class MembershipChangeChecker(Membership initial)
         : this(new Membership(members)) { }
 
     /// <summary>
-    /// The committed membership, and each membership seen in a log that could be committed next. A leader uses the
-    /// newest membership in its log without waiting for the commit.
+    /// The memberships that a leader may be using. A leader uses the newest membership in its log without waiting for
+    /// the commit. The list therefore holds the committed membership and its possible successors from the members'
+    /// logs.
     /// </summary>
     public IEnumerable<Membership> PossiblyActiveMemberships =>
         [_committedMembership, .. _observedMemberships.Where(_committedMembership.DiffersByAtMostOneVoter)];
@@ -35,7 +36,7 @@ internal sealed class MembershipChangeChecker(Membership initial)
         }
     }
 
-    /// <summary>Checks an entry when the first member applies it.</summary>
+    /// <summary>Checks an entry the first time that any member applies it.</summary>
     public void OnCommitted(MemberId member, in RaftEntry entry)
     {
         if (entry.Kind != EntryKind.ConfigurationChange)

@@ -3,9 +3,9 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Checks that permanent sequences, which <see cref="CommandGenerator"/> never removes, do not repeat a number. The
-/// check spans the original cluster and all clusters restored from its backups. In addition, a closed period (a year,
-/// month or day of document numbers) must issue no numbers until it is reopened.
+/// Checks that a sequence never repeats a number, even after the cluster is restored from a backup. The check covers
+/// the sequences that <see cref="CommandGenerator"/> never removes. Also checks that a register issues no numbers for a
+/// period, such as a day, while that period is closed.
 /// </summary>
 /// <remarks>
 /// The checker outlives each cluster. After a restore, the simulated operator looks up the last issued numbers here.
@@ -17,7 +17,9 @@ internal sealed class NumberUniquenessChecker
     private readonly HashSet<SequencePeriodKey> _periodsInBackup = [];
     private readonly HashSet<string> _sequenceNamesInBackup = [];
 
-    /// <summary>Whether no number was issued between the latest backup and the loss of its cluster.</summary>
+    /// <summary>
+    /// Whether the latest backup contains every number that the cluster issued before the cluster was lost.
+    /// </summary>
     public bool BackupCoversAllIssuedNumbers { get; private set; } = true;
 
     /// <summary>
@@ -34,8 +36,8 @@ internal sealed class NumberUniquenessChecker
         _lastIssuedBySequencePeriod.GetValueOrDefault(new SequencePeriodKey(name, date)).Last;
 
     /// <summary>
-    /// Checks the sequences that issued numbers but are missing from the backup. Returns whether the restored cluster
-    /// has been given a last issued number for each of them.
+    /// Returns whether the restored cluster knows a last issued number for every sequence that the backup lacks.
+    /// Sequences that never issued a number are ignored.
     /// </summary>
     public bool CoversSequencesCreatedAfterBackup(IStateView state) =>
         _lastIssuedBySequencePeriod
@@ -44,8 +46,8 @@ internal sealed class NumberUniquenessChecker
             .All(counters => counters.Any(counter => StateCoversLastIssuedNumber(state, counter)));
 
     /// <summary>
-    /// Checks the periods of a register that issued numbers but are missing from the backup. Returns whether the
-    /// restored cluster has been given the last issued number of each of them.
+    /// Returns whether the restored register knows the last issued number of every period that the backup lacks.
+    /// Periods without issued numbers are ignored.
     /// </summary>
     public bool CoversPeriodsCreatedAfterBackup(IStateView state, string name) =>
         _lastIssuedBySequencePeriod
@@ -150,7 +152,9 @@ internal sealed class NumberUniquenessChecker
         _lastIssuedBySequencePeriod[counter] = (result.Ids.LastId, execution.Position);
     }
 
-    /// <summary>A plain sequence, or one daily period of a register.</summary>
+    /// <summary>
+    /// Identifies one counter. A plain sequence has a single counter, and a register has one for each day.
+    /// </summary>
     private readonly record struct SequencePeriodKey(string Name, DateOnly Date)
     {
         public static SequencePeriodKey ForPeriod(string name, string period)

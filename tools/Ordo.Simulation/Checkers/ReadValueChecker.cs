@@ -1,9 +1,9 @@
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Checks that every read returns the value that the sequence had at the read's position, which is the number of
-/// commands executed so far. It also checks that local reads on one member never go backward unless the member
-/// restarts.
+/// Checks that every read returns the correct value of a sequence. For example, a read at position 5 must return the
+/// value after the cluster's fifth command. Also checks local reads, which a member answers without asking the leader.
+/// Their positions must never decrease unless the member restarts.
 /// </summary>
 internal sealed class ReadValueChecker
 {
@@ -11,7 +11,7 @@ internal sealed class ReadValueChecker
     private readonly Dictionary<string, ulong> _lastLocalReadPositionByIncarnation = [];
 
     /// <summary>
-    /// Records a sequence's last ID after the command with the number <paramref name="position"/> was executed. Null
+    /// Records a sequence's last ID after the cluster has executed <paramref name="position"/> commands. A null ID
     /// means that the sequence was removed.
     /// </summary>
     public void OnSequenceLastIdChanged(string name, ulong position, long? last)

@@ -2,7 +2,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
 
-/// <summary>Short names for the payloads that the checkers and clients look at most.</summary>
+/// <summary>Shortcuts to the most used payloads of a <see cref="CommandResult"/>.</summary>
 internal static class ResultExtensions
 {
     extension(CommandResult result)

@@ -44,8 +44,8 @@ internal sealed class RetentionChecker
     }
 
     /// <summary>
-    /// Checks that a rejected cursor is really out of range, and that the reader is directed to the first message after
-    /// the checkpoint.
+    /// Checks an offset-out-of-range response. The reader's cursor must really be out of range. If the response names a
+    /// checkpoint, the response must direct the reader to the first message after that checkpoint.
     /// </summary>
     public static void CheckOffsetOutOfRange(TopicCursor from, TopicPage page, TopicDescription? topic)
     {

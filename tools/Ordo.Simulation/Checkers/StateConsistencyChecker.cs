@@ -4,8 +4,9 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Checks that states that have executed the same number of commands (their position) have the same hash. The expected
-/// hashes come from a reference state that applies every committed command and is never replaced by a snapshot.
+/// Checks that two states have the same hash at the same position. A state's position counts the commands that it has
+/// executed. The expected hashes come from the checkers' own state machine, which applies every committed command and
+/// never installs a snapshot.
 /// </summary>
 /// <param name="initialPosition">The position at which the cluster starts.</param>
 internal sealed class StateConsistencyChecker(ulong initialPosition = 0)

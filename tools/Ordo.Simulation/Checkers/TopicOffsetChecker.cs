@@ -24,8 +24,8 @@ internal sealed class TopicOffsetChecker
             : null;
 
     /// <summary>
-    /// Returns the number of the command that created a topic, or 0 if the topic is unknown. Use this number to tell
-    /// which of two topics is newer, because topic IDs are not ordered.
+    /// Returns when a topic was created, for example 5 if the cluster's fifth command created it. Returns 0 for an
+    /// unknown topic. Use the result to tell which of two topics is newer, because topic IDs are not ordered.
     /// </summary>
     public ulong GetTopicCreationPosition(ulong topicId) => _creationPositionsByTopicId.GetValueOrDefault(topicId);
 
@@ -60,7 +60,10 @@ internal sealed class TopicOffsetChecker
         }
     }
 
-    /// <summary>Checks the response to a publish command, and returns the execution that it matches.</summary>
+    /// <summary>
+    /// Checks that a publish response reports the offsets that the messages really got. Returns the execution of the
+    /// command that stored the messages.
+    /// </summary>
     public CommandExecution CheckPublishResponse(PublishCommand publish, in CommandResult result)
     {
         var execution = _executionsByMessage.GetValueOrDefault(DecodeMessageText(publish.Messages[0].Data));

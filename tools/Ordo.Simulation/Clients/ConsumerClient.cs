@@ -86,8 +86,9 @@ internal sealed class ConsumerClient(SimulationWorld world, int number, string t
             : b;
 
     /// <summary>
-    /// Checks that the stored cursor lies between the last acknowledged commit and the last sent commit, and resumes
-    /// from it. Commits for an earlier topic with the same name do not count.
+    /// Checks the cursor that the cluster stored for this consumer, and resumes reading there. The cursor must lie
+    /// between the last offset that the cluster acknowledged and the last offset that this client sent. Offsets of an
+    /// earlier topic with the same name do not count.
     /// </summary>
     private void CheckAndResumeFromStoredCursor(TopicCursor stored)
     {

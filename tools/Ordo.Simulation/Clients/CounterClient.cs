@@ -1,7 +1,8 @@
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Keeps sending a command that requires the new feature level, before, during and after a rolling upgrade.
+/// Keeps incrementing the test counter before, during and after a rolling upgrade. Only upgraded members support the
+/// increment command.
 /// </summary>
 internal sealed class CounterClient(SimulationWorld world, int number) : SimulatedClient(world, number)
 {

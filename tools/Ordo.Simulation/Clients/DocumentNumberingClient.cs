@@ -87,11 +87,12 @@ internal sealed class DocumentNumberingClient : SimulatedClient
             : LastDayOfYear.AddDays(1);
 
     /// <summary>
-    /// Retries until it gets a result. The same key must return the same numbers even if the date changes.
+    /// Requests document numbers, and retries until a result arrives. The same idempotency key must return the same
+    /// numbers even if the date changes.
     /// </summary>
     /// <param name="startPosition">
-    /// The number of the latest command that any client had seen in a response when the first attempt began. Pass 0
-    /// when repeating a request that has already succeeded.
+    /// The value of <c>LinearizabilityChecker.HighestAcknowledgedPosition</c> before the first attempt. Pass 0 when
+    /// repeating a request that has already succeeded.
     /// </param>
     private void IssueNumbersWithRetries(IssueNumbersCommand command, ulong startPosition)
     {

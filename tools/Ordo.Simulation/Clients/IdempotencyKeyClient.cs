@@ -16,8 +16,8 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
         public Command Command { get; } = command;
 
         /// <summary>
-        /// The number of the latest command that any client had seen in a response when the first attempt began. The
-        /// request must take effect after that command.
+        /// How many commands the clients knew to be executed when this request was first sent. For example, 5 means
+        /// that the request must execute as the cluster's sixth command or later.
         /// </summary>
         public ulong AcknowledgedPositionAtStart { get; } = startPosition;
 
@@ -133,8 +133,8 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
     }
 
     /// <summary>
-    /// Changes about half of the retried publish commands to expect an offset that already holds a message. Such a
-    /// retry must still get the original result instead of a rejection.
+    /// Gives about half of the retried publish commands an expected offset that is already taken. The cluster would
+    /// reject a new command with that offset, but a retry must still get the original result.
     /// </summary>
     private Command ExpectTakenOffset(Command command) =>
         command is PublishCommand publish && _generatedKeyCount % 2 == 0

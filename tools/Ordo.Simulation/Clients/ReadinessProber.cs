@@ -5,8 +5,9 @@ namespace Ordo.Simulation;
 
 /// <summary>Probes the readiness of members as a load balancer does, and checks the answers.</summary>
 /// <remarks>
-/// A member that reports ready must be running, must not have been asked to stop, and must have applied everything that
-/// any client had seen acknowledged when the probe began. After the faults have ended, every member must be ready.
+/// A member may report ready only if it is running and has not been asked to stop. It must also have applied every
+/// command that was acknowledged to a client before the probe began. After the faults have ended, every member must be
+/// ready.
 /// </remarks>
 internal sealed class ReadinessProber(SimulationWorld world)
 {

@@ -13,14 +13,14 @@ internal abstract class RequestAttempt(SimulationWorld world, SimulatedHost targ
     private bool _isCompleted;
     private MemberProcess? _targetProcess;
 
-    /// <summary>The number of this attempt within the run.</summary>
+    /// <summary>An ID that is unique within the run.</summary>
     public long AttemptId { get; } = world.NextAttemptId();
 
     public SimulatedHost TargetHost { get; } = target;
 
     /// <summary>
-    /// The number of the latest command that any client had seen in a response when this attempt began. The
-    /// linearizability check compares the attempt's result with this number.
+    /// How many commands the clients knew to be executed when this attempt began. For example, 5 means that a
+    /// linearizable read must see at least the cluster's first five commands.
     /// </summary>
     public ulong AcknowledgedPositionAtStart { get; } =
         world.Checkers.LinearizabilityChecker.HighestAcknowledgedPosition;
@@ -31,7 +31,10 @@ internal abstract class RequestAttempt(SimulationWorld world, SimulatedHost targ
     /// </summary>
     public ulong TargetIncarnation { get; private set; }
 
-    /// <summary>The feature level that the member must support to accept the request.</summary>
+    /// <summary>
+    /// The feature level that the member must support to accept the request. A feature level is a version of the
+    /// command set.
+    /// </summary>
     protected virtual int RequiredFeatureLevel => FeatureLevel.Initial;
 
     protected SimulationWorld World { get; } = world;
@@ -49,7 +52,7 @@ internal abstract class RequestAttempt(SimulationWorld world, SimulatedHost targ
     protected abstract MemberInput CreateMemberInput(Instant deadline);
 
     /// <summary>
-    /// Handles a refused connection. Either the target's member is not running, or it lacks the required feature level.
+    /// Handles a refused connection. Either the member is not running, or its version is too old for the request.
     /// </summary>
     protected abstract void OnConnectionRefused();
 

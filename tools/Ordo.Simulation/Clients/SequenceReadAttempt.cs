@@ -21,7 +21,7 @@ internal sealed class SequenceReadAttempt(
         long? last = state.Sequences.TryGet(name, out var info) ? info.LastId : null;
         if (isLocal)
         {
-            // Check at the member, because responses can be reordered on their way to the client.
+            // Check the order of reads here, at the member. The responses may reach the client in a different order.
             World.Checkers.ReadValueChecker.CheckLocalReadIsMonotonic(
                 $"M{TargetHost.MemberId} incarnation {TargetIncarnation}",
                 position

@@ -3,8 +3,9 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Sends up to three concurrent requests in a client session, and retries each until it gets a result. It also creates
-/// and removes its own sequences, which the session must deduplicate too. The client sometimes replaces its session.
+/// A client that uses a session, which lets the cluster deduplicate retries. The client sends up to three concurrent
+/// requests, and retries each until a result arrives. Some requests create or remove the client's own sequences. The
+/// client sometimes replaces its session.
 /// </summary>
 internal sealed class SessionClient(SimulationWorld world, int number) : SimulatedClient(world, number)
 {

@@ -44,7 +44,10 @@ internal abstract class SimulatedClient
     /// <summary>Whether the client must not start new requests.</summary>
     protected bool IsStopping => World.EventQueue.Now >= World.ClientsStopAt;
 
-    /// <summary>Whether to publish this time. Clients publish only after a topic command has been applied.</summary>
+    /// <summary>
+    /// Decides at random whether the next request publishes messages. Always false until the cluster has applied its
+    /// first topic command.
+    /// </summary>
     protected bool ShouldPublishThisTime =>
         World.Checkers.TopicOffsetChecker.HasSeenTopicCommand && Random.NextBool(0.3);
 

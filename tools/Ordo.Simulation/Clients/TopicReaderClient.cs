@@ -35,13 +35,13 @@ internal abstract class TopicReaderClient(SimulationWorld world, int number, str
     protected abstract void HandleMessages(TopicPage page);
 
     /// <summary>
-    /// Returns the number of the command that created a topic, or 0 if the topic is unknown. A newer topic has a higher
-    /// number.
+    /// Returns when a topic was created, for example 5 if the cluster's fifth command created it. Returns 0 for an
+    /// unknown topic.
     /// </summary>
     protected ulong GetTopicCreationPosition(ulong topicId) =>
         World.Checkers.TopicOffsetChecker.GetTopicCreationPosition(topicId);
 
-    /// <summary>Handles a cursor whose messages were trimmed before they were read.</summary>
+    /// <summary>Handles a read that failed because the topic no longer has the messages at the cursor.</summary>
     protected virtual void HandleOffsetOutOfRange(TopicPage page)
     {
         NextReadCursor = page.NextCursor;

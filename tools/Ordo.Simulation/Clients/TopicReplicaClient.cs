@@ -72,7 +72,8 @@ internal sealed class TopicReplicaClient(SimulationWorld world, int number)
             return;
         }
 
-        // Set retention only once a checkpoint exists. Otherwise it could trim messages that replicas still need.
+        // Set retention limits only after a checkpoint exists. Without a checkpoint, the topic could delete messages
+        // that replicas still need.
         SendCommandWithoutRetry(
             new SealCheckpointCommand(
                 TopicName,

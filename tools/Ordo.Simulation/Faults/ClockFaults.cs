@@ -46,8 +46,8 @@ internal static class ClockFaults
     }
 
     /// <summary>
-    /// Moves a wall clock by minutes or years, and sometimes restarts its member. In a cluster of several members, only
-    /// a fixed minority is affected.
+    /// Moves a host's wall clock by minutes or years, and sometimes restarts the member. In a cluster of several
+    /// members, this fault always picks from the same minority of hosts.
     /// </summary>
     private static Action? InjectWallClockJump(FaultContext context)
     {
@@ -77,8 +77,8 @@ internal static class ClockFaults
     }
 
     /// <summary>
-    /// Picks how far a wall clock is off. A single-member cluster has no other clock to compare with, so its offset is
-    /// limited to 20 minutes.
+    /// Picks a wall clock error in milliseconds. A single-member cluster has no other clock to compare with, so its
+    /// error is limited to 20 minutes.
     /// </summary>
     public static long PickWallClockOffset(SeededRandom random, bool isSingleMember)
     {

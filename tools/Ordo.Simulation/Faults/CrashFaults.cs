@@ -153,8 +153,8 @@ internal static class CrashFaults
     }
 
     /// <summary>
-    /// Replaces a voter's directory with an empty one. The member must not participate until its own directory is
-    /// restored.
+    /// Replaces a voter's data directory with an empty one. The member must not take part in the cluster until it gets
+    /// the original directory back.
     /// </summary>
     private static Action? MountEmptyDirectory(FaultContext context)
     {
@@ -194,8 +194,8 @@ internal static class CrashFaults
 
     /// <summary>
     /// Copies a member's data directory, and later replaces the directory with the outdated copy. The swap happens only
-    /// if every peer knows that the member has written a log record that the copy lacks. The rollback must therefore be
-    /// detected, and the member must not participate in the cluster.
+    /// if every peer has heard of a log record that the copy lacks. The peers must then detect the rollback and keep
+    /// the member out of the cluster.
     /// </summary>
     private static Action? RollBackDirectory(FaultContext context)
     {
@@ -240,8 +240,8 @@ internal static class CrashFaults
     }
 
     /// <summary>
-    /// Returns an upper bound for the newest log record in a disk copy that is made now. The bound allows for one write
-    /// in progress and one tail marker, which is an extra record that the member appends after its last write.
+    /// Returns the highest log record number that a copy of the disk could contain now. Two records can follow the last
+    /// flushed record: a write in progress, and a marker for the end of the log.
     /// </summary>
     public static IncarnationRecord GetDiskCopyRecordUpperBound(MemberProcess process) =>
         new(process.Member!.Incarnation, process.Member.FlushedRecordNumber + 2);

@@ -10,9 +10,9 @@ internal static class ElectionFaults
     [new("crash after a vote", CrashVoterAfterVote), new("new leaders crash", CrashNewLeaders)];
 
     /// <summary>
-    /// Partitions two members from each other and forces an election. Each voter crashes and restarts right after
-    /// voting, and its candidate is isolated. The other candidate then requests a vote in the same term, which tests
-    /// that the first vote was persisted.
+    /// Tests that a vote survives a crash. The fault cuts the links between two members, and crashes the leader to
+    /// force an election. After each vote, it restarts the voter and isolates the candidate that got the vote. A rival
+    /// candidate can then ask that voter for a second vote in the same term.
     /// </summary>
     private static Action? CrashVoterAfterVote(FaultContext context)
     {

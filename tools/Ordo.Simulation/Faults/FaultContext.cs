@@ -6,7 +6,7 @@ namespace Ordo.Simulation;
 /// <summary>Gives a fault access to the simulation, a random number generator and possible targets.</summary>
 internal sealed class FaultContext(SimulationWorld world, SeededRandom random, FaultKind kind)
 {
-    /// <summary>The heal action of faults that need no healing.</summary>
+    /// <summary>An action that does nothing. A fault returns this action if it leaves nothing to undo.</summary>
     public static Action NoOpHealAction { get; } = () => { };
 
     public SimulationWorld World { get; } = world;
@@ -33,14 +33,17 @@ internal sealed class FaultContext(SimulationWorld world, SeededRandom random, F
     }
 
     /// <summary>
-    /// Records which host the fault affects, so that clients send more requests to that host. If
-    /// <paramref name="asLeader"/> is true and the host is the leader, the run's statistics count its reads as reads on
-    /// a faulty leader.
+    /// Records which host the fault affects, so that clients send more requests to that host. Set
+    /// <paramref name="asLeader"/> to count the host's reads in the statistic for faulty leaders. The flag is ignored
+    /// unless the host is the leader.
     /// </summary>
     public void SetTargetHost(SimulatedHost host, bool asLeader = false) =>
         World.FaultScheduler.SetFaultTarget(host.MemberId, asLeader && host == LeaderHost);
 
-    /// <summary>Counts the fault. A fault that waits for a trigger calls this only when it fires.</summary>
+    /// <summary>
+    /// Counts the fault in the run's statistics. If a fault waits for an event, such as a vote, call this method only
+    /// after the event occurs.
+    /// </summary>
     public void RecordFaultOccurred() => World.FaultScheduler.RecordFaultOccurred(kind);
 
     private SimulatedHost? PickHost(IReadOnlyList<SimulatedHost> hosts) =>

@@ -10,8 +10,8 @@ internal sealed class FaultScheduler(SimulationWorld world)
     private const int MinFaultKindsPerRun = 5;
 
     /// <summary>
-    /// Fault kinds that can be injected into any cluster. The scheduler injects extra faults of these kinds if a run
-    /// has had too few faults.
+    /// Fault kinds that work in any cluster. The scheduler injects extra faults of these kinds if a run has had too few
+    /// faults.
     /// </summary>
     private static readonly string[] FallbackFaultKindNames =
     [
@@ -143,8 +143,8 @@ internal sealed class FaultScheduler(SimulationWorld world)
     }
 
     /// <summary>
-    /// Injects a random fault. If it still does not apply after several attempts, for example because the cluster is
-    /// too small, another kind is picked.
+    /// Injects a fault of a random kind. Injection can fail, for example because the cluster is too small. After
+    /// several failed attempts, the scheduler picks a kind again.
     /// </summary>
     private void InjectRandomFault() =>
         InjectWithRetries(world.Profile.FaultTheme.PickFaultKind(_random), MaxInjectionAttempts);

@@ -76,13 +76,15 @@ internal sealed record FaultTheme(string Name, params IReadOnlyList<string> Faul
     ];
 
     /// <summary>
-    /// Whether entries are sent one at a time and pre-vote is often off, so that candidates compete in a term.
+    /// Whether the run uses settings that stress elections. Leaders then send one entry per message. Pre-vote is often
+    /// off, so several candidates compete in the same term.
     /// </summary>
     public bool StressesElections { get; init; }
 
     /// <summary>
-    /// Whether snapshots are so frequent that a member needs one after a second of downtime. CheckQuorum is often off
-    /// too, so an isolated leader keeps appending to its log.
+    /// Whether members take snapshots very often. After one second of downtime, a member then needs the leader's
+    /// snapshot to catch up. Such runs also often disable CheckQuorum, so an isolated leader keeps appending to its
+    /// log.
     /// </summary>
     public bool StressesSnapshots { get; init; }
 

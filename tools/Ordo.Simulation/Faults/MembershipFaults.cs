@@ -108,8 +108,9 @@ internal sealed class MembershipFaults(SimulationWorld world)
     }
 
     /// <summary>
-    /// Returns whether all peers reject connections from the given data directory. The peers start rejecting them
-    /// shortly after they apply the membership change that removes or replaces the member.
+    /// Returns whether all peers have removed a data directory from their cluster configuration. They then reject
+    /// connections from a member that uses the directory. A peer removes the directory shortly after applying the
+    /// membership change.
     /// </summary>
     private static bool IsRemovedFromAllPeers(FaultContext context, SimulatedHost host, Guid directoryId) =>
         context.World.Hosts.All(other =>
@@ -191,7 +192,10 @@ internal sealed class MembershipFaults(SimulationWorld world)
         return (record.FileName, record.Offset + context.Random.Next(32 + record.Payload.Length));
     }
 
-    /// <summary>Requests membership changes until the member is a voter with its current directory.</summary>
+    /// <summary>
+    /// Requests membership changes until the cluster has accepted the member's current data directory and made the
+    /// member a voter.
+    /// </summary>
     private static void RejoinAsVoter(FaultContext context, SimulatedHost host)
     {
         var asLearner = context.Random.NextBool(0.3);

@@ -65,7 +65,7 @@ internal sealed class LabExperiment
                 .Select(fault => (fault.Time, ManualFaults.ParseFaultSpec(World, fault.Spec)))
         );
 
-    /// <summary>Runs all events and faults that are due before a time.</summary>
+    /// <summary>Runs all events and faults that are due before the given time.</summary>
     public void RunUntil(Instant instant) =>
         RunCapturingViolation(() =>
         {

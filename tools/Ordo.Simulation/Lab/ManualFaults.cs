@@ -103,8 +103,8 @@ internal static class ManualFaults
             : null;
 
     /// <summary>
-    /// Sets a clock one hour ahead and makes it run 10% fast. The invariants hold only while a minority of the clocks
-    /// is wrong, so another clock is reset if necessary.
+    /// Sets a host's clock one hour ahead and makes it run 10% fast. Ordo tolerates wrong clocks on only a minority of
+    /// hosts. To stay within that limit, this method may first correct another host's clock.
     /// </summary>
     private static void SkewClock(SimulationWorld world, SimulatedHost host)
     {
@@ -122,9 +122,9 @@ internal static class ManualFaults
     }
 
     /// <summary>
-    /// Cuts a host's power. A disk that only pretended to flush is rolled back to its last real flush. If the peers
-    /// could not detect that rollback, the disk keeps its data instead, because Ordo's guarantees do not cover an
-    /// undetectable rollback.
+    /// Cuts a host's power. If the disk has been ignoring flushes, it loses everything since its last real flush. The
+    /// simulator injects this data loss only if the peers can detect it. Ordo's guarantees do not cover an undetectable
+    /// loss.
     /// </summary>
     private static void LosePower(SimulationWorld world, SimulatedHost host)
     {

@@ -50,7 +50,7 @@ internal sealed class CommandGenerator
     {
         (_random, _uniquenessChecker) = (random, uniquenessChecker);
 
-        // A new kind of command needs one line here. A test fails while a kind is missing.
+        // Add a line here for each new kind of command. A test fails if a kind is missing.
         (int Weight, Func<IStateView, Command> Create)[] commands =
         [
             (8, _ => new NextIdsCommand(
@@ -130,7 +130,7 @@ internal sealed class CommandGenerator
         ];
     }
 
-    /// <summary>Whether a command is about a sequence or topic of the generator.</summary>
+    /// <summary>Returns whether a command targets one of the sequences or topics that this generator uses.</summary>
     public static bool TargetsGeneratedName(Command command) =>
         command.TargetName.StartsWith(GeneratedNamePrefix, StringComparison.Ordinal)
         && command is not ReleaseFenceCommand;
@@ -172,7 +172,9 @@ internal sealed class CommandGenerator
 
     private T PickOneOf<T>(params T[] values) => values[_random.Next(values.Length)];
 
-    /// <summary>The principal of a user that existed at some time. It may have been revoked since.</summary>
+    /// <summary>
+    /// Picks the identity of a current or former user. The cluster may no longer accept this identity.
+    /// </summary>
     private Principal PickClientPrincipal(IStateView state)
     {
         if (state.AccessControl.Users is { Count: > 0 } users)
@@ -310,8 +312,8 @@ internal sealed class CommandGenerator
     }
 
     /// <summary>
-    /// Generates a command that voids the newest number of a register's period. This can produce a period whose numbers
-    /// are all voided, a special case in which the number format may still change.
+    /// Generates a command that voids the newest number in one period of a register. This can leave the period with
+    /// only voided numbers. That case needs testing, because Ordo then still allows a change of the number format.
     /// </summary>
     private VoidNumberCommand GenerateVoidLastNumberCommand(IStateView state)
     {
@@ -334,8 +336,8 @@ internal sealed class CommandGenerator
     }
 
     /// <summary>
-    /// Generates a command that sets the feature level to its current value. Only a member may raise the level, because
-    /// a client does not know which levels all members support.
+    /// Generates a command that sets the cluster's feature level, the version of its command set, to the current value.
+    /// Only a member may raise the level, because a client does not know which levels all members support.
     /// </summary>
     private static RaiseFeatureLevelCommand GenerateRaiseFeatureLevel(IStateView state) =>
         new(state.ClusterFeatureLevel);
@@ -363,9 +365,10 @@ internal sealed class CommandGenerator
         };
     }
 
-    // After a restore, sequences are blocked (fenced) until an operator releases them, for example by stating the last
-    // issued number. The methods below generate these release commands. For sequences that are never removed, the
-    // commands always state correct numbers, so a repeated number indicates a bug in the cluster.
+    // A backup may lack the most recently issued numbers. A restored cluster therefore blocks its sequences until an
+    // operator releases them, for example by entering the last issued number. The methods below generate these release
+    // commands. They always give correct numbers for sequences that are never removed. If such a sequence repeats a
+    // number, the cluster has a bug.
 
     private ReleaseFenceCommand GenerateSequenceRestoreFenceRelease()
     {

@@ -15,7 +15,7 @@ internal sealed class CounterModule(ModuleServices services) : StateModule, ICou
 
     private const byte CounterRecordKind = 1;
 
-    /// <summary>The modules of the product, and this one.</summary>
+    /// <summary>The state machine's production modules, plus the counter module.</summary>
     public static ModuleSet Modules { get; } =
         OrdoModules.Default.With(RequiredFeatureLevel, services => new CounterModule(services));
 

@@ -155,8 +155,8 @@ internal static class StateReads
     private static string PickIdempotencyKey(SeededRandom random) => CommandGenerator.PickIdempotencyKey(random);
 
     /// <summary>
-    /// Picks a session request ID that may exist. A session's ID is the number of the command that opened the session,
-    /// so the number of a recent command is a plausible guess.
+    /// Picks a session request ID that may exist. If the cluster's fifth command opens a session, the session gets ID
+    /// 5. A value near the count of executed commands is therefore a good guess.
     /// </summary>
     private static SessionRequestId PickSessionRequestId(IStateView state, SeededRandom random) =>
         new(

@@ -5,7 +5,10 @@ using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
 
-/// <summary>Inspects the members after each step and flush, and notifies the checkers and the faults.</summary>
+/// <summary>
+/// Inspects a member after each step of its event loop and after each disk flush. Reports the changes to the checkers,
+/// and to faults that wait for an event such as a vote.
+/// </summary>
 internal sealed class ClusterObserver(SimulationWorld world)
 {
     private readonly InvariantCheckers _checkers = world.Checkers;

@@ -6,13 +6,13 @@ namespace Ordo.Simulation;
 internal interface ISimulatedLogBackend
 {
     /// <summary>
-    /// The factory that creates the member's side of the log backend, which is the same code as in production.
+    /// Creates the code through which a member uses the log service. Production members run the same code.
     /// </summary>
     ILogBackendFactory Factory { get; }
 
     /// <summary>
-    /// Connects a member to the simulated log service. Returns a callback that performs the I/O that each step of the
-    /// member's event loop requests.
+    /// Connects a member to the simulated log service. Returns a callback to run after each step of the member's event
+    /// loop. The callback performs the I/O that the step requested.
     /// </summary>
     Action<MemberEffects> StartDriver(MemberProcess process, RecoveredState recovered);
 }

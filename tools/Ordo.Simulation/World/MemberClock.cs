@@ -21,7 +21,8 @@ internal sealed class MemberClock(Instant start)
     public long WallClockOffsetMs { get; set; }
 
     /// <summary>
-    /// Converts simulated time to monotonic time. The time must not precede the last change of the drift.
+    /// Converts simulated time to this host's monotonic time. Do not pass a time before the last call to
+    /// <see cref="SetDrift"/>.
     /// </summary>
     public Instant ToLocalMonotonicTime(Instant worldTime) =>
         new(
@@ -32,7 +33,8 @@ internal sealed class MemberClock(Instant start)
         );
 
     /// <summary>
-    /// Returns the first simulated time at which the monotonic clock reaches a value at its current rate.
+    /// Returns the simulated time at which the monotonic clock will reach <paramref name="localTime"/>. Assumes that
+    /// the clock keeps its current rate.
     /// </summary>
     public Instant ToWorldTime(Instant localTime)
     {

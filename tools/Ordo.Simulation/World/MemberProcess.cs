@@ -59,7 +59,7 @@ internal sealed class MemberProcess
     /// <summary>The identity of the data directory.</summary>
     public DirectoryIdentity Identity => Lifecycle.Status.Identity;
 
-    /// <summary>The member, once the life cycle has started it.</summary>
+    /// <summary>The member, or null until <see cref="MemberLifecycle"/> has started it.</summary>
     public Member? Member { get; private set; }
 
     /// <summary>
@@ -67,7 +67,7 @@ internal sealed class MemberProcess
     /// </summary>
     public bool IsShutdownRequested => _onShutDown is not null;
 
-    /// <summary>Whether the member takes no more steps, although the process may still exist.</summary>
+    /// <summary>Whether the member's event loop has stopped. The process may still exist.</summary>
     public bool IsMemberStopped { get; private set; }
 
     public bool HasEnded { get; private set; }
@@ -75,12 +75,13 @@ internal sealed class MemberProcess
     /// <summary>Whether the process is suspended while the rest of the simulation continues.</summary>
     public bool IsPaused { get; private set; }
 
-    /// <summary>Whether a peer gets an answer from the peer port.</summary>
+    /// <summary>Whether this process answers connection attempts from other members.</summary>
     public bool CanHandshake => !HasEnded && !IsPaused;
 
     /// <summary>
-    /// Returns the latest progress of a peer (its process start and log record number) that this member has stored on
-    /// disk. Members use this information to detect a peer that starts from an outdated copy of its data.
+    /// Returns how far a peer has written its log, according to this member's disk. The result identifies one start of
+    /// the peer's process and one log record. Members use it to detect a peer that starts from an outdated copy of its
+    /// data.
     /// </summary>
     public IncarnationRecord GetFlushedPeerIncarnationRecord(MemberId member) =>
         _logWorker?.FlushedMetadata.GetPeerIncarnationRecord(member) ?? default;
@@ -93,7 +94,7 @@ internal sealed class MemberProcess
     private StepTime CurrentStepTime =>
         new(LocalMonotonicNow, Math.Max(0, Host.Clock.GetWallClockMs(_world.EventQueue.Now)));
 
-    /// <summary>Opens the data directory, and starts the life cycle.</summary>
+    /// <summary>Opens the data directory, and starts the <see cref="MemberLifecycle"/>.</summary>
     public void Start()
     {
         if (!TryRunDiskOperation(OpenDirectory))
@@ -149,7 +150,10 @@ internal sealed class MemberProcess
         SubmitRequest(request);
     }
 
-    /// <summary>Passes a request to the member, unless the life cycle rejects requests.</summary>
+    /// <summary>
+    /// Passes a request to the member. Rejects the request if <see cref="MemberLifecycle"/> reports the member as
+    /// unavailable.
+    /// </summary>
     public void SubmitRequest(MemberInput request)
     {
         if (Lifecycle.Status.Rejection is { } rejection)
@@ -236,7 +240,9 @@ internal sealed class MemberProcess
 
     public void TransferLeadership() => PostInput(new TransferLeadershipInput());
 
-    /// <summary>Ends the process. A failure that no injected fault explains is a violation.</summary>
+    /// <summary>
+    /// Ends the process after a failure. Reports an invariant violation unless an injected fault explains the failure.
+    /// </summary>
     private void ExitAfterFailure(Exception failure)
     {
         switch (failure)
@@ -264,8 +270,8 @@ internal sealed class MemberProcess
 
     private void OpenDirectory()
     {
-        // Runs that bootstrap from a cluster name skip the initial search for an existing cluster. The data directory
-        // directly gets the identity that it would have after that search.
+        // In some runs, members derive the cluster's identity from a configured name. A real member would first search
+        // for an existing cluster. The simulator skips the search and writes the identity to the data directory.
         if (
             _world.Profile.BootstrapsByClusterName
             && !Host.HasReplacementDisk
@@ -294,7 +300,7 @@ internal sealed class MemberProcess
         _lifecycle = new MemberLifecycle(options, _directory, environment);
     }
 
-    /// <summary>Reports an event to the life cycle, and carries out the resulting effects.</summary>
+    /// <summary>Reports an event to <see cref="MemberLifecycle"/>, and performs the actions that it requests.</summary>
     private void UpdateLifecycle(Action<Instant> report)
     {
         if (HasEnded)
@@ -346,8 +352,8 @@ internal sealed class MemberProcess
                 ExitAfterFailure(report.Failure);
                 if (wasQuarantining)
                 {
-                    // The failure interrupted the move of the old files into the quarantine folder. The fault injection
-                    // code cannot classify such a disk as either old or new, so replace the disk with an empty one.
+                    // The member failed while moving its unusable files to the quarantine folder. The simulator cannot
+                    // handle a half-emptied data directory, so give the host an empty disk.
                     Host.KillProcessAndReplaceDisk();
                 }
 
@@ -356,9 +362,9 @@ internal sealed class MemberProcess
     }
 
     /// <summary>
-    /// Ends the process if its member can no longer run. If the member can run, schedules the next life cycle timer. A
-    /// real process would stay up and reject requests. The simulated process exits instead, and is restarted when the
-    /// injected fault is repaired.
+    /// Schedules the next <see cref="MemberLifecycle"/> timer, or ends the process if its member can no longer run. A
+    /// real process would stay up and reject requests. The simulator restarts the ended process when it repairs the
+    /// injected fault.
     /// </summary>
     private void ExitOrArmLifecycleTimer()
     {
@@ -394,7 +400,8 @@ internal sealed class MemberProcess
             return;
         }
 
-        // If the clock has become slower in the meantime, the tick does nothing and the timer is armed again.
+        // The timer fires early if a fault slows the host's clock during the wait. The tick then only sets the timer
+        // again.
         _lifecycleTimerDueAt = dueAt;
         _world.EventQueue.ScheduleAt(Host.Clock.ToWorldTime(dueAt), () => RunOrDeferWhilePaused(() =>
             {
@@ -458,7 +465,7 @@ internal sealed class MemberProcess
         ScheduleStep();
     }
 
-    /// <summary>Stops stepping the member, and answers all accepted requests.</summary>
+    /// <summary>Stops the member's event loop, and answers all accepted requests.</summary>
     private void StopMember()
     {
         if (IsMemberStopped)
@@ -591,8 +598,8 @@ internal sealed class MemberProcess
             _logWorker!.EnqueueWrite(record);
         }
 
-        // Skip messages to this member's own number. Their recipient is another generation of this member, with a
-        // different data directory. The network has no link from a host to itself.
+        // Skip messages from this host to itself, because the network has no such link. They occur when a disk is
+        // replaced: Raft treats the host's old and new data directories as two members.
         foreach (var (to, message) in effects.MessagesToSend.Where(message => message.To.Value != MemberId.Value))
         {
             _world.Network[MemberId, to.WithoutGeneration].Send(this, to, message);

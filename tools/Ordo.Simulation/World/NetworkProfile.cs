@@ -19,8 +19,8 @@ internal sealed record NetworkProfile(
 )
 {
     /// <summary>
-    /// Creates the baseline network of a run. Half of the networks behave like TCP. The others also lose, duplicate and
-    /// reorder messages.
+    /// Picks how a run's network behaves without faults. In half of the runs, it behaves like TCP. In the other runs,
+    /// it loses, duplicates and reorders messages.
     /// </summary>
     public static NetworkProfile CreateRandom(SeededRandom random)
     {

@@ -39,7 +39,7 @@ internal sealed class SimulatedHost
 
     public MemberProcess? ProcessWithStartedMember => Process is { Member: not null } process ? process : null;
 
-    /// <summary>How much slower the disk is than usual.</summary>
+    /// <summary>The multiplier for disk latency. 1 means normal speed.</summary>
     public int DiskLatencyFactor { get; set; } = 1;
 
     /// <summary>Whether the disk is unresponsive. Operations wait until it responds again.</summary>
@@ -58,7 +58,8 @@ internal sealed class SimulatedHost
     }
 
     /// <summary>
-    /// For a disk that ignores flushes, the contents that survive a power loss and the newest record in them.
+    /// Set while a fault makes the disk ignore flushes. Holds a copy of the disk from its last real flush, and an upper
+    /// bound for the copy's newest log record. A power loss can roll the disk back to this copy.
     /// </summary>
     public (MemoryDisk Disk, IncarnationRecord Newest)? DiskCopyFromLastRealFlush { get; set; }
 
@@ -82,7 +83,7 @@ internal sealed class SimulatedHost
     /// </summary>
     public bool HasReplacementDisk { get; private set; }
 
-    /// <summary>Whether the mounted directory is an older copy.</summary>
+    /// <summary>Whether a fault has replaced the member's data directory with an outdated copy.</summary>
     public bool IsDirectoryRolledBack { get; private set; }
 
     /// <summary>Whether corruption was injected, in which case the member is allowed to report it.</summary>
@@ -113,7 +114,10 @@ internal sealed class SimulatedHost
 
     public void StartProcessAfter(TimeSpan delay) => _world.EventQueue.ScheduleAfter(delay, StartProcess);
 
-    /// <summary>Installs a version that supports the given feature level, and restarts a running process.</summary>
+    /// <summary>
+    /// Installs an Ordo version that supports the commands of the given feature level. Restarts the process if it is
+    /// running.
+    /// </summary>
     public void InstallVersionWithFeatureLevel(int featureLevel)
     {
         _world.Trace.WriteLine($"M{MemberId} installs a version with feature level {featureLevel}");
@@ -214,8 +218,8 @@ internal sealed class SimulatedHost
         KillProcess();
         _originalDisk = Disk;
         Disk = rolledBackCopy ?? new MemoryDisk();
-        // If the cluster bootstraps from its name, an empty directory gets the same ID as the original directory. The
-        // peers therefore see the empty directory as an outdated copy of the original.
+        // In some runs, members derive their directory IDs from the cluster name. An empty directory then gets the same
+        // ID as the original, so the peers see it as an outdated copy.
         IsDirectoryRolledBack =
             rolledBackCopy is not null || (_world.Profile.BootstrapsByClusterName && !HasReplacementDisk);
     }

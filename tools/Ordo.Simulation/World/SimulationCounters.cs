@@ -1,6 +1,6 @@
 namespace Ordo.Simulation;
 
-/// <summary>Counts the events of a run, to show what it covered.</summary>
+/// <summary>Counts the events of a run, to show which situations the run tested.</summary>
 internal sealed class SimulationCounters
 {
     public long MemberSteps;

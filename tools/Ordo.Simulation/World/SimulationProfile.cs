@@ -13,8 +13,8 @@ namespace Ordo.Simulation;
 internal sealed record SimulationProfile
 {
     /// <summary>
-    /// The maximum size of a simulated command, including log overhead. It is small so that small segments hold many
-    /// commands.
+    /// The maximum size of a simulated command in bytes, including log overhead. The limit is low, so that even a small
+    /// log segment holds many commands.
     /// </summary>
     private const int MaxCommandBytes = 512;
 
@@ -22,8 +22,8 @@ internal sealed record SimulationProfile
     public required int MemberCount { get; init; }
 
     /// <summary>
-    /// Whether the members bootstrap through handshakes, as with <c>serve --bootstrap</c>, instead of starting with
-    /// prepared directories.
+    /// Whether the members form the cluster by contacting each other, as with <c>serve --bootstrap</c>. Otherwise they
+    /// start with data directories that the simulator has prepared.
     /// </summary>
     public required bool BootstrapsByHandshake { get; init; }
 
@@ -36,14 +36,18 @@ internal sealed record SimulationProfile
     /// <summary>The size of a log segment in bytes.</summary>
     public required int SegmentBytes { get; init; }
 
-    /// <summary>The number of applied bytes after which a member takes a snapshot.</summary>
+    /// <summary>A member takes a snapshot each time it has applied this many bytes of log entries.</summary>
     public required long SnapshotIntervalBytes { get; init; }
 
-    /// <summary>The number of entries that stay in memory although a snapshot covers them.</summary>
+    /// <summary>
+    /// How many log entries a member keeps in memory after including them in a snapshot. Lagging followers can catch up
+    /// from these entries.
+    /// </summary>
     public required int SnapshotCatchUpEntries { get; init; }
 
     /// <summary>
-    /// The maximum size of the entries in one append message. A value of 1 sends each entry separately.
+    /// The maximum total size in bytes of the entries in one append message. With a value of 1, the leader sends each
+    /// entry separately.
     /// </summary>
     public required int MaxAppendBytes { get; init; }
 
@@ -88,12 +92,14 @@ internal sealed record SimulationProfile
     public required bool HasTopicClients { get; init; }
 
     /// <summary>
-    /// Whether the members are upgraded one at a time while a client sends commands of the new feature level.
+    /// Whether the run upgrades the members one at a time. Meanwhile, a client sends commands that only the new version
+    /// supports.
     /// </summary>
     public required bool HasRollingUpgrade { get; init; }
 
     /// <summary>
-    /// The quota for all topics. Some seeds use a small value, so that messages are trimmed or rejected.
+    /// The total bytes that all topics may hold. Some seeds use a small value, so that the cluster deletes old messages
+    /// or rejects new ones.
     /// </summary>
     public required long TopicQuotaBytes { get; init; }
 
@@ -201,7 +207,9 @@ internal sealed record SimulationProfile
             },
         };
 
-    /// <summary>Creates log options with which the largest batch fits into one segment.</summary>
+    /// <summary>
+    /// Creates the log options. They ensure that the largest batch of entries fits into one log segment.
+    /// </summary>
     public WalOptions CreateWalOptions() =>
         new()
         {

@@ -80,7 +80,9 @@ internal sealed partial class SimulationWorld
 
     public IReadOnlyList<SimulatedHost> Hosts { get; }
 
-    /// <summary>The minority of hosts whose wall clocks may be wrong at any time.</summary>
+    /// <summary>
+    /// The hosts whose wall clocks the simulator may set wrong. They are always a minority of the cluster.
+    /// </summary>
     public IReadOnlyList<SimulatedHost> HostsWithUnreliableClocks { get; }
 
     public SimulatedNetwork Network { get; }
@@ -110,8 +112,8 @@ internal sealed partial class SimulationWorld
     public SimulatedHost GetHost(MemberId member) => Hosts[member.Value - 1];
 
     /// <summary>
-    /// Creates an independent random stream, so that extra draws in one component do not affect other components. The
-    /// name is part of the stream's seed.
+    /// Creates a random number generator for one component, so that its use does not affect other components. The
+    /// generator's seed depends on the run's seed and the given name.
     /// </summary>
     public SeededRandom CreateNamedRandom(string streamName) => CreateNamedRandom(_seed, streamName);
 
@@ -247,19 +249,21 @@ internal sealed partial class SimulationWorld
         _clients.ForEach(client => client.Start());
     }
 
-    /// <summary>Runs all events that are due before a time.</summary>
+    /// <summary>Runs all events that are due before the given time.</summary>
     public void RunUntil(Instant instant)
     {
         while (EventQueue.RunNext(instant)) { }
     }
 
-    /// <summary>Waits until every replaced member has caught up and votes, while the clients continue.</summary>
+    /// <summary>
+    /// Waits until every replaced member has caught up and become a voter. Clients keep sending requests meanwhile.
+    /// </summary>
     /// <remarks>
     /// The wait may time out without a violation if each message carries one entry and the network reorders messages. A
     /// follower then rejects most pipelined messages, and may gain entries more slowly than the clients add them. That
     /// follower must still catch up after the clients have stopped, which <see cref="WaitForConvergence"/> checks.
     /// </remarks>
-    /// <returns>Whether all members vote.</returns>
+    /// <returns>Whether all members are voters.</returns>
     private bool WaitUntilReplacedMembersAreVoters()
     {
         var deadline = EventQueue.Now + ConvergenceTimeout;
@@ -311,7 +315,9 @@ internal sealed partial class SimulationWorld
         heal?.Invoke();
     }
 
-    /// <summary>Keeps running while clients get no results and a member is still receiving a snapshot.</summary>
+    /// <summary>
+    /// Extends the simulation while clients get no results and a member is still receiving a snapshot.
+    /// </summary>
     /// <remarks>
     /// A member cannot acknowledge entries until it has the whole snapshot. The transfer can take many seconds if
     /// chunks are small and the network reorders them. The disk that the caller has stalled is not repaired during this

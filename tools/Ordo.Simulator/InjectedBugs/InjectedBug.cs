@@ -1,10 +1,10 @@
 namespace Ordo.Simulator;
 
-/// <summary>
-/// A bug that is injected on purpose, as a patch of the product's sources, to show that the simulator sees it.
-/// </summary>
+/// <summary>A deliberate bug that the simulator must detect. Each bug is a patch for Ordo's source code.</summary>
 /// <param name="Name">The name of the patch.</param>
-/// <param name="FaultThemeName">The fault theme that exposes the bug soonest, or null for any theme.</param>
+/// <param name="FaultThemeName">
+/// The name of the set of faults that exposes the bug soonest, or null for any set.
+/// </param>
 internal sealed record InjectedBug(string Name, string? FaultThemeName = null)
 {
     public static IReadOnlyList<InjectedBug> All { get; } =

@@ -10,7 +10,10 @@ namespace Ordo.Simulator;
 /// </summary>
 internal static partial class InjectedBugsCommand
 {
-    /// <summary>The timeout for a match. It is long enough for a heavily loaded machine.</summary>
+    /// <summary>
+    /// The timeout for matching a regular expression against the simulator's output. It is long enough for a heavily
+    /// loaded machine.
+    /// </summary>
     private const int RegexTimeoutMs = 60_000;
 
     /// <summary>
@@ -44,8 +47,8 @@ internal static partial class InjectedBugsCommand
 
     /// <summary>Finds the first seed in the simulator's output on which a checker detected a violation.</summary>
     /// <remarks>
-    /// A seed that only had too little coverage does not count. An injected bug can change the course of a run, and so
-    /// its coverage, although no checker notices the bug.
+    /// Ignores seeds that failed only because the run tested too little, for example with too few operations. An
+    /// injected bug can cause such a failure even though no checker notices the bug.
     /// </remarks>
     public static (ulong Seed, string Failure)? FindFirstDetection(string simulatorOutput)
     {

@@ -3,7 +3,8 @@ using System.Diagnostics;
 namespace Ordo.Simulator;
 
 /// <summary>
-/// A copy of the sources that the simulator is built from, outside of the repository, to be patched and thrown away.
+/// A temporary copy of the source code, outside the repository. Bugs are patched into this copy, and a simulator is
+/// built from it.
 /// </summary>
 internal sealed class TemporarySourceTree : IDisposable
 {

@@ -9,7 +9,9 @@ internal sealed class RunTotals
     /// <summary>The number of seeds after which every fault kind must have occurred.</summary>
     private const int MinSeedsForCoverageCheck = 100;
 
-    /// <summary>The events that must occur for the coverage check to pass.</summary>
+    /// <summary>
+    /// The counters that must be above zero after all seeds have run. A zero means that no run tested that situation.
+    /// </summary>
     public static readonly string[] RequiredNonZeroCounterNames =
     [
         nameof(SimulationCounters.RestartsFromSnapshot),
@@ -83,7 +85,8 @@ internal sealed class RunTotals
     }
 
     /// <summary>
-    /// Returns the fault kinds and required events that have not occurred, once enough seeds have run.
+    /// Returns the fault kinds and required events that occurred in no run. The list is empty until
+    /// <see cref="MinSeedsForCoverageCheck"/> seeds have run.
     /// </summary>
     public IReadOnlyList<string> GetMissingCoverage() =>
         CompletedSeedCount < MinSeedsForCoverageCheck

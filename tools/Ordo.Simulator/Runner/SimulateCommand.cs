@@ -21,7 +21,7 @@ internal static class SimulateCommand
         return Run(options, Console.Out);
     }
 
-    /// <summary>Runs what the options ask for, and writes failures and totals.</summary>
+    /// <summary>Runs the seeds that the options select, and prints the failures and totals.</summary>
     public static int Run(SimulateOptions options, TextWriter output)
     {
         var totals = new RunTotals();

@@ -15,7 +15,7 @@ internal sealed record SimulateOptions
     /// <summary>The first of the consecutive seeds to run.</summary>
     public ulong FirstSeed { get; init; }
 
-    /// <summary>The fault theme for all seeds, or null to let each seed pick one.</summary>
+    /// <summary>The set of fault kinds that all runs favor, or null to let each seed pick a set.</summary>
     public string? FaultThemeName { get; init; }
 
     /// <summary>Whether every seed writes its trace.</summary>
@@ -69,7 +69,10 @@ internal sealed record SimulateOptions
         return options.WithDefaults(seeds, firstSeed);
     }
 
-    /// <summary>Applies the defaults. A single seed is replayed with tracing. Without a limit, 200 seeds run.</summary>
+    /// <summary>
+    /// Applies the defaults. If the user gives a seed but no limit, only that seed runs, with tracing. If the user
+    /// gives neither, 200 seeds run. A limit is a seed count or an amount of simulated time.
+    /// </summary>
     private SimulateOptions WithDefaults(int? seeds, ulong? firstSeed)
     {
         var isReplay = firstSeed is not null && seeds is null && MaxSimulatedTime == TimeSpan.MaxValue;

@@ -31,8 +31,8 @@ internal sealed record CollectionShape
     public Func<object, IEnumerable> GetItems { get; init; } = collection => (IEnumerable)collection;
 
     /// <summary>
-    /// Checks that the saved constructor arguments fit the number of saved items. For an array, the product of its
-    /// lengths must equal that number.
+    /// Checks that the saved constructor arguments agree with the item count. For example, a 2-by-3 array must have 6
+    /// items.
     /// </summary>
     public Func<object?[], int, bool> ArgumentsMatchItemCount { get; init; } = (_, _) => true;
 

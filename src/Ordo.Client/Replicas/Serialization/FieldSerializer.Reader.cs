@@ -15,8 +15,8 @@ internal sealed partial class FieldSerializer
         private readonly Dictionary<string, Type?> _typesByName = [];
 
         /// <summary>
-        /// The actions that fill sets and dictionaries after all objects have been read. A key that is part of a
-        /// reference cycle may have unset fields until then, and would be hashed or sorted incorrectly.
+        /// The actions that fill sets and dictionaries after all objects have been read. Filling them earlier could
+        /// hash or sort a key incorrectly, because a key in a reference cycle may still have unset fields.
         /// </summary>
         private readonly List<Action> _deferredCollectionFills = [];
 
@@ -51,8 +51,8 @@ internal sealed partial class FieldSerializer
                 return _objectsById.GetValueOrDefault(reference.GetInt32())
                     ?? throw CreateDeserializationException(
                         owner,
-                        "an immutable collection or a comparer refers back to itself through the objects "
-                            + "that it contains, which is not supported"
+                        "the serializer cannot restore a circular reference that passes through an immutable "
+                            + "collection or a comparer"
                     );
             }
 

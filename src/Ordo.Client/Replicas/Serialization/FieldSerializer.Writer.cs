@@ -82,8 +82,8 @@ internal sealed partial class FieldSerializer
                         ?? throw CreateUnsupportedException(
                             owner,
                             shape,
-                            "the checkpoint could not be loaded later, because the serializer cannot find this type "
-                                + "by its name. Either the name is too complex, or no field in the state is "
+                            "the serializer cannot find this type by its name, which it must do to load the "
+                                + "checkpoint. Either the name is too complex, or no field in the state is "
                                 + "declared with a type from the same assembly"
                         );
                     json.WriteString(TypePropertyName, name);
@@ -96,8 +96,9 @@ internal sealed partial class FieldSerializer
         }
 
         /// <summary>
-        /// Writes a reference and returns true if the object was already written or is an immutable static instance.
-        /// Otherwise, writes a new ID for the object and returns false, and the caller writes its content.
+        /// Writes either a reference to the object or a new ID for it. A reference is enough for an object that was
+        /// already written, and for an immutable static instance. Returns false after writing a new ID. The caller must
+        /// then write the object's content.
         /// </summary>
         private bool WriteReferenceOrAssignId(object value, TypeShape shape, StateField? owner)
         {

@@ -20,12 +20,15 @@ internal sealed partial class FieldSerializer
     private const string ItemsPropertyName = "$items";
 
     /// <summary>
-    /// The maximum depth of inline objects. At this depth or deeper, an object's fields are written separately, after
-    /// the root object. This keeps long chains of references from overflowing the stack.
+    /// Limits how deeply objects are nested in the JSON. At this depth or deeper, an object's fields are written
+    /// separately, after the root object. This keeps long chains of references from overflowing the stack.
     /// </summary>
     private const int MaxInlineDepth = 32;
 
-    /// <summary>The maximum nesting depth of collections and structs, which are always written inline.</summary>
+    /// <summary>
+    /// The maximum nesting depth of collections and structs. Unlike other objects, they are always written inside their
+    /// parent's JSON.
+    /// </summary>
     private const int MaxDepth = 256;
 
     /// <summary>
@@ -36,7 +39,9 @@ internal sealed partial class FieldSerializer
 
     private const int MaxTypeNameLength = 2000;
 
-    /// <summary>Limits the generic arguments and array levels of a type name, which are resolved recursively.</summary>
+    /// <summary>
+    /// Limits the complexity of a type name. Deeply nested generic or array types could otherwise overflow the stack.
+    /// </summary>
     private static readonly TypeNameParseOptions TypeNameLimits = new() { MaxNodes = 50 };
 
     private static readonly Assembly[] FrameworkAssemblies =

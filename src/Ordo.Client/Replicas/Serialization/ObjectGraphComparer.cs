@@ -22,15 +22,16 @@ internal sealed class ObjectGraphComparer
     private ObjectGraphComparer(bool isCommand) => _isComparingCommands = isCommand;
 
     /// <summary>Compares states, including runtime types, comparers and which mutable objects are shared.</summary>
-    /// <returns>A clause that names a field that differs, or null if the states are equal.</returns>
+    /// <returns>Text for an error message that names the differing field, or null if the states are equal.</returns>
     public static string? FindStateDifference(object original, object? copy) =>
         new ObjectGraphComparer(isCommand: false).FindDifference(original, copy);
 
     /// <summary>
     /// Compares a command with its deserialized copy, ignoring differences between collection types such as an array
-    /// and a list. Such a difference cannot make replicas diverge, because even the submitter applies the copy.
+    /// and a list. Such a difference cannot make replicas diverge, because every replica applies the copy, including
+    /// the one that submitted the command.
     /// </summary>
-    /// <returns>A clause that names a field that differs, or null if the commands are equal.</returns>
+    /// <returns>Text for an error message that names the differing field, or null if the commands are equal.</returns>
     public static string? FindCommandDifference(object original, object? copy) =>
         new ObjectGraphComparer(isCommand: true).FindDifference(original, copy);
 

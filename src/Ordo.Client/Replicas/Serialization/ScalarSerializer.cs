@@ -6,7 +6,9 @@ using System.Text.Json.Serialization;
 
 namespace Ordo.Client;
 
-/// <summary>The framework types that are saved as one JSON value. That value is never a JSON object.</summary>
+/// <summary>
+/// Serializes simple .NET types, such as strings and dates. It writes each as one JSON value, never as a JSON object.
+/// </summary>
 internal static class ScalarSerializer
 {
     private static readonly Dictionary<string, StringComparer> StringComparersByName = new()
@@ -71,7 +73,7 @@ internal static class ScalarSerializer
             _ => left.Equals(right),
         };
 
-    // Write the clock time and the kind separately. With the default JSON format, the reading process would convert a
+    // Write the time and its DateTimeKind separately. With the default JSON format, the reading process would convert a
     // local time to its own time zone, so replicas in different time zones would diverge.
     private static string FormatDateTime(DateTime value) =>
         string.Create(CultureInfo.InvariantCulture, $"{new DateTime(value.Ticks):O} {value.Kind}");
@@ -100,7 +102,8 @@ internal static class ScalarSerializer
     }
 
     /// <summary>
-    /// Writes a string with an unpaired surrogate, which UTF-8 cannot represent, as an array of UTF-16 code units.
+    /// Writes a string. UTF-8 cannot represent an unpaired surrogate, so a string that contains one is written as an
+    /// array of UTF-16 code units.
     /// </summary>
     private sealed class LosslessStringConverter : JsonConverter<string>
     {

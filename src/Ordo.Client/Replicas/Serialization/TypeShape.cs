@@ -82,8 +82,8 @@ internal sealed class TypeShape
     public StateField[] SerializedFields { get; } = [];
 
     /// <summary>
-    /// Whether object identity matters for this type, so that two references to one instance must also refer to one
-    /// instance after deserialization.
+    /// Whether object identity matters for this type. If so, two fields that share an instance must still share one
+    /// after deserialization.
     /// </summary>
     public bool HasReferenceIdentity { get; }
 

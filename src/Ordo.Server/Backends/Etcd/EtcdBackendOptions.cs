@@ -14,7 +14,7 @@ internal sealed record EtcdBackendOptions
     [Setting(SettingKeys.EtcdPrefix), EtcdKeyPrefix]
     public string KeyPrefix { get; init; } = "ordo/";
 
-    /// <summary>The size of etcd's database above which commands are rejected.</summary>
+    /// <summary>The member rejects commands while etcd's database is larger than this many bytes.</summary>
     [Setting("etcd:maxBytes"), Range(16L << 20, 1L << 40, ErrorMessage = "{1} to {2} bytes")]
     public long MaxDatabaseBytes { get; init; } = 1L << 30;
 
@@ -40,12 +40,14 @@ internal sealed record EtcdBackendOptions
     public static string[] SplitServers(string servers) =>
         servers.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
 
-    /// <summary>Returns whether an entry is an HTTP or HTTPS address with an explicit port and no path.</summary>
+    /// <summary>
+    /// Returns whether an entry of <see cref="Servers"/> is an HTTP or HTTPS address with an explicit port and no path.
+    /// </summary>
     public static bool IsValidServer(string server) =>
         ParseServer(server) is { Scheme: "http" or "https", PathAndQuery: "/" } url
         && server.EndsWith($":{url.Port}", StringComparison.Ordinal);
 
-    /// <summary>Returns the URL of an entry, or null if the entry is malformed.</summary>
+    /// <summary>Converts an entry of <see cref="Servers"/> to a URL. Returns null if the entry is malformed.</summary>
     public static Uri? ParseServer(string server)
     {
         var text = server.Contains("://", StringComparison.Ordinal) ? server : $"http://{server}";

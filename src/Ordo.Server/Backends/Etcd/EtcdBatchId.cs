@@ -4,8 +4,8 @@ using Ordo.Primitives;
 namespace Ordo.Server.Backends.Etcd;
 
 /// <summary>
-/// Identifies a batch of commands. The ID consists of the proposing member, its incarnation, and the number of the
-/// first command. The incarnation is a counter that increases each time the member starts.
+/// Identifies a batch of commands by its sender and its first command. Each member numbers its commands consecutively.
+/// <paramref name="Incarnation"/> identifies the sender's process start, and increases with each restart.
 /// </summary>
 /// <remarks>
 /// The etcd key of a batch begins with this ID, so a member's keys sort in the order of its commands. The key ends with
@@ -43,7 +43,10 @@ internal readonly record struct EtcdBatchId(MemberId Member, ulong Incarnation, 
 /// </summary>
 internal readonly record struct EtcdKeyRange(string Start, string End)
 {
-    /// <summary>Returns the range of one key, or of all keys below a prefix if the name ends with a slash.</summary>
+    /// <summary>
+    /// Returns a range that contains only the given key. A name that ends with a slash, such as <c>log/</c>, selects
+    /// all keys with that prefix.
+    /// </summary>
     /// <remarks>The range of a prefix ends at '0', which is the character after '/'.</remarks>
     public static EtcdKeyRange ForKeyOrPrefix(string name) =>
         name.EndsWith('/') ? new(name, $"{name[..^1]}0") : new(name, GetSuccessorKey(name));

@@ -3,8 +3,7 @@ using Ordo.Primitives;
 namespace Ordo.Server.Backends.Etcd;
 
 /// <summary>
-/// Encodes the value of a log key, which holds a cluster time and commands. See "Keys in etcd" in
-/// docs/internals/formats.md.
+/// Encodes a batch of commands and its timestamp as an etcd value. See "Keys in etcd" in docs/internals/formats.md.
 /// </summary>
 /// <remarks>
 /// Consecutive commands often differ in only a few bytes, so they are delta-encoded. Small values matter because etcd

@@ -13,7 +13,7 @@ namespace Ordo.Server.Backends.Etcd;
 /// <remarks>Calls throw an <see cref="RpcException"/> only for errors that are not transient.</remarks>
 internal sealed partial class EtcdConnection : IDisposable
 {
-    private const int OutageThresholdMs = 3000; // Longer than an election of etcd takes by default.
+    private const int OutageThresholdMs = 3000; // This is longer than an etcd election takes with the default settings.
     private const long NoOutage = -1;
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
@@ -162,7 +162,8 @@ internal sealed partial class EtcdConnection : IDisposable
         var status = await CallWithRetryAsync(
             (server, call) => new Maintenance.MaintenanceClient(server).StatusAsync(new StatusRequest(), call)
         );
-        // Search only once for each leader, because the leader may not be among the configured servers.
+        // Search for the leader's address only once per leader change. The leader may not be among the configured
+        // servers.
         if (status.Leader != status.Header.MemberId && _lastLeaderSearch != (status.Leader, _currentServer))
         {
             _lastLeaderSearch = (status.Leader, _currentServer);
@@ -227,7 +228,7 @@ internal sealed partial class EtcdConnection : IDisposable
         catch (RpcException failure) when (IsTransient(failure))
         {
             _stopToken.ThrowIfCancellationRequested();
-            _cachedRequestHeaders = null; // The token may have expired.
+            _cachedRequestHeaders = null; // Log in to etcd again, because the authentication token may have expired.
             if (await SwitchServerAsync(selection, (selection.ServerIndex + 1) % _channels.Length))
             {
                 RecordOutage(failure.Status, startedAtMs);

@@ -109,7 +109,9 @@ internal sealed class EtcdDriver : ILogBackendDriver
         }
     }
 
-    /// <summary>Sends the next batch, unless one is in flight or the linger policy waits for more commands.</summary>
+    /// <summary>
+    /// Sends the next batch. Does nothing while a batch is in flight or the next batch is waiting for more commands.
+    /// </summary>
     private void SendNextBatch()
     {
         var now = StepClock.Now;
@@ -175,7 +177,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
         }
     }
 
-    /// <summary>Enrolls the member, delivers the existing log, and then watches for new batches.</summary>
+    /// <summary>Registers the member in etcd, passes it the existing log, and then watches for new batches.</summary>
     private async Task EnrollAndFollowLogAsync()
     {
         while (
@@ -246,10 +248,10 @@ internal sealed class EtcdDriver : ILogBackendDriver
     }
 
     /// <summary>
-    /// Reads the batches that the member lacks from etcd, and delivers them. If they have been trimmed, installs
-    /// another member's snapshot instead.
+    /// Reads from etcd the batches that the member has not received, and delivers them. If they have been deleted from
+    /// etcd, installs another member's snapshot.
     /// </summary>
-    /// <returns>The revision that was reached, or null if the call must be repeated.</returns>
+    /// <returns>The etcd revision up to which the member has the log, or null if the call must be repeated.</returns>
     private async Task<long?> CatchUpAsync()
     {
         var (lastRevision, pendingKey) = _sequencer.Query(log =>
@@ -319,8 +321,9 @@ internal sealed class EtcdDriver : ILogBackendDriver
     }
 
     /// <summary>
-    /// Reads the batches whose create revision is at least <paramref name="from"/>, oldest first. Returns null if etcd
-    /// has already compacted <paramref name="revision"/>, at which the read takes place.
+    /// Reads the log as it was at the etcd revision <paramref name="revision"/>. Returns the batches created at
+    /// revision <paramref name="from"/> or later, oldest first. Returns null if etcd has compacted
+    /// <paramref name="revision"/>.
     /// </summary>
     private async Task<List<EtcdKeyValue>?> ReadLogAsync(long from, long revision)
     {
@@ -393,7 +396,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
         // Request etcd's status first. An etcd that is out of space still answers this call, but may reject the others.
         var freeBytes = await RefreshEtcdFreeSpaceAsync();
 
-        // If the background work has completed by now, the following read reflects all of its writes.
+        // Check the snapshot and trim task before reading. If the task has completed, the read sees all of its writes.
         var isBackgroundIdle = _serveSnapshotsAndTrimTask.IsCompleted;
         var requestedAt = StepClock.Now;
         var result = await _keyStore.ReadAsync(
@@ -526,7 +529,8 @@ internal sealed class EtcdDriver : ILogBackendDriver
 
     private async Task SaveFinalSnapshotAsync()
     {
-        // One request may not be enough, if a snapshot is already being saved or entries are still in the inbox.
+        // Request snapshots until one includes all delivered entries. A single request can miss entries that are still
+        // in the member's inbox, or arrive while an older snapshot is being saved.
         while (
             _sequencer.Query(log => (log.HasEntriesAfterSnapshot, log.SnapshotRevision)) is (true, var snapshotRevision)
         )

@@ -67,7 +67,7 @@ internal sealed partial class EtcdHealthTracker(LogBackendContext context)
         }
     }
 
-    /// <summary>Records that a problem is over. Returns whether there was one.</summary>
+    /// <summary>Clears a problem. Returns whether the problem had been recorded.</summary>
     public bool Clear(EtcdProblem problem)
     {
         lock (_lock)

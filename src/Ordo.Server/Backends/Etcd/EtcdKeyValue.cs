@@ -92,7 +92,7 @@ internal sealed record EtcdKeyValue(
 /// <summary>The keys that a read returned, all at the same revision.</summary>
 internal sealed record EtcdReadResult(long Revision, List<EtcdKeyValue> KeyValues)
 {
-    /// <summary>The start of the log. Batches with a lower create revision may have been trimmed.</summary>
+    /// <summary>The etcd revision at which the log starts. Batches created before it may have been deleted.</summary>
     public long LogStartRevision => this["floor"]?.ValueAsNumber ?? 0;
 
     public EtcdKeyValue? this[string name] => KeyValues.Find(key => key.RelativeKey == name);

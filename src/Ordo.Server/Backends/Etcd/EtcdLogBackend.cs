@@ -74,7 +74,8 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
                 _etcdHealth = changed.Health;
                 break;
             case EtcdInput.SnapshotPartReceived { Part: var part } when part.Index <= _lastIndex:
-                _requests.Add(new EtcdRequest.AcknowledgeSnapshot()); // An earlier transfer has completed after all.
+                // The member already has everything in this snapshot, for example from an earlier transfer.
+                _requests.Add(new EtcdRequest.AcknowledgeSnapshot());
                 break;
             case EtcdInput.SnapshotPartReceived { Part: var part }:
                 _snapshotPartsToWrite.Add(part);
@@ -88,7 +89,7 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
             case SnapshotInstallFailedInput:
                 break; // The transfer times out and starts again.
             case PeerMessageInput or PeerConnectedInput or PeerDisconnectedInput:
-                break; // Peers play no part in ordering.
+                break; // etcd orders the log, so this backend ignores peer messages and connections.
             default:
                 throw new MemberInvariantException($"The etcd backend cannot handle {input.GetType().Name}.");
         }
@@ -96,8 +97,8 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
 
     public void DispatchRequests(OrdoState state, MemberEffects effects)
     {
-        // Leave commands unnumbered and unsent while etcd is unavailable. If such a command times out, its client
-        // learns that it was not executed. After numbering, the outcome would have to be reported as unknown.
+        // Hold commands back while etcd is unavailable. If an unsent command times out, its client learns that it was
+        // not executed. For a sent command, the client would get "outcome unknown".
         if (!_etcdHealth.IsAvailable)
         {
             return;

@@ -3,7 +3,9 @@ using Ordo.Replication;
 
 namespace Ordo.Server.Backends.Etcd;
 
-/// <summary>Describes the etcd backend, and creates the part of it that runs in the event loop without I/O.</summary>
+/// <summary>
+/// Describes the etcd backend, and creates the <see cref="EtcdLogBackend"/> for a member's event loop.
+/// </summary>
 /// <param name="clusterName">The name from which the cluster ID is derived. It may be empty.</param>
 internal sealed class EtcdLogBackendFactory(string clusterName) : ILogBackendFactory
 {

@@ -7,7 +7,7 @@ internal sealed class EtcdLogTrimmer(PrefixedEtcdStore keys, LogBackendContext c
 {
     private long _trimmedUpToRevision = EtcdSequencer.RestoredStateRevision;
 
-    /// <summary>Publishes the revision at which this member's snapshot ends.</summary>
+    /// <summary>Records in etcd the last revision that this member's snapshot includes.</summary>
     public Task PublishSnapshotRevisionAsync(EtcdReadResult result, long snapshotRevision) =>
         result[$"covered/{context.LocalHandshake.From}"] is { } published && published.ValueAsNumber < snapshotRevision
             ? keys.WriteIfAsync(
@@ -44,7 +44,8 @@ internal sealed class EtcdLogTrimmer(PrefixedEtcdStore keys, LogBackendContext c
             for (var from = page.FindIndex(IsTrimmable); from >= 0; )
             {
                 // Delete consecutive old keys as one range. If a delayed put has written a key in that range since the
-                // read, the condition fails and nothing is deleted. The next trim, at a higher floor, tries again.
+                // read, the condition fails and nothing is deleted. The deletion is retried when the start of the log
+                // next advances.
                 var count = page.Skip(from).TakeWhile(IsTrimmable).Count();
                 var range = new EtcdKeyRange(
                     page[from].RelativeKey,

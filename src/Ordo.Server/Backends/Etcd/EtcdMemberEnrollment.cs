@@ -76,7 +76,8 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
                 {
                     if ((await keys.ReadAsync("members/")).GetKeyValuesWithPrefix("members/").Any())
                     {
-                        continue; // The peer has bootstrapped this very cluster in the meantime.
+                        // Another member has just bootstrapped a cluster under this key prefix. Try to join it.
+                        continue;
                     }
 
                     return "This member will not bootstrap a new cluster. There is no cluster under the key "
@@ -139,8 +140,8 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
 
     /// <summary>Returns an error if etcd was rolled back before the member started, or null otherwise.</summary>
     /// <remarks>
-    /// The marker file names the last batch that the member received. If that batch is newer than the member's snapshot
-    /// and has not been trimmed, etcd must still have it.
+    /// A file in the data directory names the last batch that the member received. If that batch is newer than the
+    /// member's snapshot and has not been trimmed, etcd must still have it.
     /// </remarks>
     public async Task<MemberInvariantException?> DetectEtcdDataLossAsync(long revision)
     {
@@ -210,8 +211,8 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
         }
         catch (RpcException failure) when (EtcdConnection.IsNoSpaceError(failure))
         {
-            // etcd is full, so this member cannot write the key that warns the others about etcd's data loss. They
-            // cannot append to the incomplete log for now, because a full etcd rejects their commands too.
+            // etcd is full, so this member cannot write the key that reports the data loss. This is safe for now,
+            // because a full etcd also rejects the other members' commands.
         }
 
         return CreateDataLossException("this member");
@@ -255,7 +256,7 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
         );
 
     /// <summary>
-    /// Checks that a new member is configured with the cluster name and the addresses of the enrolled members.
+    /// Checks a new member's settings. The cluster name and the peer addresses must match those registered in etcd.
     /// </summary>
     private void EnsureSameCluster(List<Handshake> others, bool isRestored)
     {
@@ -278,7 +279,7 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
             );
         }
 
-        // Some enrolled members may since have been removed from the member list.
+        // etcd may still hold registrations of members that are no longer in the settings.
         var listed = others.FindAll(other => FindPeerAddress(other) is not null);
         if (
             (listed.Count > 0 ? listed : others).Find(other => FindPeerAddress(other) != other.PeerAddress) is

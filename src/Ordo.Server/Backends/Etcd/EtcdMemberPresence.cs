@@ -39,7 +39,9 @@ internal sealed class EtcdMemberPresence(EtcdConnection etcd, PrefixedEtcdStore 
             {
                 _seenHandshakeRevisionByKey[handshake.RelativeKey] = handshake.ModRevision;
                 var received = handshake.ValueAsHandshake;
-                context.PeerLinks.RecordReceivedHandshake(received); // The cluster status shows its version.
+
+                // Keep the handshake, so that the cluster status can show the peer's version.
+                context.PeerLinks.RecordReceivedHandshake(received);
                 context.PostInput(new HandshakeReceivedInput(received));
             }
 

@@ -8,10 +8,14 @@ internal abstract record EtcdRequest : LogBackendRequest
 {
     private EtcdRequest() { }
 
-    /// <summary>Store these commands in etcd. Commands that were requested before are skipped.</summary>
+    /// <summary>
+    /// Asks the driver to store commands in etcd. The driver skips commands that it has already received.
+    /// </summary>
     public sealed record Propose(ulong FirstCommandNumber, IReadOnlyList<ReadOnlyMemory<byte>> Commands) : EtcdRequest;
 
-    /// <summary>Confirm this barrier once the member has been given every entry that is in etcd now.</summary>
+    /// <summary>
+    /// Asks the driver to confirm a linearizable read. The driver first delivers every entry that is in etcd now.
+    /// </summary>
     public sealed record ConfirmReadBarrier(long BarrierId) : EtcdRequest;
 
     /// <summary>Store this status, so that the other members can read it.</summary>
@@ -46,7 +50,10 @@ internal abstract record EtcdInput : LogBackendInput
     /// </summary>
     public sealed record ReadBarrierConfirmed(long BarrierId, LogIndex Index) : EtcdInput;
 
-    /// <summary>A part of another member's snapshot, which replaces entries that have been trimmed.</summary>
+    /// <summary>
+    /// A part of another member's snapshot. This member needs the snapshot because it missed entries that have been
+    /// deleted from etcd.
+    /// </summary>
     public sealed record SnapshotPartReceived(SnapshotPart Part) : EtcdInput;
 
     public sealed record HealthChanged(LogBackendHealth Health) : EtcdInput;

@@ -5,14 +5,15 @@ using Ordo.Server.Runtime;
 namespace Ordo.Server.Backends.Etcd;
 
 /// <summary>
-/// Keeps a member with a mistyped etcd key prefix from bootstrapping a second cluster beside its running peers.
+/// Checks that no peer already belongs to a cluster before this member bootstraps one. Without this check, a member
+/// with a mistyped etcd key prefix would create a second cluster.
 /// </summary>
 /// <remarks>With the etcd backend, this check is the only time that a member connects to its peers.</remarks>
 internal static class EtcdPeerProbe
 {
     /// <summary>
-    /// Returns why this member must not bootstrap a cluster, or null if no reachable peer may belong to one. The reason
-    /// is a sentence fragment, which the caller appends to "There is no cluster ..., but".
+    /// Returns a reason not to bootstrap if a reachable peer might already belong to a cluster. Otherwise returns null.
+    /// The caller appends the reason to the text "There is no cluster ..., but".
     /// </summary>
     public static async Task<string?> FindObstacleToBootstrapAsync(LogBackendContext context)
     {

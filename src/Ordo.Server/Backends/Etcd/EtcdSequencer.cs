@@ -5,22 +5,28 @@ using Ordo.StateMachine;
 
 namespace Ordo.Server.Backends.Etcd;
 
-/// <summary>Turns the commands of one member into etcd keys, and the keys of all members into log entries.</summary>
+/// <summary>
+/// Groups this member's commands into batches to store in etcd. Also delivers the stored batches of all members to this
+/// member as committed log entries.
+/// </summary>
 /// <remarks>
-/// Each batch of commands is one key, and the create revisions of the keys define the total order. The term field of a
-/// log entry holds the create revision of its batch and the entry's offset in that batch. A snapshot stores the term of
-/// its last entry, so it identifies its last batch. The member looks for that batch to detect a rollback of etcd. This
-/// class performs no I/O. <see cref="EtcdDriver"/> or the simulator does that.
+/// Each batch is one etcd key. The create revisions of the keys define the order of the log. This backend has no Raft
+/// terms, so an entry's term field holds the batch's revision and the entry's position in the batch. A snapshot stores
+/// that field for its last entry. The member can thus look up the snapshot's last batch to check that etcd has not lost
+/// data. This class leaves all I/O to <see cref="EtcdDriver"/> or the simulator.
 /// </remarks>
 internal sealed class EtcdSequencer
 {
-    /// <summary>The revision of a state that was restored from a backup. No key in etcd has this revision.</summary>
+    /// <summary>
+    /// A placeholder revision for a snapshot that comes from an Ordo backup. No key in etcd has this revision.
+    /// </summary>
     public const long RestoredStateRevision = 1;
 
     private const int BatchOffsetBits = 16;
 
     /// <summary>
-    /// The most log entries that may wait in the member's inbox. That many entries use a few megabytes of memory.
+    /// Delivery pauses when more than this many log entries are waiting for the member to process them. The limit keeps
+    /// their memory use to a few megabytes.
     /// </summary>
     private const int MaxUnacknowledgedEntries = 1 << 16;
 
@@ -50,12 +56,16 @@ internal sealed class EtcdSequencer
     private long _lastAppendedRevision;
     private bool _hasReceivedPeerSnapshot;
 
-    private ulong _nextCommandNumber = 1; // The number of the next command that the member will propose.
-    private ulong _firstUncommittedCommandNumber = 1; // All earlier commands are in batches that have been delivered.
+    // The member numbers its commands 1, 2, 3 and so on. The next proposed command must have this number.
+    private ulong _nextCommandNumber = 1;
+
+    // Identifies this member's oldest command that has not been read back from etcd yet.
+    private ulong _firstUncommittedCommandNumber = 1;
+
     private bool _isPutInFlight;
     private string? _inFlightBatchKey; // The batch that has been sent to etcd and has not been delivered yet.
 
-    /// <summary>Continues after the snapshot that the member found in its data directory.</summary>
+    /// <summary>Creates a sequencer that resumes the log after the snapshot in the member's data directory.</summary>
     public EtcdSequencer(MemberId self, RecoveredState recovered)
     {
         (_selfId, _incarnation) = (self, recovered.IncarnationRecord.Incarnation);
@@ -74,7 +84,7 @@ internal sealed class EtcdSequencer
     /// </summary>
     public List<EtcdInput> InputsForMember { get; } = [];
 
-    /// <summary>The status that the member has published last, or null before its first step.</summary>
+    /// <summary>The member's latest status, or null if the member has not reported one yet.</summary>
     public MemberStatus? LocalStatus { get; private set; }
 
     /// <summary>
@@ -82,7 +92,9 @@ internal sealed class EtcdSequencer
     /// </summary>
     public long LastBatchRevision { get; private set; }
 
-    /// <summary>The last delivered batch, or null while the member has only its snapshot.</summary>
+    /// <summary>
+    /// The last batch delivered to the member. Null if none was delivered since the member loaded a snapshot.
+    /// </summary>
     public EtcdKeyValue? LastBatch { get; private set; }
 
     /// <summary>
@@ -92,15 +104,15 @@ internal sealed class EtcdSequencer
     public string? StoredUndeliveredBatchKey => _isPutInFlight ? null : _inFlightBatchKey;
 
     /// <summary>
-    /// The create revision of the last batch that a durable snapshot of the member covers. That batch must stay in
-    /// etcd, and earlier ones may be trimmed.
+    /// The create revision of the last batch in the member's snapshot on disk. That batch must stay in etcd. This
+    /// member no longer needs earlier batches.
     /// </summary>
     public long SnapshotRevision { get; private set; }
 
-    /// <summary>Whether the member has received entries that its durable snapshot does not cover.</summary>
+    /// <summary>Whether the member has received log entries that are newer than its snapshot on disk.</summary>
     public bool HasEntriesAfterSnapshot => _batchPositionsAfterSnapshot.Count > 0;
 
-    /// <summary>Whether the member must acknowledge entries before more are delivered.</summary>
+    /// <summary>Whether delivery must pause because the member has too many unprocessed log entries.</summary>
     public bool IsMemberLagging => _lastIndex - _acknowledgedIndex > MaxUnacknowledgedEntries;
 
     /// <summary>
@@ -110,7 +122,8 @@ internal sealed class EtcdSequencer
     public Instant LingerUntil { get; private set; } = Instant.DistantFuture;
 
     /// <summary>
-    /// How much of an incoming snapshot the member has written, or <see cref="long.MaxValue"/> once it is installed.
+    /// How many bytes of an incoming snapshot the member has written. The value becomes <see cref="long.MaxValue"/>
+    /// when the snapshot is installed.
     /// </summary>
     public long AcknowledgedSnapshotBytes { get; private set; }
 
@@ -149,7 +162,7 @@ internal sealed class EtcdSequencer
     }
 
     /// <summary>
-    /// Passes a part of another member's snapshot to the member. The log continues after that snapshot.
+    /// Passes one part of a downloaded snapshot to this member. Log delivery resumes after the snapshot's last entry.
     /// </summary>
     public void DeliverSnapshotPart(SnapshotPart part)
     {
@@ -225,7 +238,9 @@ internal sealed class EtcdSequencer
     /// Delivers batches to the member, and skips those that it already has. The batches must be sorted by create
     /// revision.
     /// </summary>
-    /// <exception cref="MemberInvariantException">A batch is invalid, or comes from a copy of this member.</exception>
+    /// <exception cref="MemberInvariantException">
+    /// A batch is invalid, or another process is writing batches with this member's ID.
+    /// </exception>
     public void AppendBatches(IEnumerable<EtcdKeyValue> batches, Instant now)
     {
         foreach (var batch in batches)
@@ -240,7 +255,10 @@ internal sealed class EtcdSequencer
         ReplyToConfirmedReads();
     }
 
-    /// <summary>Takes the read barriers that have been requested since the last call.</summary>
+    /// <summary>
+    /// Removes and returns the IDs of the pending read barriers. A barrier delays a linearizable read until the member
+    /// has caught up with etcd.
+    /// </summary>
     public List<long> DequeuePendingReadIds()
     {
         List<long> reads = [.. _pendingReadIds];
@@ -248,11 +266,10 @@ internal sealed class EtcdSequencer
         return reads;
     }
 
-    /// <summary>Returns the key ranges that could hold commands that this member lacks.</summary>
+    /// <summary>Returns the etcd key ranges to search for batches that this member has not received.</summary>
     /// <remarks>
-    /// For each member, the ranges include only the keys that sort after its last known batch. A new key that sorts
-    /// earlier either repeats commands or was sent before that member restarted. The state machine ignores the commands
-    /// in both cases.
+    /// For each sender, the search starts after the key of its last known batch. Lower keys are safe to skip. They hold
+    /// either duplicate commands or commands from before the sender restarted. The state machine ignores both.
     /// </remarks>
     public List<EtcdKeyRange> GetMissingLogRanges()
     {
@@ -266,18 +283,22 @@ internal sealed class EtcdSequencer
         )
         {
             ranges.Add(new EtcdKeyRange(from, lastKey[..(lastKey.LastIndexOf('/') + 1)]));
-            from = $"{lastKey}."; // A period sorts after the hyphen that precedes the hash.
+
+            // The full key is "{lastKey}-{hash}". Since '.' sorts after '-', the next range starts after that key.
+            from = $"{lastKey}.";
         }
 
         return [.. ranges, EtcdKeyRange.ForKeyOrPrefix(EtcdBatchId.LogKeyPrefix) with { Start = from }];
     }
 
-    /// <summary>Confirms barriers as soon as the batches in a read result have been delivered.</summary>
+    /// <summary>
+    /// Lets waiting linearizable reads proceed once the member has received every batch in <paramref name="result"/>.
+    /// </summary>
     /// <param name="result">
-    /// The keys in <see cref="GetMissingLogRanges"/> and the revision at which the log starts. Both must have been read
-    /// after the barriers were requested.
+    /// The keys found in <see cref="GetMissingLogRanges"/>, and the revision at which the log starts. Fetch both from
+    /// etcd after calling <see cref="DequeuePendingReadIds"/>.
     /// </param>
-    /// <param name="reads">The IDs of the barriers.</param>
+    /// <param name="reads">The IDs that <see cref="DequeuePendingReadIds"/> returned.</param>
     public void ConfirmReads(EtcdReadResult result, List<long> reads)
     {
         var revision = result
@@ -358,7 +379,9 @@ internal sealed class EtcdSequencer
         }
     }
 
-    /// <summary>Delivers the commands of the last batch, except those that the member's snapshot covers.</summary>
+    /// <summary>
+    /// Delivers the commands of the last batch to the member. Skips commands that are already in its snapshot.
+    /// </summary>
     private void QueueEntriesToMember()
     {
         var skipCount = (int)

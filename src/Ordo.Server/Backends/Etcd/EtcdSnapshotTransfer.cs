@@ -6,8 +6,8 @@ using Ordo.Storage;
 namespace Ordo.Server.Backends.Etcd;
 
 /// <summary>
-/// Transfers a snapshot to a member that needs trimmed entries. The transfer goes through etcd, because the members
-/// have no connections to each other.
+/// Sends a snapshot to a lagging member when etcd no longer has the log entries that the member needs. The transfer
+/// goes through etcd, because the members have no connections to each other.
 /// </summary>
 internal sealed class EtcdSnapshotTransfer(
     PrefixedEtcdStore keys,
@@ -20,8 +20,8 @@ internal sealed class EtcdSnapshotTransfer(
     private string SnapshotRequestKey => $"wanted/{_selfId}";
 
     /// <summary>
-    /// Records in etcd the last revision that the member's snapshot includes, even if this lowers the recorded value.
-    /// Also deletes the member's snapshot request and the parts that were uploaded in response.
+    /// Writes the revision of this member's snapshot to etcd, even if etcd holds a higher value for this member. Also
+    /// deletes this member's snapshot request and the snapshot parts that other members uploaded for it.
     /// </summary>
     public Task PublishRevisionAndClearRequestAsync() =>
         keys.WriteAsync(
@@ -53,7 +53,9 @@ internal sealed class EtcdSnapshotTransfer(
         {
             if (sequencer.Query(log => log.SnapshotRevision) < result.LogStartRevision)
             {
-                context.PostInput(new SnapshotDueInput()); // A later call uploads the new snapshot.
+                // This member's snapshot is older than the log in etcd. Start a new snapshot for a later call to
+                // upload.
+                context.PostInput(new SnapshotDueInput());
                 return;
             }
 
@@ -63,7 +65,7 @@ internal sealed class EtcdSnapshotTransfer(
             }
             catch (CorruptFileException corruption)
             {
-                // The member writes a new snapshot, which a later call uploads.
+                // Reporting the corrupt file makes the member write a new snapshot. A later call uploads that snapshot.
                 context.ReportCorruption(corruption.MessageWithoutAdvice);
             }
         }
@@ -79,8 +81,9 @@ internal sealed class EtcdSnapshotTransfer(
         {
             if ((await keys.ReadAsync($"snapshot/{_selfId}/{sender}/{offset:x16}")).KeyValues is not [var stored])
             {
-                // The part is missing, so request a new upload. This happens if the response to the sender's final
-                // transaction was lost. The sender then assumes that another member was faster, and deletes its upload.
+                // The part is missing, so request a new upload. A sender can delete its own upload by mistake. It marks
+                // the request as served, misses etcd's response, and retries. The retry finds the request already
+                // served, so the sender concludes that its upload is not needed.
                 await keys.WriteAsync(keys.CreatePutOp(SnapshotRequestKey, ""));
                 return false;
             }

@@ -10,7 +10,7 @@ namespace Ordo.Server.Backends.Etcd;
 internal sealed class PrefixedEtcdStore(EtcdConnection etcd, string prefix)
 {
     private const int TargetPageBytes = 16 << 20;
-    private const int MinPageKeys = 16; // A value can be about 1 MiB.
+    private const int MinPageKeys = 16; // A value can be about 1 MiB, so 16 keys can already fill a page.
     private const int MaxPageKeys = 4096;
 
     /// <summary>
@@ -24,7 +24,10 @@ internal sealed class PrefixedEtcdStore(EtcdConnection etcd, string prefix)
     /// <summary>Reads keys at a single revision. A name that ends with a slash selects all keys below it.</summary>
     public Task<EtcdReadResult> ReadAsync(params IEnumerable<string> names) => ReadAsync(keysOnlyRanges: [], names);
 
-    /// <summary>Reads named keys with their values, and ranges without values, at a single revision.</summary>
+    /// <summary>
+    /// Reads the keys and values for <paramref name="names"/>, and only the keys for <paramref name="keysOnlyRanges"/>.
+    /// All results come from the same revision.
+    /// </summary>
     public async Task<EtcdReadResult> ReadAsync(List<EtcdKeyRange> keysOnlyRanges, params IEnumerable<string> names)
     {
         var request = new TxnRequest

@@ -54,7 +54,9 @@ internal static class OpenApiSetup
 
         var errors = codes.Order().Select(code => ErrorTable.Get(code)).ToList();
         errors.AddRange(codes.Order().Where(IsQuotaError).Select(code => ErrorTable.Get(code, ErrorVariant.UserQuota)));
-        errors.AddRange(endpoint.Metadata.OfType<ErrorDefinition>()); // Variants that the route has declared.
+
+        // Add the errors that the route declares in its own metadata.
+        errors.AddRange(endpoint.Metadata.OfType<ErrorDefinition>());
         foreach (var group in errors.GroupBy(error => error.HttpStatus).OrderBy(group => group.Key))
         {
             var wireCodes = string.Join(", ", group.Select(error => $"`{error.WireCode}`"));
@@ -87,11 +89,14 @@ internal static class OpenApiSetup
             + "retry it with the same idempotency key. A cluster without users needs no credentials.";
         foreach (var server in document.Servers ?? [])
         {
-            server.Url = server.Url?.TrimEnd('/'); // Clients append paths that start with a slash.
+            // Remove the trailing slash, because clients append paths that start with a slash.
+            server.Url = server.Url?.TrimEnd('/');
         }
 
         document.Components ??= new OpenApiComponents();
-        document.Components.Schemas?.Remove(nameof(IFormFile)); // DescribeContent has replaced all references to it.
+
+        // Remove the unused IFormFile schema. DescribeContent has replaced all references to that schema.
+        document.Components.Schemas?.Remove(nameof(IFormFile));
         document.Components.SecuritySchemes = new Dictionary<string, IOpenApiSecurityScheme>
         {
             [BearerScheme] = new OpenApiSecurityScheme
@@ -186,8 +191,8 @@ internal static class OpenApiSetup
             parameters.Add(
                 SessionHeader(
                     SessionHeaders.RequestNumber,
-                    "The number of the request in its session, starting at 1. Use a new number for each "
-                        + "request, and the same number for a retry."
+                    "Identifies this request within its session. Number your requests 1, 2, 3 and so on. Use "
+                        + "a new number for each request, and the same number for a retry."
                 )
             );
             parameters.Add(
@@ -252,8 +257,8 @@ internal static class OpenApiSetup
             schema.Description = $"Use {union.Allowed}.";
         }
 
-        // The C# default of null only means that the field is omitted from the JSON. The schema must therefore not list
-        // null as its default, and allows null only for fields marked with WrittenWith.
+        // A C# default of null means that the JSON omits the field, so remove null from the schema. Fields marked with
+        // [WrittenWith] stay nullable, because a response can contain them with the value null.
         if (member.IsOptional() && member.AssociatedParameter!.DefaultValue is null)
         {
             schema.Default = null;

@@ -172,7 +172,8 @@ internal static class RequestBody
         catch (Exception exception)
             when (exception is OperationCanceledException or (IOException and not BadHttpRequestException))
         {
-            request.HttpContext.Abort(); // Otherwise Kestrel logs the client's disconnect as an application error.
+            // Abort the request, so that Kestrel does not log the client's disconnect as an application error.
+            request.HttpContext.Abort();
             throw;
         }
     }

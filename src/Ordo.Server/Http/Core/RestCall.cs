@@ -59,7 +59,7 @@ internal sealed class RestCall(HttpContext context, RestRoute route, OperationCa
         where TRequest : class
         where TReply : class => new((await ExecuteAsync(operation, request)).Error);
 
-    /// <summary>Runs an operation without responding.</summary>
+    /// <summary>Runs an operation and returns its result. The route handler must write the HTTP response.</summary>
     public ValueTask<OperationResult<TReply>> ExecuteAsync<TRequest, TReply>(
         UnaryOperation<TRequest, TReply> operation,
         TRequest request
@@ -71,7 +71,7 @@ internal sealed class RestCall(HttpContext context, RestRoute route, OperationCa
         return operation.ExecuteAsync(request, call);
     }
 
-    /// <summary>Starts a streaming operation without responding.</summary>
+    /// <summary>Starts a streaming operation. The route handler must write the replies to the HTTP response.</summary>
     public IAsyncEnumerable<OperationResult<TReply>> Stream<TRequest, TReply>(
         ServerStreamOperation<TRequest, TReply> operation,
         TRequest request
@@ -113,9 +113,8 @@ internal sealed class RestCall(HttpContext context, RestRoute route, OperationCa
                 yield break;
             }
 
-            // Request later pages as local reads, which skip the quorum check if the cluster has no users. These pages
-            // cannot show an older state than the first page, because all pages come from this member and its state
-            // only moves forward.
+            // Read later pages from this member's local state. That state only moves forward, so no page is older than
+            // the first. Local reads save a quorum check if the cluster has no user accounts.
             request = new ListRequest { After = getName(items[^1]), Level = ReadLevel.Local };
         }
     }

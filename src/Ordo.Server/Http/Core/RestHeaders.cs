@@ -5,7 +5,9 @@ internal static class RestHeaders
 {
     public const string IdempotencyKey = "Idempotency-Key";
 
-    /// <summary>Marks the stored response of an earlier request with the same idempotency key.</summary>
+    /// <summary>
+    /// Tells the client that the response repeats the result of an earlier request with the same idempotency key.
+    /// </summary>
     public const string Repeated = "Ordo-Repeated";
 
     /// <summary>Reports the consistency level of a read.</summary>

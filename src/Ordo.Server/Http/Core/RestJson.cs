@@ -27,7 +27,9 @@ internal static class RestJson
         options.PropertyNameCaseInsensitive = false;
         options.NumberHandling = JsonNumberHandling.Strict;
         options.AllowDuplicateProperties = false;
-        options.Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping; // Responses are never embedded in HTML.
+
+        // Relaxed escaping is safe, because responses are never embedded in HTML.
+        options.Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping;
         options.TypeInfoResolver = JsonTypeInfoResolver
             .Combine([ProblemJsonContext.Default, .. RestApi.JsonContexts])
             .WithAddedModifier(OmitAbsentMembers);

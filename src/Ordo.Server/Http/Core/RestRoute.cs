@@ -147,7 +147,7 @@ internal sealed class RestRoute
     {
         foreach (var (name, values) in query)
         {
-            // The framework ignores the case of names when it binds them.
+            // Ignore case, as ASP.NET Core does when it binds query parameters.
             if (!_queryNames.Contains(name, StringComparer.OrdinalIgnoreCase))
             {
                 var allowed = _queryNames.Length == 0 ? "none" : string.Join(", ", _queryNames);

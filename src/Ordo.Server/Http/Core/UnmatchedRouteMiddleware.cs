@@ -30,7 +30,7 @@ internal static class UnmatchedRouteMiddleware
         {
             response.StatusCode = StatusCodes.Status200OK;
             response.ContentType = "application/grpc";
-            response.Headers["grpc-status"] = "12"; // UNIMPLEMENTED
+            response.Headers["grpc-status"] = "12"; // 12 is the gRPC status UNIMPLEMENTED.
             response.Headers["grpc-message"] = $"There is no method {context.Request.Path.ToUriComponent()}.";
             return;
         }
@@ -53,7 +53,8 @@ internal static class UnmatchedRouteMiddleware
     private static string FormatProblemDetail(HttpRequest request, HttpResponse response, bool isMethodNotAllowed) =>
         (request.Path.HasValue, isMethodNotAllowed) switch
         {
-            (false, _) => $"The {request.Method} request has no URL path. {OpenApiHint}", // CONNECT.
+            // For example, an HTTP CONNECT request has no path.
+            (false, _) => $"The {request.Method} request has no URL path. {OpenApiHint}",
             (_, true) => $"{request.Path} does not support {request.Method}. Use {response.Headers.Allow}.",
             _ => $"There is nothing at {request.Path}. {OpenApiHint}",
         };

@@ -74,7 +74,10 @@ internal interface IOperationVisitor
 /// <summary>An operation that starts with a single request.</summary>
 internal abstract class Operation<TRequest>(ServiceDescriptor service, string name) : Operation(service, name)
 {
-    /// <summary>Returns what is wrong with a request, or null. A command also validates its own fields.</summary>
+    /// <summary>
+    /// Returns an error message if the request is invalid, and null otherwise. This function need not repeat the checks
+    /// that the state machine command makes on its own fields.
+    /// </summary>
     public Func<TRequest, string?>? Validate { get; init; }
 
     /// <summary>

@@ -10,8 +10,8 @@ using ReadLevel = Ordo.Protocol.V1.ReadLevel;
 namespace Ordo.Server.Operations;
 
 /// <summary>
-/// The member and the limits that are shared by all calls through one front end, such as the API port or the in-process
-/// transport.
+/// Holds the member and the limits for one front end, such as the API port or the in-process transport. All calls
+/// through that front end share this object.
 /// </summary>
 /// <param name="RequestTimeout">The longest time that a call waits for one command or read.</param>
 /// <param name="Memory">Limits the memory of large replies, or null if replies are not buffered for a network.</param>

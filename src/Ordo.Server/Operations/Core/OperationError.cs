@@ -33,7 +33,7 @@ internal sealed record OperationError(OrdoErrorCode Code, string Message, ErrorV
         };
 }
 
-/// <summary>Where a reader can continue after its cursor was rejected.</summary>
+/// <summary>Tells a client where to continue reading a topic when the requested position is not available.</summary>
 /// <param name="CheckpointOffset">The offset of the newest checkpoint, or 0 if there is none.</param>
 /// <param name="NextOffset">The offset to read after loading that checkpoint.</param>
 internal sealed record ResumePoint(long CheckpointOffset, ulong TopicId, long NextOffset);

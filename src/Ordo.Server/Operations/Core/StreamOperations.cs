@@ -14,8 +14,8 @@ internal sealed class ServerStreamOperation<TRequest, TReply>(
     where TReply : class
 {
     /// <summary>
-    /// Returns the name of the sequence or topic on which the caller needs the permission. An empty name means all of
-    /// them.
+    /// Returns the name of the sequence or topic that the request accesses. An empty name means that the caller needs
+    /// the operation's permission on all sequences and topics.
     /// </summary>
     public required Func<TRequest, string> Target { get; init; }
 

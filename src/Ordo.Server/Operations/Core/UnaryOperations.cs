@@ -17,7 +17,10 @@ internal abstract class UnaryOperation<TRequest, TReply>(ServiceDescriptor servi
     public sealed override void Accept(IOperationVisitor visitor) => visitor.Visit(this);
 }
 
-/// <summary>Submits one command. The command defines the permission and validates its fields.</summary>
+/// <summary>
+/// An operation that submits one command to the log. The command declares the required permission and validates its own
+/// fields.
+/// </summary>
 internal sealed class CommandOperation<TRequest, TReply>(ServiceDescriptor service, string name)
     : UnaryOperation<TRequest, TReply>(service, name)
     where TRequest : class, new()
@@ -42,7 +45,10 @@ internal sealed class CommandOperation<TRequest, TReply>(ServiceDescriptor servi
     /// </remarks>
     public Func<TRequest, TReply, IStateView, OperationResult<TReply>>? CompleteReply { get; init; }
 
-    /// <summary>Replaces the message of one error with a more precise one, based on the current state.</summary>
+    /// <summary>
+    /// Improves the error message for one error code. If the command fails with <c>Code</c>, then <c>GetMessage</c>
+    /// builds the message from the current state.
+    /// </summary>
     public (OrdoErrorCode Code, Func<TRequest, IStateView, string> GetMessage)? ExplainError { get; init; }
 
     public override Permission Permission => ToCommand(new TRequest()).RequiredPermission;
@@ -80,15 +86,15 @@ internal sealed class CommandOperation<TRequest, TReply>(ServiceDescriptor servi
     }
 }
 
-/// <summary>Reads the state once.</summary>
+/// <summary>An operation that builds its reply from a single read of the state machine.</summary>
 internal sealed class ReadOperation<TRequest, TReply>(ServiceDescriptor service, string name, Permission permission)
     : UnaryOperation<TRequest, TReply>(service, name)
     where TRequest : class
     where TReply : class, IMessage
 {
     /// <summary>
-    /// Returns the name of the sequence or topic on which the caller needs the permission. An empty name means all of
-    /// them.
+    /// Returns the name of the sequence or topic that the request accesses. An empty name means that the caller needs
+    /// the operation's permission on all sequences and topics.
     /// </summary>
     public required Func<TRequest, string> Target { get; init; }
 
@@ -122,8 +128,8 @@ internal sealed class ActionOperation<TRequest, TReply>(ServiceDescriptor servic
     where TReply : class
 {
     /// <summary>
-    /// Returns the name of the sequence or topic on which the caller needs the permission. An empty name means all of
-    /// them.
+    /// Returns the name of the sequence or topic that the request accesses. An empty name means that the caller needs
+    /// the operation's permission on all sequences and topics.
     /// </summary>
     public required Func<TRequest, string> Target { get; init; }
 

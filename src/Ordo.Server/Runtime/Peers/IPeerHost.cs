@@ -3,7 +3,7 @@ using Ordo.Replication;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>The interface through which peer connections use their member.</summary>
+/// <summary>The state and callbacks that a member provides to its peer connections.</summary>
 internal interface IPeerHost
 {
     MemberMetrics Metrics { get; }

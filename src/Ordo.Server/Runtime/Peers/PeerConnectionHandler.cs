@@ -91,8 +91,8 @@ internal sealed partial class PeerConnectionHandler(
         failure is IOException or ConnectionResetException or ConnectionAbortedException or OperationCanceledException;
 
     /// <summary>
-    /// Registers a peer's new connection, and returns the connection that the caller must close. That is the peer's
-    /// previous connection, if any. If the peer is no longer a member, it is the new connection.
+    /// Registers a peer's new connection. Returns the peer's previous connection, if any, for the caller to close. If
+    /// the peer has left the cluster, this method registers nothing and returns the new connection to be closed.
     /// </summary>
     private ConnectionContext? ReplaceConnection(MemberId peer, ConnectionContext connection)
     {
@@ -189,7 +189,9 @@ internal sealed partial class PeerConnectionHandler(
         {
             idle.CancelAfter(IdleTimeout);
             var read = await input.ReadAsync(idle.Token);
-            idle.CancelAfter(Timeout.InfiniteTimeSpan); // Waiting for a full inbox does not count as idle time.
+
+            // Pause the idle timer. Waiting for space in this member's inbox does not mean that the peer is silent.
+            idle.CancelAfter(Timeout.InfiniteTimeSpan);
             var received = read.Buffer;
             var state = FrameReadStatus.Incomplete;
             while ((state = PeerFrameCodec.TryRead(ref received, out var payload)) == FrameReadStatus.Complete)

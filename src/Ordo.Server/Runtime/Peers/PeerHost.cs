@@ -6,7 +6,8 @@ using Ordo.Replication;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// Owns the peer connections of a member. It routes handshakes to the life cycle and messages to the inbox.
+/// Owns the peer connections of a member. It routes handshakes to <see cref="MemberLifecycle"/>, and all other messages
+/// to the event loop.
 /// </summary>
 internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
 {
@@ -43,7 +44,7 @@ internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
 
     public MemberMetrics Metrics { get; }
 
-    /// <summary>Why a peer is being rejected, or null if none is.</summary>
+    /// <summary>Why this member currently rejects a peer's handshake, or null if it rejects no peer.</summary>
     public string? RejectionReason => _rejections.CurrentReason;
 
     public bool IsBootstrapped => Lifecycle.Status.BootstrapState == BootstrapState.Bootstrapped;

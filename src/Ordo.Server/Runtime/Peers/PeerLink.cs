@@ -37,7 +37,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
     private readonly Task _dialLoopTask;
     private volatile FrameSender? _frameSender;
     private int _endpointIndex;
-    private bool _tryPlaintextNext; // Applies to one attempt only, because the peer may enable TLS later.
+    private bool _tryPlaintextNext; // Disables TLS for one attempt only, as the peer may enable TLS later.
     private string? _lastError;
     private long _disconnectedAt;
     private bool _hasWarnedUnreachable;
@@ -204,8 +204,8 @@ internal sealed partial class PeerLink : IAsyncDisposable
 
         handshake = handshake! with { ArrivedOverMutualTls = stream is SslStream, IsReplyToOutboundDial = true };
 
-        // HandleHandshake decides whether to log a rejection. Also drop the connection if the peer's full ID is not the
-        // one that this link was created for. The ID's generation changes when the peer's data directory is replaced.
+        // Keep the connection only if the handshake is accepted and comes from the expected MemberId. A peer gets a new
+        // MemberId when its data directory is replaced. HandleHandshake takes care of logging rejections.
         return _host.HandleHandshake(handshake) is null && handshake.From == _peerId;
     }
 

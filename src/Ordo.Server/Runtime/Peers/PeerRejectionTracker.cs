@@ -13,8 +13,8 @@ internal sealed class PeerRejectionTracker(TimeProvider time)
     private readonly Dictionary<MemberId, string> _rejectionReasonsByPeer = [];
 
     /// <summary>
-    /// Why a peer is being rejected, or null if none is. If several peers are rejected, the one with the lowest ID is
-    /// reported.
+    /// Why this member currently rejects a peer's handshake, or null if it rejects no peer. If several peers are
+    /// rejected, the one with the lowest ID is reported.
     /// </summary>
     public string? CurrentReason
     {
@@ -34,8 +34,8 @@ internal sealed class PeerRejectionTracker(TimeProvider time)
     /// </summary>
     public bool RecordHandshakeResult(MemberId peer, HandshakeRejection? rejection)
     {
-        // Ignore the generation, which changes when a peer's data directory is replaced. A successful handshake after
-        // such a replacement then clears the peer's earlier rejection.
+        // Track the peer without its generation, the part of its ID that changes when its data directory is replaced. A
+        // successful handshake can then clear a rejection from before the replacement.
         peer = peer.WithoutGeneration;
         lock (_lock)
         {

@@ -12,7 +12,7 @@ internal sealed record MemberCertificates(
     X509Certificate2Collection CaCertificates
 )
 {
-    private const string ServerAuthOid = "1.3.6.1.5.5.7.3.1"; // RFC 5280, §4.2.1.12.
+    private const string ServerAuthOid = "1.3.6.1.5.5.7.3.1"; // Defined in RFC 5280, §4.2.1.12.
 
     public DateTimeOffset OwnCertificateExpiresAt => new(OwnCertificate.TargetCertificate.NotAfter);
 

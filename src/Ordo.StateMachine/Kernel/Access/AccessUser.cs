@@ -19,13 +19,15 @@ public enum Permission : byte
     Write = 2,
 
     /// <summary>
-    /// Create, change and remove resources. A user who has this permission on all names may also change the cluster's
-    /// members and users.
+    /// Create, change and remove resources. A user who has this permission on all resources may also change the
+    /// cluster's members and users.
     /// </summary>
     Admin = 3,
 }
 
-/// <summary>A permission on all names that start with a prefix. An empty prefix matches every name.</summary>
+/// <summary>
+/// Grants a permission on every sequence or topic whose name starts with a prefix. An empty prefix matches every name.
+/// </summary>
 public readonly record struct AccessRule(Permission Permission, string NamePrefix);
 
 /// <summary>A user of the cluster.</summary>
@@ -59,8 +61,8 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IRe
     public ulong TokenId { get; init; }
 
     /// <summary>
-    /// When an earlier user with this name was revoked, in Unix milliseconds, or 0. Only certificates whose validity
-    /// begins after this time identify this user.
+    /// The time at which an earlier user with the same name was revoked, in Unix milliseconds, or 0. The current user's
+    /// certificate is accepted only if its validity begins after this time.
     /// </summary>
     public long CertificatesValidAfterMs { get; init; }
 
@@ -68,7 +70,7 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IRe
 
     public Principal CertificatePrincipal => new(PrincipalKind.Certificate, Id);
 
-    /// <summary>Whether the user has the admin permission on all names, and so administers the cluster.</summary>
+    /// <summary>Whether the user has the admin permission on all resources, and so administers the cluster.</summary>
     public bool IsClusterAdmin => HasPermission(Permission.Admin, "");
 
     /// <summary>
@@ -84,7 +86,10 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IRe
         }
     }
 
-    /// <summary>Returns whether the user has a permission on a name. An empty name stands for all names.</summary>
+    /// <summary>
+    /// Returns whether the user has a permission on the named sequence or topic. Pass an empty name to check for the
+    /// permission on all resources.
+    /// </summary>
     public bool HasPermission(Permission permission, ReadOnlySpan<char> name)
     {
         for (var i = 0; i < Rules.Count; i++)
@@ -99,7 +104,8 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IRe
     }
 
     /// <summary>
-    /// Returns whether the user has a permission on a name that is given as bytes, as in an encoded command.
+    /// Returns whether the user has a permission on the named sequence or topic. This overload takes the name as bytes,
+    /// as stored in an encoded command.
     /// </summary>
     internal bool HasPermission(Permission permission, ReadOnlySpan<byte> name)
     {

@@ -11,7 +11,7 @@ public interface IAccessView
     /// </summary>
     IReadOnlyList<AccessUser> Users { get; }
 
-    /// <summary>Returns whether a principal has a permission on a name now.</summary>
+    /// <summary>Returns whether the sender of a request currently has a permission on a sequence or topic.</summary>
     /// <param name="name">The name of a resource. If it is empty, the permission is needed on all names.</param>
     bool IsAllowed(Principal principal, Permission permission, string name);
 }

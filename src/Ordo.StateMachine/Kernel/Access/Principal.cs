@@ -30,7 +30,7 @@ public readonly record struct Principal(PrincipalKind Kind, ulong CredentialId =
 
     public static Principal Anonymous => new(PrincipalKind.Anonymous);
 
-    /// <summary>Whether the principal names a credential of a user.</summary>
+    /// <summary>Whether the sender authenticated as a user, with a token or a certificate.</summary>
     public bool IsUser => Kind >= PrincipalKind.Token;
 
     internal static Principal Read(PrincipalKind kind, ref ByteReader reader) =>

@@ -5,7 +5,8 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// Creates a user or replaces its rules. An empty list of rules revokes the user. At least one admin must remain.
+/// Creates a user or replaces the user's permission rules. An empty list of rules revokes the user. At least one admin
+/// must remain.
 /// </summary>
 /// <remarks>The payload of a success is <see cref="ChangedUser"/>.</remarks>
 /// <param name="TokenHash">The hash of a new token, or empty to keep the current token.</param>

@@ -15,14 +15,18 @@ internal sealed class UserRevocationTable(IncrementalStateHash contentHash)
     internal const int MaxUserNames = 10_000;
 
     /// <summary>
-    /// The key of the entry whose revocation time applies to every user name. That entry stands in for revocations that
-    /// were evicted from the table or lost in a restore. No real user has this name.
+    /// The dictionary key of a special entry, whose revocation time applies to every user name. A revocation can be
+    /// lost when the table overflows or a backup is restored. The special entry keeps the affected certificates
+    /// invalid. No real user has this name.
     /// </summary>
     private const string AllUserNamesKey = "";
 
     private readonly SortedDictionary<string, long> _revokedAtMsByName = new(StringComparer.Ordinal);
 
-    /// <summary>Returns the latest time at which a name may have been revoked, or 0 if it never was.</summary>
+    /// <summary>
+    /// Returns when a user name was last revoked, in Unix milliseconds, or 0 if it never was. A revocation that applies
+    /// to all user names also counts.
+    /// </summary>
     public long GetLastRevokedAtMs(string name) =>
         Math.Max(_revokedAtMsByName.GetValueOrDefault(name), _revokedAtMsByName.GetValueOrDefault(AllUserNamesKey));
 
@@ -41,7 +45,7 @@ internal sealed class UserRevocationTable(IncrementalStateHash contentHash)
         }
     }
 
-    /// <summary>Records a revocation at this time that applies to every user name.</summary>
+    /// <summary>Records that every user name counts as revoked at <paramref name="timeMs"/>.</summary>
     public void AddForAllNames(long timeMs) => Add(AllUserNamesKey, timeMs);
 
     public ISnapshotPart CaptureSnapshot() =>

@@ -17,17 +17,20 @@ public abstract record Command
     public virtual string TargetName => "";
 
     /// <summary>
-    /// The permission that the sender needs on <see cref="TargetName"/>, or on all names if that is empty.
+    /// The permission that the sender needs on the resource <see cref="TargetName"/>. If the name is empty, the sender
+    /// needs the permission on all resources.
     /// </summary>
     public Permission RequiredPermission => GetDefinition().RequiredPermission;
 
     /// <summary>
-    /// The version of the command set (feature level) that the cluster must have reached before the command can be
-    /// applied.
+    /// The lowest feature level at which the cluster can apply this command. The feature level is the version of the
+    /// command set.
     /// </summary>
     public int RequiredFeatureLevel => GetDefinition().RequiredFeatureLevel;
 
-    /// <summary>The size of the user data in the command. Fields that are always short do not count.</summary>
+    /// <summary>
+    /// The size of the user data in the command, in bytes. Fields that are always short do not count.
+    /// </summary>
     public virtual long PayloadSizeBytes => 0;
 
     /// <summary>Returns a message that describes the first invalid field, or null if the command is valid.</summary>
@@ -45,7 +48,10 @@ public abstract record Command
 
     internal abstract CommandDefinition GetDefinition();
 
-    /// <summary>Writes the fields that follow the target name. The definition's decoder reads them.</summary>
+    /// <summary>
+    /// Writes the fields that follow the target name. The decoder in the command's <see cref="CommandDefinition"/>
+    /// reads them back.
+    /// </summary>
     internal virtual void WriteFields(ByteWriter writer) { }
 
     /// <summary>Writes the body of the command, which consists of the kind, the target name and the fields.</summary>

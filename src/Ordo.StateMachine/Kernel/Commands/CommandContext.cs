@@ -20,8 +20,8 @@ internal readonly record struct CommandContext(ulong LogPosition, long ClusterTi
     public List<StateEvent>? Events { private get; init; }
 
     /// <summary>
-    /// The ID of the user whose quota is charged for the records that the command creates, or 0 if the command has no
-    /// user.
+    /// The ID of the user who sent the command, or 0 if there is none. Records that the command creates count against
+    /// this user's quota.
     /// </summary>
     public ulong OwnerUserId => User?.Id ?? 0;
 

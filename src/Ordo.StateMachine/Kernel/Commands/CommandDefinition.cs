@@ -6,7 +6,7 @@ namespace Ordo.StateMachine;
 /// <summary>Reads the fields that <see cref="Command.WriteFields"/> wrote.</summary>
 /// <remarks>
 /// A decoder does not need to check ranges, because <see cref="Command.Validate"/> is called on the decoded command. A
-/// decoder must not throw, even if the reader has failed.
+/// decoder must not throw, even if the bytes are truncated or malformed.
 /// </remarks>
 internal delegate TCommand CommandDecoder<out TCommand>(string targetName, ref ByteReader fields)
     where TCommand : Command;

@@ -24,8 +24,8 @@ internal readonly record struct CommandHeader(
     {
         if (!Origin.IsValid)
         {
-            return "The command's origin is invalid. The proposing member's ID, its incarnation (which identifies "
-                + "one start of its process) and the command number must each be at least 1.";
+            return "The command's origin is invalid. Its member ID, incarnation and command number must each be at "
+                + "least 1. The incarnation identifies one start of the member's process.";
         }
 
         return

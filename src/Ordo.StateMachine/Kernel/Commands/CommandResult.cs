@@ -2,10 +2,10 @@ using System;
 
 namespace Ordo.StateMachine;
 
-/// <summary>Where the stored result of an earlier execution was found.</summary>
+/// <summary>How a command was recognized as a retry. A retry receives the stored result of the first attempt.</summary>
 public enum ReplaySource : byte
 {
-    /// <summary>The command was executed now.</summary>
+    /// <summary>The command was not a retry, so it was executed.</summary>
     None = 0,
 
     /// <summary>The client session had stored the result under the request number.</summary>
@@ -27,9 +27,9 @@ public readonly record struct CommandResult
     public ResultPayload? Payload { get; init; }
 
     /// <summary>
-    /// Where the result was found, if it is the stored result of an earlier execution. A session can store a result
-    /// that is already marked <see cref="ReplaySource.IdempotencyKey"/>. The session replays that result with the mark
-    /// unchanged, so that the client sees the same result both times.
+    /// How the command was recognized as a retry, if it was one. A result keeps the value
+    /// <see cref="ReplaySource.IdempotencyKey"/> even when a session later returns the result again. The client thus
+    /// sees the same result both times.
     /// </summary>
     public ReplaySource Replay { get; init; }
 

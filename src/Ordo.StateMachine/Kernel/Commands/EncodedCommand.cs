@@ -23,7 +23,9 @@ internal readonly ref struct EncodedCommand
     /// <summary>The bytes that <see cref="Command.WriteFields"/> wrote.</summary>
     public ReadOnlySpan<byte> Fields { get; private init; }
 
-    /// <summary>The command that was decoded for validation. Null if it was validated in place.</summary>
+    /// <summary>
+    /// The command object that was decoded during validation. Null if the bytes were validated without decoding.
+    /// </summary>
     private Command? Decoded { get; init; }
 
     /// <summary>Reads and validates a whole log entry.</summary>

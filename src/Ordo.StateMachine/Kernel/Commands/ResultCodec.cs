@@ -4,8 +4,8 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// Encodes command results. The bytes are stored in client sessions for retries, and are added to the running hash that
-/// members compare to detect diverged state.
+/// Encodes command results. Client sessions store the bytes to answer retries. Each member also hashes the bytes.
+/// Members compare their hashes to detect that their states have diverged.
 /// </summary>
 internal sealed class ResultCodec
 {
@@ -13,7 +13,9 @@ internal sealed class ResultCodec
 
     private readonly ResultDefinition?[] _definitionsByKind = new ResultDefinition?[byte.MaxValue + 1];
 
-    /// <exception cref="InvalidOperationException">The kind is reserved or already registered.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The payload's type code is 0, or another payload type already uses that code.
+    /// </exception>
     public void Add(ResultDefinition definition)
     {
         if (definition.Kind == NoPayloadKind || _definitionsByKind[definition.Kind] is not null)
@@ -24,7 +26,9 @@ internal sealed class ResultCodec
         _definitionsByKind[definition.Kind] = definition;
     }
 
-    /// <remarks><see cref="CommandResult.IsTransient"/> is not written, because such results are not stored.</remarks>
+    /// <remarks>
+    /// The encoding omits <see cref="CommandResult.IsTransient"/>, because sessions never store a transient result.
+    /// </remarks>
     /// <exception cref="InvalidOperationException">No module has registered the type of the payload.</exception>
     public void Write(ByteWriter writer, in CommandResult result)
     {

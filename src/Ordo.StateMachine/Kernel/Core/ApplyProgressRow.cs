@@ -3,7 +3,8 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// The position and cluster time of the last applied command, and the hash chain over all results so far.
+/// Records how far the state machine has applied the log. It holds the position and cluster time of the last applied
+/// command, and a running hash of all command results.
 /// </summary>
 internal readonly record struct ApplyProgressRow(ulong LastAppliedPosition, long ClusterTimeMs, ulong ResultChainHash)
     : IStateRecord

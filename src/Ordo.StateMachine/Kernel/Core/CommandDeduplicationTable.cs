@@ -97,8 +97,8 @@ internal sealed class CommandDeduplicationTable(IncrementalStateHash contentHash
 }
 
 /// <summary>
-/// Identifies the last applied command of one member by the member's process start (incarnation) and the command
-/// number.
+/// Identifies the last applied command of one member. A member numbers its commands from 1 after each restart, so the
+/// row also holds the member's restart counter, called the incarnation.
 /// </summary>
 internal readonly record struct LastAppliedCommandRow(MemberId Member, ulong Incarnation, ulong CommandNumber)
     : IStateRecord

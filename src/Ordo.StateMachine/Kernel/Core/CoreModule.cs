@@ -70,8 +70,9 @@ internal sealed class CoreModule : StateModule
     }
 
     /// <summary>
-    /// Forgets each member's last applied command. The members of the restored cluster restart their incarnation
-    /// numbers. If the old entries remained, new commands could be dropped as outdated.
+    /// Forgets each member's last applied command when a backup is restored. The members of the new cluster number
+    /// their process starts and commands from the beginning. If the old entries remained, the state machine could drop
+    /// new commands as outdated.
     /// </summary>
     public override void OnRestore(CommandContext context) => Origins.Clear();
 
@@ -125,8 +126,9 @@ internal sealed class CoreModule : StateModule
         if (level > _maxFeatureLevel)
         {
             throw new SnapshotFormatException(
-                $"The snapshot has feature level {level} (the version of the command set), but this version of Ordo "
-                    + $"supports only level {_maxFeatureLevel}. Use a newer version."
+                $"The snapshot has feature level {level}, but this version of Ordo supports only level "
+                    + $"{_maxFeatureLevel}. Higher levels add commands that this version does not know. Use a newer "
+                    + "version."
             );
         }
 

@@ -4,7 +4,9 @@ using System.Text;
 
 namespace Ordo.StateMachine;
 
-/// <summary>Finds key records by the characters of their key.</summary>
+/// <summary>
+/// Compares idempotency records by the text of their keys, so that a hash set can find a record by key.
+/// </summary>
 internal sealed class IdempotencyKeyComparer
     : IEqualityComparer<IdempotencyRecord>,
         IAlternateEqualityComparer<ReadOnlySpan<byte>, IdempotencyRecord>

@@ -2,7 +2,10 @@ using System;
 
 namespace Ordo.StateMachine;
 
-/// <summary>The limits of idempotency keys and their retention. Each check returns an error message, or null.</summary>
+/// <summary>
+/// Validates idempotency keys and their retention times. Each check returns an error message, or null if the value is
+/// valid.
+/// </summary>
 public static class IdempotencyKeyRules
 {
     public const int MaxLength = 200;

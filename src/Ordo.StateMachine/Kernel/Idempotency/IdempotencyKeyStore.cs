@@ -6,12 +6,15 @@ namespace Ordo.StateMachine;
 /// <summary>The idempotency keys of all modules. A key is removed when it expires, and never to free space.</summary>
 internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, StateLimits limits, QuotaTable quotas)
 {
-    /// <summary>The tables that have keys, ordered by their earliest expiry.</summary>
+    /// <summary>
+    /// Each sequence or topic has its own table of keys. This queue holds the non-empty tables. The table with the next
+    /// key to expire comes first.
+    /// </summary>
     private readonly PriorityQueue<IdempotencyKeyTable, ExpiryQueueEntry> _tablesByExpiry = new();
 
     public int TotalKeyCount { get; private set; }
 
-    /// <summary>Whether the table has the maximum number of keys that a snapshot may contain.</summary>
+    /// <summary>Whether the store holds the maximum number of keys. A snapshot with more keys is invalid.</summary>
     public bool IsFull => TotalKeyCount >= limits.MaxIdempotencyKeys;
 
     /// <summary>
@@ -35,7 +38,7 @@ internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, Stat
     }
 
     /// <summary>
-    /// Removes a limited number of expired keys. The choice depends only on expiry times, scope names and insertion
+    /// Removes a limited number of expired keys. The choice depends only on expiry times, resource names and insertion
     /// order, so every member removes the same keys.
     /// </summary>
     public void RemoveExpired(long timeMs)
@@ -59,7 +62,9 @@ internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, Stat
         }
     }
 
-    /// <summary>Removes all keys of a resource that is being removed.</summary>
+    /// <summary>
+    /// Removes all idempotency keys of one sequence or topic. Call this method when you remove the sequence or topic.
+    /// </summary>
     public void RemoveTable(IdempotencyKeyTable table)
     {
         if (table.Count > 0)

@@ -6,8 +6,8 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// The idempotency keys of one resource, with a set for lookups and a queue for expiry. Only <see
-/// cref="IdempotencyKeyStore"/> changes it.
+/// The idempotency keys of one sequence or topic, with a set for lookups and a queue for expiry. Only
+/// <see cref="IdempotencyKeyStore"/> changes it.
 /// </summary>
 internal sealed class IdempotencyKeyTable
 {
@@ -60,7 +60,8 @@ internal sealed class IdempotencyKeyTable
     /// Adds a record and returns its hash. The new record must not expire before any existing record.
     /// </summary>
     /// <remarks>
-    /// An older record with the same key can no longer be found, but stays in the queue until it is removed as expired.
+    /// If the table already has a record with the same key, lookups now return the new record. The old record stays in
+    /// the expiry queue until <see cref="RemoveOldest"/> removes it.
     /// </remarks>
     public ulong Add(IdempotencyRecord record)
     {

@@ -28,7 +28,7 @@ internal readonly struct IdempotencyRecord
     /// <summary>The cluster time at which the key expires, in Unix milliseconds.</summary>
     public long ExpiresAtMs => ReadFields().ExpiresAtMs;
 
-    /// <summary>The user whose quota the key counts against, or 0.</summary>
+    /// <summary>The ID of the user whose quota the key counts against, or 0 if the key has no owner.</summary>
     public ulong OwnerUserId
     {
         get

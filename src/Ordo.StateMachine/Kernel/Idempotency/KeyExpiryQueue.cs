@@ -80,7 +80,10 @@ internal sealed class KeyExpiryQueue
     /// <summary>An immutable range of the queue.</summary>
     internal readonly struct KeyQueueSnapshot(KeyQueueChunk? head, int headIndex, int count)
     {
-        /// <summary>Writes the records in order, with the hash seed of their table.</summary>
+        /// <summary>
+        /// Writes the records to a snapshot, oldest first. Pass the <see cref="IdempotencyKeyTable.HashSeed"/> of the
+        /// table that holds them.
+        /// </summary>
         public void WriteTo(StateSnapshotWriter writer, ulong seed)
         {
             foreach (var record in EnumerateRecords())

@@ -4,7 +4,10 @@ using System.Linq;
 
 namespace Ordo.StateMachine;
 
-/// <summary>Executes a command directly from its bytes, which the kernel has validated and authorized.</summary>
+/// <summary>
+/// Executes a command without decoding it into an object. <see cref="OrdoState"/> has already validated and authorized
+/// the command.
+/// </summary>
 internal delegate CommandResult EncodedCommandHandler(in EncodedCommand command, CommandContext context);
 
 /// <summary>A kind of command, together with the module that executes it.</summary>
@@ -14,7 +17,9 @@ internal sealed record CommandRegistration(
     EncodedCommandHandler Execute
 );
 
-/// <summary>The modules of one state, and what they have registered.</summary>
+/// <summary>
+/// Lists the modules of one <see cref="OrdoState"/>, with their commands, result types and read-only views.
+/// </summary>
 /// <remarks>Registering a section name, command kind, result kind or view twice throws an exception.</remarks>
 internal sealed class ModuleRegistry
 {

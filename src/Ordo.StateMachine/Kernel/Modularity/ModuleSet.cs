@@ -5,7 +5,8 @@ using System.Linq;
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// Describes which feature modules a state consists of. It is immutable, and many states can share it.
+/// Lists the modules, such as sequences and topics, that make up an <see cref="OrdoState"/>. The set is immutable, so
+/// many states can share it.
 /// </summary>
 /// <remarks>
 /// Production code uses <see cref="OrdoModules.Default"/>. Tests and the simulator extend that set with another module.
@@ -42,7 +43,7 @@ public sealed class ModuleSet
     /// <summary>The highest feature level that a member with these modules supports.</summary>
     public int MaxFeatureLevel { get; }
 
-    /// <summary>All commands, including those of the kernel.</summary>
+    /// <summary>The definitions of all commands, including built-in commands such as opening a session.</summary>
     internal IEnumerable<CommandDefinition> Commands => _commandsByKind.OfType<CommandDefinition>();
 
     internal CommandDefinition? FindCommand(byte kind) => _commandsByKind[kind];

@@ -53,7 +53,10 @@ internal abstract class StateModule
     /// </param>
     public virtual void OnRestore(CommandContext context) { }
 
-    /// <summary>Captures the module's records in the order in which they are written.</summary>
+    /// <summary>
+    /// Adds the module's records to a snapshot, in groups called parts. The snapshot writes the parts in the order in
+    /// which they were added.
+    /// </summary>
     /// <remarks>
     /// This method runs on the event loop and must be quick. Another thread writes the parts while further commands are
     /// applied. A part must therefore copy mutable data, and may share only immutable data. A module without records
@@ -88,7 +91,7 @@ internal abstract class StateModule
     );
 }
 
-/// <summary>The services that the kernel gives to a feature module.</summary>
+/// <summary>The services that <see cref="OrdoState"/> shares with all feature modules.</summary>
 internal sealed record ModuleServices(
     IncrementalStateHash ContentHash,
     StateLimits Limits,

@@ -9,7 +9,9 @@ public enum QuotaScope
     /// <summary>The quota of the whole cluster.</summary>
     Cluster,
 
-    /// <summary>The percentage of the cluster's quota that the sender of the command may use.</summary>
+    /// <summary>
+    /// The quota of the user who sent the command. A user's quota is a percentage of the cluster's quota.
+    /// </summary>
     User,
 }
 
@@ -18,7 +20,10 @@ public sealed record ExceededQuota(QuotaResource Resource, QuotaScope Scope) : R
 {
     internal static ResultDefinition Definition { get; } = new(kind: 1, Read);
 
-    /// <summary>Returns the rejection. It is transient, because the command may fit later.</summary>
+    /// <summary>
+    /// Creates the result that rejects the command. The result is marked as transient, because a retry can succeed once
+    /// space is freed.
+    /// </summary>
     public CommandResult ToResult() => CommandResult.Transient(CommandStatus.QuotaExceeded, this);
 
     internal override ResultDefinition GetDefinition() => Definition;

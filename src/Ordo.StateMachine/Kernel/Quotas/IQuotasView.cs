@@ -5,10 +5,10 @@ public interface IQuotasView
 {
     Quotas CurrentQuotas { get; }
 
-    /// <summary>The estimated memory that the whole state uses.</summary>
+    /// <summary>The estimated memory that the whole state uses, in bytes.</summary>
     long TotalUsedBytes { get; }
 
-    /// <summary>The largest <see cref="GetFractionUsed"/> among all resources.</summary>
+    /// <summary>How full the fullest quota is, where 1 means full. See <see cref="GetFractionUsed"/>.</summary>
     double MaxFractionUsed { get; }
 
     /// <summary>Returns the whole cluster's usage of a resource.</summary>

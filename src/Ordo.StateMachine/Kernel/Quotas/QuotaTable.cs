@@ -12,7 +12,9 @@ namespace Ordo.StateMachine;
 /// </remarks>
 internal sealed class QuotaTable : StateModule, IQuotasView
 {
-    /// <summary>The kind of the only record in the section.</summary>
+    /// <summary>
+    /// The type code of the snapshot record that stores the quotas. This module writes no other record.
+    /// </summary>
     public const byte QuotasRecordKind = 1;
 
     private readonly IncrementalStateHash _contentHash;
@@ -73,7 +75,7 @@ internal sealed class QuotaTable : StateModule, IQuotasView
     }
 
     /// <summary>Returns a rejection if the additional usage would exceed a quota, or null if it fits.</summary>
-    /// <param name="user">The user who sent the command, or null if it has none.</param>
+    /// <param name="user">The user who sent the command, or null if no user sent it.</param>
     /// <param name="extraPercent">The percentage by which the command may exceed the byte quotas.</param>
     internal CommandResult? CheckQuota(
         QuotaResource resource,
@@ -108,7 +110,7 @@ internal sealed class QuotaTable : StateModule, IQuotasView
         return isWithinQuota ? null : new ExceededQuota(resource, QuotaScope.User).ToResult();
     }
 
-    /// <summary>Accounts for a record that was added.</summary>
+    /// <summary>Adds a new record to the quota usage of the cluster and of the record's owner.</summary>
     /// <param name="owner">The <see cref="AccessUser.Id"/> of its owner, or 0 if it has none.</param>
     internal void AddUsage(QuotaResource resource, ulong owner, QuotaUsage usage)
     {
@@ -130,7 +132,7 @@ internal sealed class QuotaTable : StateModule, IQuotasView
         }
     }
 
-    /// <summary>Accounts for a record that was removed.</summary>
+    /// <summary>Subtracts a removed record from the quota usage of the cluster and of the record's owner.</summary>
     internal void SubtractUsage(QuotaResource resource, ulong owner, QuotaUsage usage) =>
         AddUsage(resource, owner, default(QuotaUsage).Minus(usage));
 

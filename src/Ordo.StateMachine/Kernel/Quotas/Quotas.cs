@@ -16,8 +16,8 @@ public readonly record struct Quotas(long MaxTotalTopicBytes, long MaxNonTopicSt
     private const long BaselineMemoryBytes = 96 * MiB;
 
     /// <summary>
-    /// The bytes of memory that a member needs for each byte of state. Three bytes are for copies of the data: the live
-    /// state, the log since the last snapshot, and a snapshot that is being written or received. The fourth byte is
+    /// A member needs four times as much memory as the size of its state. It holds up to three copies of the data: the
+    /// live state, the log since the last snapshot, and a snapshot that it is writing or receiving. The rest is
     /// headroom for the garbage collector.
     /// </summary>
     private const int MemoryToStateSizeRatio = 4;

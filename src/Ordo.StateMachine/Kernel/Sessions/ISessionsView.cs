@@ -14,9 +14,9 @@ public interface ISessionsView
     /// <see cref="CommandStatus.None"/> if the request may succeed.
     /// </summary>
     /// <remarks>
-    /// No later command can make such a request valid, so the check is safe even on a member that lags behind. A
-    /// request with an unknown session passes the check, because this member may not have applied the command that
-    /// opened the session yet.
+    /// No later command can make a request valid once it has failed this check, so the check is safe even on a member
+    /// that lags behind. A request with an unknown session passes the check, because this member may not have applied
+    /// the command that opened the session yet.
     /// </remarks>
     CommandStatus PrecheckRequest(in SessionRequestId request);
 }

@@ -57,7 +57,8 @@ internal sealed class Session(SessionRow row)
     }
 
     /// <summary>
-    /// Removes the responses below a request number. Returns their usage and the sum of their hashes.
+    /// Removes the responses whose request number is less than <paramref name="number"/>. Returns the quota that they
+    /// used and the sum of their hashes.
     /// </summary>
     public (QuotaUsage Usage, ulong HashSum) RemoveResponsesBelow(ulong number)
     {
@@ -119,7 +120,9 @@ internal sealed class Session(SessionRow row)
 
 /// <summary>The snapshot record of a client session.</summary>
 /// <param name="LastUsedAtMs">The cluster time of the last request, in Unix milliseconds.</param>
-/// <param name="LowestPendingRequestNumber">The lowest number that the client has not acknowledged.</param>
+/// <param name="LowestPendingRequestNumber">
+/// The lowest request number for which the client still needs a response.
+/// </param>
 /// <param name="OwnerUserId">The user who opened the session, or 0. No other user can use or close the session.</param>
 internal readonly record struct SessionRow(
     ulong Id,

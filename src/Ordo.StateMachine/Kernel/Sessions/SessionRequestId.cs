@@ -4,25 +4,29 @@ namespace Ordo.StateMachine;
 
 /// <summary>Identifies a request within a client session.</summary>
 /// <param name="LowestPendingRequestNumber">
-/// The lowest number for which the client still needs a response. The session discards all earlier responses.
+/// The lowest request number for which the client still needs a response. The session discards all earlier responses.
 /// </param>
 public readonly record struct SessionRequestId(ulong SessionId, ulong RequestNumber, ulong LowestPendingRequestNumber)
 {
     /// <summary>
-    /// How many request numbers a session may use, starting at the lowest pending one. This limits the number of
-    /// responses that the cluster stores for one session.
+    /// Limits how far a client may run ahead of its oldest pending request. For example, while request 1 is pending,
+    /// the client may send requests up to 1,024. This limits how many responses the cluster stores for one session.
     /// </summary>
     public const int RequestWindowSize = 1024;
 
-    /// <summary>Whether the request number is beyond the request window. Such a request is rejected.</summary>
+    /// <summary>
+    /// Whether this request is too far ahead of the oldest pending request. If so, the cluster rejects it. See
+    /// <see cref="RequestWindowSize"/>.
+    /// </summary>
     public bool IsOutsideWindow => RequestNumber - LowestPendingRequestNumber >= RequestWindowSize;
 
     /// <summary>Returns an error message if a field is invalid, and otherwise null.</summary>
     public string? Validate() =>
         SessionId > 0 && LowestPendingRequestNumber > 0 && RequestNumber >= LowestPendingRequestNumber
             ? null
-            : "The session ID and the lowest awaited number (the number of the client's oldest unanswered request) "
-                + "must both be at least 1. The request number must be at least the lowest awaited number.";
+            : "The session ID and the lowest awaited number must both be at least 1. The lowest awaited number "
+                + "identifies the client's oldest unanswered request, so it must not exceed the current request "
+                + "number.";
 
     internal void WriteTo(ByteWriter writer)
     {

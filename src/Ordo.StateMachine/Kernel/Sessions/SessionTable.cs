@@ -6,7 +6,7 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>The kinds of records in the section of the <see cref="SessionTable"/>.</summary>
+/// <summary>The kinds of records in the snapshot section of the <see cref="SessionTable"/>.</summary>
 internal enum SessionRecordKind : byte
 {
     Session = 1,
@@ -59,8 +59,8 @@ internal sealed class SessionTable(
     }
 
     /// <summary>
-    /// Ends all sessions. The backup lacks the responses that were stored after it was taken, so a surviving session
-    /// could execute a retried request twice.
+    /// Ends all sessions when a backup is restored. The backup lacks the responses that were stored after it was taken,
+    /// so a surviving session could execute a retried request twice.
     /// </summary>
     public override void OnRestore(CommandContext context)
     {
@@ -70,7 +70,7 @@ internal sealed class SessionTable(
         }
     }
 
-    /// <summary>Opens a session whose ID is the position of the command.</summary>
+    /// <summary>Opens a session. The log position of the current command becomes the session ID.</summary>
     private CommandResult OpenSession(OpenSessionCommand command, CommandContext context)
     {
         if (quotas.CheckQuota(QuotaResource.Sessions, context.User, MemoryFootprint.PerSession) is { } quotaRejection)
@@ -175,7 +175,10 @@ internal sealed class SessionTable(
             : CommandStatus.None;
     }
 
-    /// <summary>Finds a stored response of a session that has not expired and belongs to the context's user.</summary>
+    /// <summary>
+    /// Finds the stored response to a request. The session must belong to the requesting user, and must not have
+    /// expired.
+    /// </summary>
     internal bool TryFindResponse(ulong id, ulong number, CommandContext context, out StoredResponse response)
     {
         response = default;
@@ -228,7 +231,10 @@ internal sealed class SessionTable(
         }
     }
 
-    /// <summary>Loads a session. Returns false if it is invalid, or not in the order of last use.</summary>
+    /// <summary>
+    /// Loads a session from a snapshot. Returns false if the session is invalid or out of order. Snapshots list the
+    /// least recently used session first.
+    /// </summary>
     private bool TryLoadSession(in SessionRow row, CommandContext context)
     {
         var isValid =
@@ -246,7 +252,8 @@ internal sealed class SessionTable(
     }
 
     /// <summary>
-    /// Loads a response of the session that was loaded last. Returns false if it is outside the window or out of order.
+    /// Loads a response from a snapshot, and adds it to the most recently loaded session. Returns false if the response
+    /// is invalid. Request numbers must ascend, and must respect <see cref="SessionRequestId.RequestWindowSize"/>.
     /// </summary>
     private bool TryLoadResponse(ReadOnlySpan<byte> bytes)
     {

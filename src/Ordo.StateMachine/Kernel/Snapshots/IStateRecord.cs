@@ -18,7 +18,7 @@ internal interface ISnapshotPart
     void WriteTo(StateSnapshotWriter writer);
 }
 
-/// <summary>A part that consists of copied rows, in the order in which they are written.</summary>
+/// <summary>Holds copies of a module's records for a snapshot, and writes them in array order.</summary>
 internal sealed class RowsSnapshotPart<TRow>(TRow[] rows) : ISnapshotPart
     where TRow : struct, IStateRecord
 {

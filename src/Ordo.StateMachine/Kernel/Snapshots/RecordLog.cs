@@ -5,7 +5,8 @@ using System.Diagnostics;
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// A list of encoded records with consecutive offsets, such as the messages of a topic or the numbers of a period.
+/// A list of encoded records with consecutive offsets, such as the messages of a topic or the invoice numbers of one
+/// year.
 /// </summary>
 /// <remarks>
 /// The records are packed into append-only blocks, in the encoding that is hashed and written to snapshots. This keeps
@@ -13,7 +14,8 @@ namespace Ordo.StateMachine;
 /// </remarks>
 internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockBytes)
 {
-    // Blocks start small and grow with the log. A record that exceeds the maximum gets a block of its own.
+    // Blocks start small and grow with the log. A record that is larger than the maximum block size gets a block of its
+    // own.
     private const int DefaultMinBlockBytes = 1024;
     private const int MaxBlockBytes = 128 * 1024;
 

@@ -11,7 +11,8 @@ namespace Ordo.StateMachine;
 public sealed class StateSnapshotLoader
 {
     /// <summary>
-    /// The maximum size of a record, which allows for the data of one command and a few other fields.
+    /// The maximum size of a snapshot record, in bytes. A record can hold the data of the largest command, plus 1 KiB
+    /// of other fields.
     /// </summary>
     private const int MaxRecordBytes = CommandCodec.MaxCommandBytes + 1024;
 
@@ -133,7 +134,10 @@ public sealed class StateSnapshotLoader
         _recordCount++;
     }
 
-    /// <summary>Reads a section header. Sections may be missing, but must be in the order of the modules.</summary>
+    /// <summary>
+    /// Reads the header that starts a module's section of the snapshot. A module may have no section. The sections must
+    /// appear in the order in which the modules were registered.
+    /// </summary>
     private bool TryBeginSection(ref ByteReader reader)
     {
         var name = reader.ReadString();

@@ -21,7 +21,7 @@ public static class CsvFormulaEscaper
     /// </summary>
     private const string CharsRequiringEscape = "=+-@'";
 
-    /// <summary>Inserts the prefix wherever a cell could start with a formula.</summary>
+    /// <summary>Inserts an apostrophe wherever a spreadsheet could see the start of a formula.</summary>
     public static string Escape(string text)
     {
         var escaped = new StringBuilder(text.Length);

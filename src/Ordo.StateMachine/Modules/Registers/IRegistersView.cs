@@ -9,7 +9,10 @@ public interface IRegistersView
     /// <summary>Describes the register of a sequence. Returns null if it has none.</summary>
     RegisterDescription? DescribeRegister(string name);
 
-    /// <summary>Reads one page of the numbers that match a query, as they were when the first page was read.</summary>
+    /// <summary>
+    /// Reads one page of the register entries that match a query. Every page shows the register as it was when the
+    /// first page was read.
+    /// </summary>
     /// <param name="cursor">The cursor of the previous page, or the default for the first page.</param>
     /// <param name="position">
     /// The current <see cref="IStateView.Position"/>. The first page stores it in the cursor, so that later pages

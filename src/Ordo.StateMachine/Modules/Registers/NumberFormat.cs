@@ -58,7 +58,9 @@ public sealed class NumberFormat
             ? parsed
             : throw new ArgumentException($"Invalid number format '{format}'.", nameof(format));
 
-    /// <summary>Creates the template for the numbers of a document date.</summary>
+    /// <summary>
+    /// Fills in the date fields of the format. The resulting template needs only an ID to produce a document number.
+    /// </summary>
     public NumberTemplate CreateTemplateForDate(DateOnly date)
     {
         var periodStart = _periodRule.GetPeriodStartDate(date);
@@ -71,7 +73,9 @@ public sealed class NumberFormat
     }
 
     /// <summary>Parses a formatted number. Returns false if it does not match this format.</summary>
-    /// <param name="date">A date in the number's period that matches the date fields of the text.</param>
+    /// <param name="date">
+    /// A date that agrees with the text. For <c>R-2026-00042</c>, this is a day in the period 2026.
+    /// </param>
     public bool TryParseNumber(string text, out DateOnly date, out long id)
     {
         (date, id) = (default, 0);
@@ -97,7 +101,10 @@ public sealed class NumberFormat
             && TryBuildDateFromFields(values, out date);
     }
 
-    /// <summary>Returns whether this format and another one could produce the same text in different periods.</summary>
+    /// <summary>
+    /// Returns whether switching between two formats could duplicate a document number. A duplicate arises if one
+    /// format prints a text in one period, and the other format prints the same text in another period.
+    /// </summary>
     public bool CanProduceSameTextAs(NumberFormat other)
     {
         for (var digits = _minIdDigits; digits <= MaxPaddedIdDigits + 1; digits++)
@@ -212,7 +219,10 @@ public sealed class NumberFormat
         return _minIdDigits > 0 ? null : "A format needs {id} for the counter, as in INV-{yyyy}-{id:00000}.";
     }
 
-    /// <summary>Checks that the date fields identify the period, because IDs repeat in each period.</summary>
+    /// <summary>
+    /// Checks that the format has enough date fields to tell periods apart. For example, a monthly register needs the
+    /// year and the month, because its IDs restart every month.
+    /// </summary>
     private string? ValidateDateFieldsForPeriodRule()
     {
         if (_periodRule.YearStartMonthDay != 101 && (HasField(FormatField.Month) || HasField(FormatField.Day)))
@@ -348,7 +358,10 @@ public sealed class NumberFormat
         return cells;
     }
 
-    /// <summary>Returns whether two layouts of equal length can produce the same text in different periods.</summary>
+    /// <summary>
+    /// Returns whether two formats can print the same document number in different periods. Each list describes one
+    /// format and comes from <see cref="GetCharacterLayout"/>. The lists must have the same length.
+    /// </summary>
     private bool CanLayoutsCollide(
         List<(FormatField Field, int Value)> cells,
         List<(FormatField Field, int Value)> otherCells

@@ -4,7 +4,10 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>One period of a register in memory. Only <see cref="Register"/> changes it.</summary>
+/// <summary>
+/// Holds the numbers that a register has issued in one period, such as the year 2026. Only <see cref="Register"/>
+/// changes a period.
+/// </summary>
 internal sealed class Period(PeriodRow row)
 {
     // Blocks start small, because a register with daily periods has many periods with few numbers.
@@ -15,7 +18,9 @@ internal sealed class Period(PeriodRow row)
     /// <summary>The period's snapshot record. Code that changes it must also update the state's content hash.</summary>
     public PeriodRow Row = row;
 
-    /// <summary>The issued numbers that have not been archived.</summary>
+    /// <summary>
+    /// The issued numbers that the register still stores. Archiving removes numbers after a client has exported them.
+    /// </summary>
     public RecordLog IssuedNumbers { get; } = new(MinRecordLogBlockBytes);
 
     /// <summary>The voided numbers, sorted by ID.</summary>

@@ -139,7 +139,8 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
             PeriodKind.Month => name + "-01",
             _ => name,
         };
-        // The earliest valid date can be in a period that began in the previous year.
+        // Allow the year before MinDocumentDate. For example, January 2001 can belong to a fiscal year that began in
+        // July 2000.
         if (!TryParseDate(day, out var date) || date.Year < MinDocumentDate.Year - 1 || date > MaxDocumentDate)
         {
             return false;

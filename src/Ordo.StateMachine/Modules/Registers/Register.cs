@@ -39,7 +39,9 @@ internal sealed class Register(
     /// <summary>The formats, ordered by the period in which they take effect.</summary>
     public IReadOnlyList<NumberFormatRow> FormatRows => _formatRows;
 
-    /// <summary>The count of issued numbers that have not been archived.</summary>
+    /// <summary>
+    /// How many issued numbers the register still stores. Archiving removes numbers after a client has exported them.
+    /// </summary>
     public int RetainedNumberCount => _periods.Values.Sum(static period => period.IssuedNumbers.Count);
 
     /// <summary>
@@ -119,7 +121,10 @@ internal sealed class Register(
             ? Row.PeriodRule.GetNextPeriodStartDate(last.Row.PeriodStartDate)
             : default;
 
-    /// <summary>Adds a format, and discards the formats that would take effect in its period or later.</summary>
+    /// <summary>
+    /// Sets the format for one period and all later periods. It replaces any formats that were scheduled for those
+    /// periods.
+    /// </summary>
     public void SetFormatFromPeriod(NumberFormatRow next)
     {
         while (_formatRows.Count > 0 && _formatRows[^1].EffectiveFromDate >= next.EffectiveFromDate)
@@ -176,8 +181,8 @@ internal sealed class Register(
     }
 
     /// <summary>
-    /// Advances a period so that its next ID is above <paramref name="id"/>. The skipped numbers count as archived.
-    /// Numbers may be skipped only if all existing numbers of the period are already archived.
+    /// Advances a period so that its next ID is above <paramref name="id"/>. The skipped numbers get no register
+    /// entries, as if they were already archived. The caller may skip numbers only if the period stores no entries.
     /// </summary>
     public void SkipPastId(Period period, long id)
     {
@@ -215,9 +220,9 @@ internal sealed class Register(
     }
 
     /// <summary>
-    /// Resets the period's last document date to the date of its last non-void number. If the register enforces date
-    /// order, a mistyped future date carries over to later numbers. This reset lets a user stop that by voiding the
-    /// mistyped number.
+    /// Resets the period's last document date to the date of its last non-void number. This lets a user undo a mistyped
+    /// date. Suppose that the register enforces date order, and a user types December for a March invoice. Later
+    /// invoices then get the December date too. Voiding the misdated numbers makes March dates possible again.
     /// </summary>
     public void RecomputeLastDocumentDate(Period period)
     {
@@ -247,8 +252,8 @@ internal sealed class Register(
         contentHash.ReplaceRecordAndUpdateHash(ref period.Row, period.Row with { ClosedAtMs = closedAtMs });
 
     /// <summary>
-    /// Removes the numbers of a period that were issued by commands up to the log position
-    /// <paramref name="maxPosition"/>, and returns their count.
+    /// Removes a period's oldest numbers after a client has exported them. Numbers stay if they were issued after the
+    /// log position <paramref name="maxPosition"/>. Returns how many numbers were removed.
     /// </summary>
     public int RemoveArchivedNumbers(Period period, ulong maxPosition)
     {

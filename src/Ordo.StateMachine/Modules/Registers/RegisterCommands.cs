@@ -56,8 +56,7 @@ public sealed record CreateRegisterCommand(
         ?? (
             StartIdsByPeriodName is null ? null
             : StartIdsByPeriodName.Count > MaxPeriodStartIdCount
-                ? $"A start value can be specified for at most {MaxPeriodStartIdCount} periods "
-                    + "(the years, months or days in which the numbering restarts)."
+                ? $"A start value can be specified for at most {MaxPeriodStartIdCount} periods. List fewer periods."
             : StartIdsByPeriodName.Select(ValidatePeriodStartId).FirstOrDefault(static error => error is not null)
         );
 
@@ -124,15 +123,16 @@ public sealed record CreateRegisterCommand(
 }
 
 /// <summary>
-/// Changes the format of a register for future periods. The old format stays in effect through the last period that has
-/// a non-void number.
+/// Changes the format of a register for future periods. For example, if a yearly register's last non-void number is in
+/// 2026, the new format applies from 2027.
 /// </summary>
 public sealed record SetFormatCommand(string RegisterName, string FormatPattern) : RegisterCommand(RegisterName)
 {
     internal static CommandDefinition<SetFormatCommand> Definition { get; } =
         new(kind: 81, Permission.Admin, static (name, ref reader) => new(name, reader.ReadString()));
 
-    // The period rule is not known here, so the date fields are checked when the command is applied.
+    // The required date fields depend on whether the register restarts yearly, monthly or daily. The command does not
+    // contain that setting, so the state machine checks the date fields when it applies the command.
     public override string? Validate() =>
         SequenceRules.ValidateName(RegisterName)
         ?? NumberFormat.Validate(FormatPattern, new PeriodRule(PeriodKind.None));

@@ -3,8 +3,9 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// The details of a rejection because a register's period is still blocked after a restore
-/// (<see cref="CommandStatus.FencedAfterRestore"/>).
+/// The payload of <see cref="CommandStatus.FencedAfterRestore"/> for a register. Restoring a backup blocks every
+/// period, because the backup may lack numbers that are already in use. An operator has not unblocked the requested
+/// period yet.
 /// </summary>
 /// <param name="BackupTimeMs">The cluster time of the backup, in Unix milliseconds.</param>
 /// <param name="LastId">The last number of the period according to the backup.</param>

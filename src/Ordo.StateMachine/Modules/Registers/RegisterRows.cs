@@ -81,7 +81,7 @@ internal readonly record struct PeriodRow(
     long ClosedAtMs
 ) : IStateRecord
 {
-    /// <summary>The user whose quota the period counts against, or 0.</summary>
+    /// <summary>The ID of the user whose quota the period counts against, or 0 if the period has no owner.</summary>
     public ulong OwnerUserId { get; init; }
 
     public void WriteTo(ByteWriter writer)
@@ -148,8 +148,8 @@ internal readonly record struct PeriodRow(
 
 /// <summary>The snapshot record of a voided number.</summary>
 /// <param name="VoidedAtLogPosition">
-/// The log position of the command that voided the number. An archive that was exported earlier still shows the number
-/// as valid. Such an archive is outdated, and does not permit removing the number from the register.
+/// The log position of the command that voided the number. An export from before that position still shows the number
+/// as valid. The client must then export the register again before it can remove the number.
 /// </param>
 internal readonly record struct VoidedNumberRow(
     string RegisterName,
@@ -198,7 +198,7 @@ internal readonly ref struct IssuedNumberRow
 
     /// <summary>
     /// When the number was issued, in Unix milliseconds, according to the member that received the request. The value
-    /// is 0 if the time was lost in a restore.
+    /// is 0 if the cluster was restored from a backup that lacks the number.
     /// </summary>
     public long IssuedAtMs { get; private init; }
 
@@ -208,7 +208,7 @@ internal readonly ref struct IssuedNumberRow
     /// </summary>
     public bool AreDetailsLostInRestore => IssuedAtMs == 0;
 
-    /// <summary>The user whose quota the number counts against, or 0.</summary>
+    /// <summary>The ID of the user whose quota the number counts against, or 0 if the number has no owner.</summary>
     public ulong OwnerUserId { get; private init; }
 
     /// <summary>The idempotency key of the request that issued the number, or empty if the request had none.</summary>

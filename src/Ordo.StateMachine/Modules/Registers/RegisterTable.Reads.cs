@@ -65,7 +65,8 @@ internal sealed partial class RegisterTable
 
         if (cursor.AsOfLogPosition > 0 && cursor.ArchivedNumberCount != archivedCount)
         {
-            // Numbers were archived after the first page, so the remaining pages could be incomplete.
+            // A client has archived and removed numbers since the first page was read. The remaining pages could be
+            // incomplete.
             return (CommandStatus.RegisterChanged, null);
         }
 
@@ -193,8 +194,12 @@ public sealed record PeriodDescription(
 );
 
 /// <summary>One entry of a register.</summary>
-/// <param name="DocumentDate">The date of the document, or null if a restore lost it.</param>
-/// <param name="IssuedAtMs">When the number was issued, in Unix milliseconds, or 0 if a restore lost the time.</param>
+/// <param name="DocumentDate">
+/// The date of the document, or null if the number was missing from a restored backup.
+/// </param>
+/// <param name="IssuedAtMs">
+/// When the number was issued, in Unix milliseconds, or 0 if the number was missing from a restored backup.
+/// </param>
 /// <param name="IdempotencyKey">The key of the request, or empty if it had no key.</param>
 /// <param name="VoidedAtMs">When the number was voided, in Unix milliseconds, or 0 if it is not void.</param>
 /// <param name="VoidReason">Why the number was voided, or null if it is not void.</param>

@@ -136,7 +136,7 @@ internal sealed partial class RegisterTable
         return isValid;
     }
 
-    /// <summary>Loads a number of the period that was loaded last.</summary>
+    /// <summary>Loads an issued number from a snapshot, and adds it to the most recently loaded period.</summary>
     private bool TryLoadIssuedNumber(ReadOnlySpan<byte> record)
     {
         var isValid =

@@ -327,8 +327,9 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
     }
 
     /// <summary>
-    /// Returns whether a number was issued under this idempotency key record, and the record is not marked as voided
-    /// yet. The check is needed because the key may have expired and been reused for another number.
+    /// Returns whether voiding a number must also mark this idempotency key as voided. Returns false if the key is
+    /// already marked, or now belongs to other numbers. A client can reuse a key for other numbers after the key
+    /// expires.
     /// </summary>
     private static bool IsNumberIssuedUnderIdempotencyKey(
         IdempotencyRecord key,
@@ -373,8 +374,8 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
     }
 
     /// <summary>
-    /// Removes archived numbers and returns their count. The command is rejected if one of them was voided after the
-    /// archive was read.
+    /// Removes the numbers that a client has exported to an archive, and returns their count. Rejects the command if
+    /// one of the numbers was voided after the export, because the archive is then outdated.
     /// </summary>
     /// <remarks>
     /// A single command removes all archived numbers, so that the removal is atomic. This takes about 50 ms for a
@@ -419,8 +420,9 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
     }
 
     /// <summary>
-    /// Unblocks periods of a register after a restore, given the last formatted number that each period used. A
-    /// rejected command changes nothing.
+    /// Lets periods of a register issue numbers again. Restoring a backup blocks them, because the backup may lack
+    /// numbers that are already in use. The operator supplies the last used number of each period, such as
+    /// R-2026-00042. A rejected command changes nothing.
     /// </summary>
     internal CommandResult ReleaseRestoreFence(ReleaseFenceCommand release, CommandContext context) =>
         _sequences.Find(release.SequenceName) switch
@@ -436,8 +438,9 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         };
 
     /// <summary>
-    /// Makes periods continue after the given numbers. Each number that was lost in the restore gets an entry without a
-    /// date or an idempotency key.
+    /// Advances each period past the last used number that the operator has supplied. For example, the restored backup
+    /// ends at R-2026-00040, and the operator supplies R-2026-00042. Numbers 41 and 42 then get entries without a date
+    /// or an idempotency key. The period continues at 43.
     /// </summary>
     /// <remarks>Only the periods of these numbers are unblocked. A closed period stays closed.</remarks>
     internal CommandResult AdvancePeriodsAndReleaseFences(
@@ -461,9 +464,9 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
                     : (date, id);
         }
 
-        // Count the numbers that were issued after the backup and need a register entry. These entries might not fit
-        // the quota, which would leave the period blocked. As a way out, a completely archived period needs no new
-        // entries. Its lost numbers count as archived too.
+        // Count the numbers that were issued after the backup. Each needs a new register entry. If the entries exceed
+        // the quota, the period stays blocked. The operator can then archive the whole period and try again. A fully
+        // archived period needs no new entries, because its missing numbers count as archived too.
         var missing = lastUsedByPeriod.ToDictionary(
             entry => entry.Key,
             entry =>

@@ -13,15 +13,19 @@ public interface ISequencesView
     /// </summary>
     bool TryGet(string name, out SequenceState info);
 
-    /// <summary>Finds the IDs of an idempotency key that has not expired by the given cluster time.</summary>
+    /// <summary>
+    /// Finds the IDs that were issued for an idempotency key. Returns false if the key is unknown, or has expired by
+    /// the cluster time <paramref name="timeMs"/>.
+    /// </summary>
     bool TryGetIdempotencyKeyInfo(string name, string key, long timeMs, out IdempotencyKeyInfo info);
 
     /// <summary>Returns the sequences whose names follow <paramref name="after"/>, in ordinal order.</summary>
     IReadOnlyList<SequenceState> List(string after, int limit);
 
     /// <summary>
-    /// Returns the blocks (fences) that keep sequences from issuing numbers after a restore, ordered by name and
-    /// period. The list is empty unless the cluster was restored.
+    /// Lists the sequences and periods that are still blocked, ordered by name and period. Restoring a backup blocks
+    /// all of them, because the backup may lack numbers that are already in use. The list is empty if the cluster was
+    /// never restored.
     /// </summary>
     IReadOnlyList<RestoreFence> ListActiveRestoreFences();
 }

@@ -5,8 +5,9 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// Lets sequences issue numbers again after a restore. A restore blocks (fences) every sequence, because numbers may
-/// have been issued after the backup. This command removes (releases) such blocks. Repeating it has no further effect.
+/// Lets sequences issue numbers again after a backup was restored. The backup may lack numbers that are already in use,
+/// so the restore blocks every sequence. Such a block is called a fence. An operator sends this command to remove
+/// fences. Repeating the command has no further effect.
 /// </summary>
 /// <remarks>
 /// By setting only <see cref="SequenceName"/>, the operator confirms that no numbers were issued after the latest
@@ -29,8 +30,8 @@ public sealed record ReleaseFenceCommand(string SequenceName, long LastUsedId = 
     private const int MaxLastUsedNumberCount = 1000;
 
     /// <summary>
-    /// The last used formatted number of each period to unblock. Each period continues after the number that is given
-    /// for it.
+    /// The last document number that was used in each period, such as R-2026-00042. The command unblocks these periods.
+    /// In the example, the period 2026 continues with R-2026-00043.
     /// </summary>
     public IReadOnlyList<string> LastUsedNumbers { get; init; } = [];
 
@@ -54,8 +55,8 @@ public sealed record ReleaseFenceCommand(string SequenceName, long LastUsedId = 
         (SequenceName.Length == 0 ? null : SequenceRules.ValidateName(SequenceName))
         ?? (
             AllowNewNamesOrPeriods && (LastUsedId != 0 || SkipIdCount != 0 || LastUsedNumbers.Count > 0)
-                ? "The field 'allowNew' (unblock what is missing from the restored backup) cannot be combined "
-                    + "with 'above' (the last used ID) or 'advance' (how many IDs to skip). Send separate requests."
+                ? "The field 'allowNew' cannot be combined with 'above' or 'advance'. Send separate requests, "
+                    + "and send 'allowNew' last."
                 : null
         )
         ?? (
@@ -78,8 +79,8 @@ public sealed record ReleaseFenceCommand(string SequenceName, long LastUsedId = 
         )
         ?? (
             LastUsedId > 0 && (SkipIdCount > 0 || SequenceName.Length == 0)
-                ? "The field 'above' (the last used ID) requires a sequence name, and cannot be combined with "
-                    + "'advance' (how many IDs to skip)."
+                ? "The field 'above' gives the last used ID of one sequence. It requires a sequence name, and "
+                    + "cannot be combined with 'advance'."
                 : null
         )
         ?? (
@@ -93,9 +94,9 @@ public sealed record ReleaseFenceCommand(string SequenceName, long LastUsedId = 
                     number is not { Length: > 0 and <= 2 * NumberFormat.MaxPatternLength }
                 )
             )
-                ? "A request that lists the last used document numbers after a restore must name one sequence, "
-                    + "and must set no other field. Specify at most "
-                    + $"{MaxLastUsedNumberCount} numbers of 1 to {2 * NumberFormat.MaxPatternLength} characters."
+                ? "Cannot accept the document numbers in 'above'. The request must name one sequence, and must "
+                    + $"set no other field. Specify at most {MaxLastUsedNumberCount} numbers of 1 to "
+                    + $"{2 * NumberFormat.MaxPatternLength} characters."
                 : null
         );
 

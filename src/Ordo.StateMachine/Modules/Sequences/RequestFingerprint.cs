@@ -17,8 +17,8 @@ internal readonly record struct RequestFingerprint(ulong PackedValue)
     private const ulong IdCountOrDateMask = (1 << IdCountBits) - 1;
 
     /// <summary>
-    /// Describes a request for numbers of a register. The date is the document date that was assigned to the numbers.
-    /// The date is ignored when a retry is matched, so a retry may specify a different date.
+    /// Creates the fingerprint of a request for document numbers. It stores the date that the numbers received. A retry
+    /// may specify a different date, and still counts as the same request.
     /// </summary>
     public RequestFingerprint(int count, DateOnly date)
         : this(((ulong)count << 1) | ((ulong)date.DayNumber << DateShift)) { }
@@ -40,7 +40,9 @@ internal readonly record struct RequestFingerprint(ulong PackedValue)
 
 internal static class SequenceIdempotencyRecords
 {
-    /// <summary>Reads the record of an idempotency key that belongs to a sequence.</summary>
+    /// <summary>
+    /// Decodes a sequence's idempotency record into the request fingerprint, the first issued ID and the expiry time.
+    /// </summary>
     public static (RequestFingerprint Request, long First, long ExpiresAtMs) ReadSequenceFields(
         this IdempotencyRecord record
     )

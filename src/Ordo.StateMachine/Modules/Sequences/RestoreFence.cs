@@ -15,10 +15,10 @@ public enum RestoreFenceState : byte
     Fenced = 1,
 
     /// <summary>
-    /// No numbers may be issued until an operator states the last used number, because the latest backup does not show
-    /// where to continue. This state has three causes. The backup was taken while an earlier restore still blocked the
-    /// sequence. Or a removed sequence was recreated while its name was blocked. Or a sequence that a
-    /// <see cref="ReleaseFenceCommand"/> had created was removed.
+    /// No numbers may be issued until an operator states the last used number. The latest backup does not show where to
+    /// continue. A sequence enters this state in three cases. In the first, the backup was taken while an earlier
+    /// restore still blocked the sequence. In the second, a user recreated a removed sequence while its name was
+    /// blocked. In the third, a <see cref="ReleaseFenceCommand"/> created the sequence, and a user then removed it.
     /// </summary>
     Inherited = 2,
 }

@@ -37,8 +37,8 @@ internal sealed class RestoreFenceTable(IncrementalStateHash contentHash)
         _fencesBySequenceName.Values.Concat(_periodFences.Values.SelectMany(periods => periods.Values));
 
     /// <summary>
-    /// Returns the most specific entry that applies to a sequence or a period. If no entry applies, the result allows
-    /// issuing numbers.
+    /// Returns the entry that decides whether a sequence or period is blocked. Looks for the period's entry, then the
+    /// sequence's entry, and then the default entry. If none exists, the result allows issuing numbers.
     /// </summary>
     public RestoreFence FindEffectiveFence(string name, DateOnly? period = null)
     {
@@ -60,7 +60,7 @@ internal sealed class RestoreFenceTable(IncrementalStateHash contentHash)
     public bool ContainsSequenceName(string name) => _fencesBySequenceName.ContainsKey(name);
 
     /// <summary>
-    /// Returns whether a sequence or any of its periods is blocked until an operator states its last used number.
+    /// Returns whether an operator must state the last used number to unblock this sequence or one of its periods.
     /// </summary>
     public bool HasInheritedFence(string name) =>
         GetPeriodFences(name).Append(FindEffectiveFence(name)).Any(fence => fence.State == RestoreFenceState.Inherited);
@@ -125,7 +125,8 @@ internal sealed class RestoreFenceTable(IncrementalStateHash contentHash)
 
     /// <summary>
     /// Unblocks everything that the latest restore blocked. Entries in the state
-    /// <see cref="RestoreFenceState.Inherited"/> stay blocked, because they require the last used number.
+    /// <see cref="RestoreFenceState.Inherited"/> stay blocked, because an operator must first state their last used
+    /// number.
     /// </summary>
     public void ReleaseFencesOfLatestRestore()
     {
@@ -142,8 +143,8 @@ internal sealed class RestoreFenceTable(IncrementalStateHash contentHash)
     /// new sequence with the same name from issuing duplicate numbers.
     /// </summary>
     /// <remarks>
-    /// The entries for individual periods are removed, because the sequence may be recreated with a different period
-    /// rule.
+    /// The entries for individual periods are removed, because the sequence may be recreated with different periods,
+    /// such as months instead of years.
     /// </remarks>
     public void OnSequenceRemoved(string name)
     {
@@ -195,8 +196,8 @@ internal sealed class RestoreFenceTable(IncrementalStateHash contentHash)
     }
 
     /// <summary>
-    /// Removes released entries that have no effect. A released entry has no effect if there is no active fence for it
-    /// to override.
+    /// Removes the entries that are marked as released and are no longer needed. Such an entry only makes an exception
+    /// to a wider block. For example, it unblocks one period of a blocked sequence.
     /// </summary>
     private void RemoveRedundantReleasedFences(List<RestoreFence> candidates)
     {

@@ -132,8 +132,8 @@ public sealed record SetKeyRetentionCommand(string Name, long IdempotencyKeyRete
 }
 
 /// <summary>
-/// Removes a sequence and its idempotency keys. A later request for IDs does not recreate the sequence. It must be
-/// created explicitly.
+/// Removes a sequence and its idempotency keys. A later request for IDs does not recreate the sequence. A user must
+/// create the sequence explicitly.
 /// </summary>
 public sealed record RemoveSequenceCommand(string Name) : Command
 {

@@ -98,8 +98,9 @@ public sealed record RemovedSequence(long NextId) : ResultPayload
 }
 
 /// <summary>
-/// The details of a rejection because a sequence without a register is still blocked after a restore
-/// (<see cref="CommandStatus.FencedAfterRestore"/>).
+/// The payload of <see cref="CommandStatus.FencedAfterRestore"/> for a sequence without a register. Restoring a backup
+/// blocks every sequence, because the backup may lack IDs that are already in use. An operator has not unblocked this
+/// sequence yet.
 /// </summary>
 /// <param name="BackupTimeMs">The cluster time of the backup, in Unix milliseconds.</param>
 /// <param name="NextId">The next ID according to the backup, or 0 if the sequence does not exist.</param>

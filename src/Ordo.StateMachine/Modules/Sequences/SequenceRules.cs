@@ -1,6 +1,9 @@
 namespace Ordo.StateMachine;
 
-/// <summary>The limits of sequences. Each check returns an error message, or null.</summary>
+/// <summary>
+/// Validates the settings of sequences and the requests for IDs. Each check returns an error message, or null if the
+/// value is valid.
+/// </summary>
 public static class SequenceRules
 {
     /// <summary>The most IDs that one command may issue. This limits how many a mistaken request can waste.</summary>

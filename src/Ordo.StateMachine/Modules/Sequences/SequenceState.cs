@@ -13,13 +13,15 @@ public readonly record struct SequenceState(
     long IdempotencyKeyRetentionMs
 ) : IStateRecord
 {
-    /// <summary>The user whose quota the sequence counts against, or 0.</summary>
+    /// <summary>
+    /// The ID of the user whose quota the sequence counts against, or 0 if the sequence has no owner.
+    /// </summary>
     internal ulong OwnerUserId { get; init; }
 
     /// <summary>
-    /// Marks a sequence that was missing from a restored backup, and that an operator recreated by stating its last
-    /// used ID. The value is the time of the backup in Unix milliseconds, or 0 for any other sequence. Removing a
-    /// marked sequence discards the stated ID, so its name is then blocked from issuing IDs again.
+    /// Normally 0. If a restored backup lacks a sequence, an operator can recreate the sequence by stating its last
+    /// used ID. This property then holds the time of the backup, in Unix milliseconds. Removing such a sequence
+    /// discards the stated ID, so Ordo blocks the name again to prevent duplicate IDs.
     /// </summary>
     internal long RefenceOnRemovalBackupTimeMs { get; init; }
 

@@ -9,7 +9,9 @@ namespace Ordo.StateMachine;
 // blocks, and executes the release commands with which an operator removes them.
 internal sealed partial class SequenceTable
 {
-    /// <summary>The rejection of a release for which <see cref="IsRestoreFenceTableFullFor"/> is true.</summary>
+    /// <summary>
+    /// The result that rejects a command to unblock a sequence when <see cref="RestoreFences"/> is full.
+    /// </summary>
     internal static CommandResult FenceTableFull =>
         new ExceededQuota(QuotaResource.Sequences, QuotaScope.Cluster).ToResult();
 
@@ -125,8 +127,8 @@ internal sealed partial class SequenceTable
             return CommandResult.Ok();
         }
 
-        // Skip IDs only in plain sequences that the backup contains, because skipping needs a known last ID to start
-        // from.
+        // Skip IDs only in sequences that are in the backup and have no register. A missing sequence has no known last
+        // ID to skip from, and a register allows no gaps.
         var sequences = _byName
             .Values.Where(sequence =>
                 sequence.NumberRegister is null
@@ -180,8 +182,8 @@ internal sealed partial class SequenceTable
     {
         if (release.LastUsedId > 0)
         {
-            // Parse the ID as a formatted number. This works for registers whose formatted numbers consist only of
-            // digits.
+            // A register expects a document number such as R-2026-00042, but the operator gave an integer. Try the
+            // integer as a document number. This works if the format prints only digits, as in 202600042.
             return Registers.AdvancePeriodsAndReleaseFences(
                 register,
                 [release.LastUsedId.ToString(CultureInfo.InvariantCulture)],
@@ -208,7 +210,8 @@ internal sealed partial class SequenceTable
     }
 
     /// <summary>
-    /// Unblocks a name that has no sequence after a restore. The backup either lacks the name or lists it as removed.
+    /// Unblocks the name of a sequence that does not exist in the restored cluster. The backup either lacks the
+    /// sequence or lists it as removed.
     /// </summary>
     private CommandResult ReleaseRestoreFenceOfMissingSequence(ReleaseFenceCommand release, CommandContext context)
     {
@@ -223,9 +226,9 @@ internal sealed partial class SequenceTable
             return CommandResult.FromStatus(CommandStatus.SequenceExhausted);
         }
 
-        // The backup may list the sequence as removed. If the operator states a last used ID that the removed sequence
-        // never reached, the sequence must have been recreated after the backup. Otherwise, it stays removed. Its name
-        // also stays blocked, because there is no sequence in which to store the stated ID.
+        // The backup may list the sequence as removed, for example after ID 100. If the operator states a last used ID
+        // above 100, someone recreated the sequence after the backup. For 100 or less, the sequence stays removed. Its
+        // name also stays blocked, because no sequence exists to store the stated ID.
         if (
             release.LastUsedId > 0
             && _tombstones.TryFind(name, out var tombstone)
@@ -243,7 +246,7 @@ internal sealed partial class SequenceTable
                 return rejection;
             }
 
-            // The original settings are unknown, so assume those of an implicitly created sequence.
+            // The original settings are unknown. Use the defaults that apply when a request for IDs creates a sequence.
             var sequence = Create(name, start: 1, step: 1, IdempotencyKeyRules.DefaultRetentionMs, context, out _);
             var assumedSettingsBackupMs = RestoreFences.FindEffectiveFence(name) is { IsActive: true } fence
                 ? Math.Max(fence.BackupTimeMs, 1)

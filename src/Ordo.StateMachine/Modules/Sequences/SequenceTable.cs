@@ -183,8 +183,9 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
             return rejection;
         }
 
-        // If a restore has blocked this name, require the last used ID to unblock it. The new sequence does not
-        // continue where the backup ended, so merely skipping some IDs could produce duplicates.
+        // This name may still be blocked because a backup was restored. An operator can normally unblock a sequence by
+        // skipping enough IDs. That could produce duplicates here, because the new sequence does not continue from the
+        // backup's last ID. Require the operator to state the last used ID.
         if (
             RestoreFences.ContainsSequenceName(name)
             && RestoreFences.FindEffectiveFence(name) is { State: RestoreFenceState.Fenced } fence
@@ -240,7 +241,10 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         return CommandResult.Ok(sequence.GetSettings(alreadyExisted: true));
     }
 
-    /// <summary>Removes a sequence with its keys, and remembers its name.</summary>
+    /// <summary>
+    /// Removes a sequence and its idempotency keys. Remembers the name, so that a request for IDs does not recreate the
+    /// sequence.
+    /// </summary>
     private CommandResult Remove(RemoveSequenceCommand request, CommandContext context)
     {
         if (Find(request.Name) is not { } sequence)
@@ -263,8 +267,9 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         RestoreFences.OnSequenceRemoved(sequence.Row.Name);
         if (sequence.Row.RefenceOnRemovalBackupTimeMs > 0)
         {
-            // This sequence was created with default settings when an operator stated its last ID after a restore.
-            // Removing it discards that ID. Block the name again, so that a recreated sequence cannot issue duplicates.
+            // A restored backup lacked this sequence, and an operator recreated it by stating its last used ID.
+            // Removing the sequence discards that ID. Block the name again, so that a new sequence with this name
+            // cannot issue duplicates.
             RestoreFences.FenceUntilLastNumberIsKnown(sequence.Row.Name, sequence.Row.RefenceOnRemovalBackupTimeMs);
         }
 
@@ -404,7 +409,8 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         && TryAddTombstone(row);
 
     /// <summary>
-    /// Loads a key of the sequence that was loaded last. Returns false if the keys are not sorted by expiry.
+    /// Loads an idempotency key from a snapshot, and adds it to the most recently loaded sequence. Returns false if the
+    /// keys are not sorted by expiry.
     /// </summary>
     private bool TryLoadIdempotencyKey(ReadOnlySpan<byte> bytes)
     {
@@ -488,7 +494,10 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         return expiresAtMs;
     }
 
-    /// <summary>Records a removed name. Returns false if it is a duplicate or out of order.</summary>
+    /// <summary>
+    /// Remembers the name of a removed sequence. Returns false if the name is already stored, or if names are not added
+    /// in the order of their removal.
+    /// </summary>
     private bool TryAddTombstone(in TombstoneRow row)
     {
         var added = _tombstones.TryAdd(row);
@@ -501,8 +510,8 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
     }
 
     /// <summary>
-    /// Adds a sequence that fits the quota. The remembered names of removed sequences count toward the same table
-    /// limit, so one such name is evicted if the table is full.
+    /// Adds a sequence. The caller must have checked the quota. Existing and removed sequences both count toward
+    /// <see cref="StateLimits.MaxSequences"/>. At that limit, the table forgets one removed sequence to free a slot.
     /// </summary>
     private Sequence Add(in SequenceState row)
     {

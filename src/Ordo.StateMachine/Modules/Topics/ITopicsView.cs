@@ -7,7 +7,7 @@ public interface ITopicsView
 {
     int Count { get; }
 
-    /// <summary>The size of all messages and checkpoints.</summary>
+    /// <summary>The size of all messages and checkpoints, in bytes.</summary>
     long TotalSizeBytes { get; }
 
     TopicDescription? Find(string name);
@@ -22,7 +22,9 @@ public interface ITopicsView
     /// </summary>
     TopicCursor BindCursorToTopicId(string name, TopicCursor cursor);
 
-    /// <summary>Reads from a cursor. Returns null if the cursor is exactly at the end of the topic.</summary>
+    /// <summary>
+    /// Reads one page of messages, starting at a cursor. Returns null if the cursor is exactly at the end of the topic.
+    /// </summary>
     TopicPage? ReadPage(string name, TopicCursor cursor, int limit = TopicRules.MaxPageMessages);
 
     /// <summary>Returns the checkpoint at an offset, or null. The offset 0 selects the newest checkpoint.</summary>

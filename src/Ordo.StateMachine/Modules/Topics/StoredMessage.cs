@@ -68,7 +68,9 @@ public readonly record struct StoredMessage(
         return (long)fields.ReadVarUInt64();
     }
 
-    /// <summary>Returns the user whose quota a message counts against, or 0.</summary>
+    /// <summary>
+    /// Returns the ID of the user whose quota a message counts against, or 0 if the message has no owner.
+    /// </summary>
     internal static ulong ReadOwnerUserId(ReadOnlySpan<byte> record)
     {
         var fields = CreateFieldReader(record);
@@ -78,7 +80,9 @@ public readonly record struct StoredMessage(
         return fields.ReadVarUInt64();
     }
 
-    /// <summary>Returns the offset of a snapshot record, or 0 if the record is not a valid message.</summary>
+    /// <summary>
+    /// Returns the topic offset of the message in a snapshot record, or 0 if the record is not a valid message.
+    /// </summary>
     internal static long ReadOffsetOrZeroIfInvalid(ReadOnlySpan<byte> record)
     {
         var fields = CreateFieldReader(record);

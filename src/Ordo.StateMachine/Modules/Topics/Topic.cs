@@ -55,7 +55,9 @@ internal sealed class Topic(TopicRow row)
     /// <summary>The offset of the last published message, or 0 if nothing has been published.</summary>
     public long LastOffset => Messages.NextOffset - 1;
 
-    /// <summary>The size of the messages and checkpoints, which counts against the quota of all topics.</summary>
+    /// <summary>
+    /// The size of this topic's messages and checkpoints, in bytes. It counts against the quota that all topics share.
+    /// </summary>
     public long SizeBytes =>
         Messages.SizeBytes
         + Checkpoints.Sum(static checkpoint => checkpoint.SizeBytes)
@@ -86,12 +88,15 @@ internal sealed class Topic(TopicRow row)
 internal readonly record struct ConsumerState(long NextOffset, ulong OwnerUserId);
 
 /// <summary>
-/// An application's state after all messages up to <see cref="LastCoveredOffset"/>. That offset is 0 until the upload
-/// of the checkpoint is complete.
+/// A snapshot of an application's state after all messages up to <see cref="LastCoveredOffset"/>. A client uploads the
+/// checkpoint in parts. The offset is 0 until the upload is complete.
 /// </summary>
 internal sealed record Checkpoint(ulong UploadId, long LastCoveredOffset)
 {
-    /// <summary>The size of the kind, upload ID, part index and owner that precede the data of a part.</summary>
+    /// <summary>
+    /// The size of the header of each uploaded part, in bytes. The header holds the record kind, upload ID, part index
+    /// and owner.
+    /// </summary>
     public const int PartHeaderBytes = OwnerUserIdByteOffset + sizeof(ulong);
 
     private const int OwnerUserIdByteOffset = 1 + sizeof(ulong) + sizeof(uint);
@@ -116,7 +121,9 @@ internal sealed record Checkpoint(ulong UploadId, long LastCoveredOffset)
         return hash;
     }
 
-    /// <summary>Returns the user whose quota a part counts against, or 0.</summary>
+    /// <summary>
+    /// Returns the ID of the user whose quota an uploaded part counts against, or 0 if the part has no owner.
+    /// </summary>
     public static ulong ReadOwnerUserId(byte[] record) =>
         BinaryPrimitives.ReadUInt64LittleEndian(record.AsSpan(OwnerUserIdByteOffset));
 

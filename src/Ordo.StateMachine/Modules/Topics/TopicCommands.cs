@@ -236,7 +236,7 @@ public sealed record TrimTopicCommand(string TopicName, long BeforeOffset, ulong
     }
 }
 
-/// <summary>Stores the offset that a consumer reads next. The offset 0 removes the consumer.</summary>
+/// <summary>Stores the offset that a consumer reads next. Pass the offset 0 to remove the consumer.</summary>
 /// <param name="AllowRewind">
 /// Whether the stored offset may decrease. Acknowledgments pass false, so that a late acknowledgment cannot move the
 /// consumer back.

@@ -10,7 +10,9 @@ namespace Ordo.StateMachine;
 /// </param>
 /// <param name="LastOffset">The offset of the last published message, or 0 if nothing has been published.</param>
 /// <param name="SizeBytes">The size of the messages and checkpoints.</param>
-/// <param name="CheckpointOffset">The last offset that the newest checkpoint covers, or 0 without a checkpoint.</param>
+/// <param name="CheckpointOffset">
+/// The offset of the last message whose effect the newest checkpoint includes, or 0 if there is no checkpoint.
+/// </param>
 public sealed record TopicDescription(
     string Name,
     ulong Id,
@@ -22,7 +24,10 @@ public sealed record TopicDescription(
     IReadOnlyDictionary<string, long> NextOffsetByConsumer
 );
 
-/// <summary>Where a read continues. The topic ID lets the read detect that the topic was replaced.</summary>
+/// <summary>
+/// The position of a reader in a topic. If the topic is recreated or restored, its ID changes and no longer matches the
+/// ID in the cursor.
+/// </summary>
 /// <param name="TopicId">The ID of the topic that the offset belongs to, or 0 for whichever topic has the name.</param>
 /// <param name="NextOffset">The offset to read next, or 0 for the oldest retained message.</param>
 public readonly record struct TopicCursor(ulong TopicId, long NextOffset)
@@ -58,10 +63,12 @@ public enum CursorError
 {
     None,
 
-    /// <summary>Retention has trimmed the message.</summary>
+    /// <summary>The requested message was trimmed, so the topic no longer stores it.</summary>
     Trimmed,
 
-    /// <summary>The cursor has another topic ID, because the topic was recreated or restored.</summary>
+    /// <summary>
+    /// The cursor's topic ID differs from the topic's current ID. The topic was recreated or restored from a backup.
+    /// </summary>
     TopicIdMismatch,
 
     /// <summary>
@@ -71,8 +78,8 @@ public enum CursorError
     BeyondEnd,
 
     /// <summary>
-    /// An unknown consumer has sent an offset without a topic ID. The offset may belong to an earlier topic with the
-    /// same name.
+    /// The request names a consumer that the topic does not have, and gives an offset without a topic ID. That offset
+    /// may belong to a deleted topic with the same name.
     /// </summary>
     UnknownConsumer,
 }

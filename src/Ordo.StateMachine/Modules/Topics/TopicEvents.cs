@@ -12,7 +12,7 @@ public sealed record TopicCreated(string TopicName) : TopicEvent(TopicName);
 /// <summary>Messages with consecutive offsets were appended to a topic.</summary>
 public sealed record MessagesPublished(string TopicName, long FirstOffset, int Count) : TopicEvent(TopicName);
 
-/// <summary>A message was marked to be skipped by replicas.</summary>
+/// <summary>A message was marked as skipped, so replicas will not apply it.</summary>
 public sealed record MessageSkipped(string TopicName, long Offset) : TopicEvent(TopicName);
 
 /// <summary>A topic was removed.</summary>

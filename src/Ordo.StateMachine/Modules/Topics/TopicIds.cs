@@ -2,7 +2,9 @@ using System;
 
 namespace Ordo.StateMachine;
 
-/// <summary>Derives the IDs of topics, which let a cursor detect that its topic was replaced.</summary>
+/// <summary>
+/// Derives topic IDs. A recreated topic gets a new ID, so a read can reject a cursor from the old topic.
+/// </summary>
 /// <remarks>
 /// An ID combines the log position and the wall clock at which the topic was created. The position alone is not enough,
 /// because a cluster that is bootstrapped again repeats positions. Fibonacci hashing spreads the clock value over the
@@ -22,7 +24,7 @@ public static class TopicIds
 
     /// <summary>Returns the ID of a new topic, from 1 to <see cref="Max"/>.</summary>
     /// <param name="position">The log position of the command that creates the topic.</param>
-    /// <param name="wallClockMs">The wall clock in that command, in Unix milliseconds.</param>
+    /// <param name="wallClockMs">The command's timestamp, in Unix milliseconds.</param>
     public static ulong Create(ulong position, long wallClockMs) =>
         Math.Max(1, unchecked(position + ((ulong)wallClockMs * HashMultiplier)) & Max);
 }

@@ -23,7 +23,9 @@ public sealed record PublishedOffsets(long FirstOffset, long LastOffset, long Ke
         new(reader.ReadVarInt64(), reader.ReadVarInt64(), reader.ReadVarInt64());
 }
 
-/// <summary>The end of a topic, as reported by a command that was rejected because of its offset.</summary>
+/// <summary>
+/// Tells the client where a topic ends. A command returns this result when it is rejected for a wrong offset.
+/// </summary>
 /// <param name="NextOffset">The offset that the next message will get. It is 1 if the topic does not exist.</param>
 public sealed record NextTopicOffset(long NextOffset) : ResultPayload
 {

@@ -2,10 +2,16 @@ using System;
 
 namespace Ordo.StateMachine;
 
-/// <summary>The limits of topics, messages and checkpoints. Each check returns an error message, or null.</summary>
+/// <summary>
+/// Defines and checks the limits of topics, messages and checkpoints. Each check returns an error message, or null if
+/// the value is valid.
+/// </summary>
 public static class TopicRules
 {
-    /// <summary>The maximum size of a message. It leaves space in the command for a content type and a key.</summary>
+    /// <summary>
+    /// The maximum size of a message. The limit leaves space in the publish command for a content type and an
+    /// idempotency key.
+    /// </summary>
     public const int MaxMessageBytes = 1_000_000;
 
     public const int MaxMessagesPerPublish = 1000;

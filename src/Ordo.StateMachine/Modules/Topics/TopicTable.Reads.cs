@@ -9,8 +9,8 @@ namespace Ordo.StateMachine;
 // This file implements the read operations on topics, and saves and loads their snapshot section.
 internal sealed partial class TopicTable
 {
-    // This size is large enough for efficient network writes, and small enough that a stalled reader holds little
-    // memory.
+    // Limits the bytes that one read returns. The limit is large enough for efficient network writes. It also keeps a
+    // stalled reader from holding much memory.
     private const int MaxPageBytes = 256 * 1024;
 
     private Topic? _lastLoadedTopic;
@@ -141,7 +141,8 @@ internal sealed partial class TopicTable
 
     /// <summary>
     /// Checks the order of snapshot records. Within a topic, records must be sorted by kind. Checkpoints are the
-    /// exception, because each checkpoint is written as its parts followed by a seal record.
+    /// exception. Each one ends with a seal record, which marks it as complete. The parts of the next checkpoint may
+    /// follow that record.
     /// </summary>
     public override bool CanRecordFollow(byte previousKind, byte kind) =>
         kind >= previousKind
@@ -263,7 +264,7 @@ internal sealed partial class TopicTable
     private bool TryLoadCheckpointPart(Topic topic, ReadOnlySpan<byte> record, ref ByteReader fields)
     {
         var (uploadId, partIndex) = (fields.ReadUInt64(), fields.ReadUInt32());
-        fields.ReadUInt64(); // The owner.
+        fields.ReadUInt64(); // Skip the ID of the user who uploaded the part.
         fields.ReadBytes(fields.RemainingBytes);
         var isValid =
             !fields.HasFailed

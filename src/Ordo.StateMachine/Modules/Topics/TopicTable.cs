@@ -19,7 +19,9 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
 
     private readonly SortedNameMap<Topic> _topics = new();
 
-    /// <summary>The topics whose oldest message will expire, ordered by that time.</summary>
+    /// <summary>
+    /// The topics whose oldest message has an expiry time, ordered from the earliest expiry to the latest.
+    /// </summary>
     private readonly SortedSet<ExpiryQueueEntry> _messageExpiryQueue = [];
 
     /// <summary>
@@ -69,11 +71,13 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         registry.AddView<ITopicsView>(this);
     }
 
-    /// <summary>Gives each topic a new ID, so that cursors from before the restore are rejected.</summary>
+    /// <summary>
+    /// Gives each topic a new ID when the cluster is restored from a backup. Reads then reject older cursors.
+    /// </summary>
     public override void OnRestore(CommandContext context)
     {
-        // Topic IDs are derived from log positions. Use the positions just below the restored cluster's first position.
-        // The restore skips them, so no command can derive an ID from the same position.
+        // Each new topic ID needs a log position that no command uses. A restore leaves a range of positions unused,
+        // just below the restored cluster's first position. Take one position per topic from that range.
         var position = context.LogPosition - (ulong)Count;
         foreach (var topic in _topics.EnumerateAfter(""))
         {
@@ -87,7 +91,10 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         }
     }
 
-    /// <summary>Finds the topic of a command, or returns the rejection.</summary>
+    /// <summary>
+    /// Finds a topic by name. If the topic is missing or has the wrong ID, returns false and provides the error in
+    /// <paramref name="rejection"/>.
+    /// </summary>
     /// <param name="topicId">The ID that the topic must have, or 0 for any.</param>
     private bool TryFindTopic(
         string name,
@@ -125,8 +132,9 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             return CommandResult.FromStatus(CommandStatus.TopicNotFound);
         }
 
-        // Check the expected offset after the idempotency key lookup, because a retry must not fail just because its
-        // first attempt advanced the offset. Check it before the quota, because the quota check can trim messages.
+        // The order of the checks matters. The idempotency key comes first, so that a retry succeeds even though its
+        // first attempt advanced the offset. The expected offset comes next. The quota comes last, because that check
+        // can trim messages.
         var first = topic?.Messages.NextOffset ?? 1;
         if (request.ExpectedOffset != 0 && request.ExpectedOffset != first)
         {
@@ -146,8 +154,8 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         var excess = CountMessagesExceedingRetention(topic, 0, 0, context.ClusterTimeMs).Messages;
         if (excess > 0 || topic.Messages.Count == request.MessageCount)
         {
-            // TrimMessages also schedules the expiry of the oldest message. If the topic was empty, the call is needed
-            // for that purpose even when there is nothing to trim.
+            // If the topic was empty, call TrimMessages even when there is nothing to trim. That method also schedules
+            // the expiry of the oldest message.
             TrimMessages(topic, excess);
         }
 
@@ -312,7 +320,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             return CommandResult.FromStatus(CommandStatus.OffsetBeyondEnd, new NextTopicOffset(messages.NextOffset));
         }
 
-        // A replica rebuilds its state from a checkpoint and all later messages, so those must remain.
+        // A replica rebuilds its state from a checkpoint and all later messages, so those messages must not be trimmed.
         var lastOffsetToTrim = Math.Min(request.BeforeOffset - 1, topic.MaxTrimmableOffset);
         TrimMessages(topic, (int)Math.Max(0, lastOffsetToTrim - messages.FirstOffset + 1));
         return CommandResult.Ok();
@@ -358,7 +366,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
 
         if (!request.AllowRewind && request.NextOffset <= consumer.NextOffset && request.NextOffset > 0)
         {
-            return CommandResult.Ok(); // An acknowledgment that arrived late.
+            return CommandResult.Ok(); // Ignore a late or repeated acknowledgment.
         }
 
         topic.Consumers.Remove(name);
@@ -445,14 +453,15 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
 
         if (pendingUpload is null && topic.UploadingCheckpoint is { } abandoned)
         {
-            // Part 0 replaces the unfinished upload, which frees the parts that this user sent.
+            // Part 0 starts a new checkpoint upload and discards the unfinished one. Count this user's discarded parts
+            // as free space.
             bytes -= abandoned
                 .PartRecords.Where(part => Checkpoint.ReadOwnerUserId(part) == context.OwnerUserId)
                 .Sum(part => part.Length);
         }
 
-        // First try to free space by trimming messages that a checkpoint already covers. If the part still does not
-        // fit, let it exceed the quota by up to CheckpointQuotaOveragePercent.
+        // First try to free space by trimming messages whose effect a checkpoint already includes. If the part still
+        // does not fit, let it exceed the quota by up to CheckpointQuotaOveragePercent.
         if (
             TrimToFitQuota(topic, bytes, context) is not null
             && _quotas.CheckQuota(
@@ -522,7 +531,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
 
         if (request.LastCoveredOffset < topic.Messages.FirstOffset - 1)
         {
-            // A replica that started from this checkpoint would miss the trimmed messages after it.
+            // Reject the checkpoint. A replica that loads it needs all later messages, but some are already trimmed.
             return CommandResult.FromStatus(CommandStatus.MessageNotFound);
         }
 
@@ -816,7 +825,8 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     }
 
     /// <summary>
-    /// Stores a key for the default retention, and returns when it expires. Returns 0 for an empty key.
+    /// Stores an idempotency key for the default retention time, and returns its expiry time in milliseconds. If the
+    /// key is empty, stores nothing and returns 0.
     /// </summary>
     private long StoreIdempotencyKey(
         Topic topic,

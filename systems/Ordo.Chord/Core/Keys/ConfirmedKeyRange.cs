@@ -12,10 +12,14 @@ namespace Ordo.Chord.Core.Keys;
 /// </remarks>
 internal sealed class ConfirmedKeyRange(NodeContext context)
 {
-    /// <summary>How long unreachable nodes are assumed to be still running.</summary>
+    /// <summary>
+    /// How long this node waits before it assumes that the unreachable nodes in its range have failed.
+    /// </summary>
     private static readonly TimeSpan ConfirmationDelay = TimeSpan.FromMinutes(1);
 
-    /// <summary>The nodes that have started to join inside the range and have not been given their part yet.</summary>
+    /// <summary>
+    /// The IDs of the nodes that are joining inside this node's range. This node still owns their future keys.
+    /// </summary>
     private readonly HashSet<RingId> _joiningNodeIds = [];
 
     /// <summary>The exclusive start of the node's complete range.</summary>
@@ -23,12 +27,18 @@ internal sealed class ConfirmedKeyRange(NodeContext context)
 
     private Instant _confirmFullRangeAt = Instant.DistantPast;
 
-    /// <summary>The exclusive start of the confirmed part. It never lies before the start of the range.</summary>
+    /// <summary>
+    /// The exclusive start of the confirmed range. The confirmed range always lies within the range that this node
+    /// owns.
+    /// </summary>
     public RingId Start { get; private set; } = context.Self.Id;
 
     public bool IsWholeRing => Start == context.Self.Id;
 
-    /// <summary>The exclusive start of the part that contains no other node, not even one that is joining.</summary>
+    /// <summary>
+    /// Returns the exclusive start of the confirmed range, without the IDs that joining nodes will take over. For
+    /// example, returns 15 if the confirmed range is (10, 20] and node 15 is joining.
+    /// </summary>
     public RingId GetStartExcludingJoinerRanges()
     {
         var start = Start;

@@ -17,12 +17,12 @@ internal sealed class KeyStore(TimeSpan tombstoneRetention)
 
     public int EntryCountWithTombstones => _entries.Count;
 
-    /// <summary>The approximate memory use of all entries.</summary>
+    /// <summary>The approximate memory use of all entries, in bytes.</summary>
     public long SizeInBytes { get; private set; }
 
     /// <summary>
-    /// The highest version counter of any purged tombstone. The versions of new keys start above this value, so that
-    /// they supersede tombstones that other nodes still hold.
+    /// The highest version counter among the tombstones that this store has purged. A new entry starts with a higher
+    /// counter. Otherwise, an old tombstone on another node could overwrite the new entry.
     /// </summary>
     public ulong MaxPurgedVersionCounter { get; private set; }
 
@@ -201,7 +201,10 @@ internal sealed class KeyStore(TimeSpan tombstoneRetention)
         }
     }
 
-    /// <summary>A search bound that sorts after every key with the same ID. It is compared by reference.</summary>
+    /// <summary>
+    /// A placeholder key for searches. It sorts after every real key with the same ID. The comparer recognizes the
+    /// placeholder by reference, so no real key can be mistaken for it.
+    /// </summary>
     private static string MaxKeySentinel { get; } = new('\uffff', 1);
 
     private static StoreEntry CreateSearchKeyEntry(EntryName name) => new(name, null, default, []);

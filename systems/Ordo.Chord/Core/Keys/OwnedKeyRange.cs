@@ -121,8 +121,8 @@ internal sealed class OwnedKeyRange(NodeContext context)
         {
             _leaseExpiresAt = context.Now + context.Options.LeaseDuration;
 
-            // The other nodes may have accepted writes in this range before this node discovered them, so the range
-            // must be synchronized again.
+            // Synchronize the range again. Other nodes may have accepted writes in it while this node considered itself
+            // alone.
             _syncedRangeStart = null;
             LastExpandedAt = context.Now;
             Version++;

@@ -41,7 +41,7 @@ internal sealed class RangeSync(
     /// <summary>How many entries go into one message.</summary>
     public const int MaxEntriesPerMessage = 512;
 
-    /// <summary>How many bytes of entries go into one message, unless a single one is larger.</summary>
+    /// <summary>The maximum total size of the entries in one message, in bytes. A larger entry is sent alone.</summary>
     public const int MaxBytesPerMessage = 512 * 1024;
 
     private readonly Queue<(RingId From, RingId To, bool AssignsReplica)> _rangesToCompare = new();
@@ -125,7 +125,9 @@ internal sealed class RangeSync(
     {
         if (difference.EntrySummaries is null)
         {
-            _allRequestsSucceeded &= !isIndivisible; // A range that cannot be subdivided makes this response invalid.
+            // The peer asks this node to split the range further. That response is invalid if the range is too small to
+            // split.
+            _allRequestsSucceeded &= !isIndivisible;
             _rangesToCompare.Enqueue((from, to, false));
             return;
         }
@@ -177,7 +179,7 @@ internal sealed class RangeSync(
         );
     }
 
-    /// <summary>Returns how many of the pending entry names fit into one fetch request.</summary>
+    /// <summary>Returns how many of the remaining entries this node can ask for in one fetch request.</summary>
     private int GetFetchBatchSize()
     {
         var chars = 0;

@@ -43,7 +43,7 @@ internal sealed class Replicator(
 
     private readonly HeldReplicaRanges _heldReplicaRanges = new(context);
 
-    /// <summary>Counts the times that entries in this node's range arrived from other nodes.</summary>
+    /// <summary>Increases whenever this node receives entries for its own range from another node.</summary>
     private int _receivedEntriesChangeCounter;
 
     /// <summary>
@@ -85,7 +85,9 @@ internal sealed class Replicator(
     {
         var peers = GetSuccessorsOnDistinctHosts(Math.Max(1, context.Options.ReplicationFactor - 1));
         AddPreviousOwnerToPeers(peers, range.PreviousOwner);
-        AddPreviousOwnerToPeers(peers, table.Successor); // A leaving node may have handed this node's keys to it.
+
+        // Include the successor, because a leaving node may have sent it keys that this node now owns.
+        AddPreviousOwnerToPeers(peers, table.Successor);
         return peers;
     }
 
@@ -130,7 +132,8 @@ internal sealed class Replicator(
         {
             if (table.Successors.Count > 0)
             {
-                range.MarkSynced(from); // The other nodes are non-Ordo nodes, which keep no replicas.
+                // There is nothing to fetch. The other nodes are non-Ordo nodes, which keep no replicas.
+                range.MarkSynced(from);
             }
 
             return;
@@ -217,8 +220,8 @@ internal sealed class Replicator(
             return true;
         }
 
-        // A request without a replica range carries stray entries, which the sender neither owns nor replicates. Accept
-        // only the entries that this node owns. Any other entry would have to be moved again.
+        // If ReplicaRangeStart is null, the sender is trying to return leftover entries to their owner. Accept only the
+        // entries that this node owns. Any other entry would have to be moved again.
         var isOwned = range.Owns(entry.Name.KeyId);
         if (request.ReplicaRangeStart is null)
         {
@@ -226,8 +229,8 @@ internal sealed class Replicator(
         }
 
         // Ignore a replicated write to a key that this node now serves itself. A delayed write from the former owner
-        // could undo writes that this node has acknowledged since. The sender learns from the range in the response
-        // that it no longer owns the key.
+        // could undo newer writes that this node has acknowledged. The response includes this node's range, so the
+        // former owner learns that the key has moved.
         return !(isOwned && membership.CanServeReads);
     }
 
@@ -421,9 +424,9 @@ internal sealed class Replicator(
     }
 
     /// <summary>
-    /// Deletes all entries that this node neither owns nor replicates. This happens when they could not be moved to
-    /// their owners for a very long time. Their keys may have been removed and the tombstones discarded since then, so
-    /// moving the entries now could bring removed keys back.
+    /// Deletes all entries that this node neither owns nor replicates. Called when this node has held such entries for
+    /// longer than <c>MaxStoreStaleness</c>. By then, a client may have removed a key, and the owner may have purged
+    /// the tombstone. Sending the old entry to the owner would bring the key back.
     /// </summary>
     private void DeleteAllStrayEntries()
     {

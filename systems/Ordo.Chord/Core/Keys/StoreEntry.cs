@@ -56,7 +56,7 @@ internal sealed record StoreEntry(
     /// </summary>
     public const int MaxRecentOperationIds = 16;
 
-    /// <summary>The approximate memory use of an entry, excluding its key and value.</summary>
+    /// <summary>The approximate memory use of an entry in bytes, excluding its key and value.</summary>
     private const int OverheadBytes = 160;
 
     private ulong _cachedHash;
@@ -69,7 +69,7 @@ internal sealed record StoreEntry(
 
     public bool IsTombstone => Text is null;
 
-    /// <summary>The approximate size of the entry in memory or in a message.</summary>
+    /// <summary>The approximate number of bytes that the entry takes in memory or in a message.</summary>
     public int SizeInBytes { get; } = OverheadBytes + GetByteCount(Name.Key) + GetByteCount(Text);
 
     /// <summary>

@@ -70,7 +70,10 @@ internal sealed class LeaveProtocol(
     /// <summary>The addresses of other hosts that may still be running.</summary>
     private readonly RecentAddresses _knownAddresses = new(MaxKnownAddresses);
 
-    /// <summary>The nodes that are joining in this node's range, and when each is assumed to have given up.</summary>
+    /// <summary>
+    /// Maps each node that is joining in this node's range to a deadline. After the deadline, this node assumes that
+    /// the join was abandoned.
+    /// </summary>
     private readonly Dictionary<NodeRef, Instant> _joiningNodeDeadlines = [];
 
     private LeavePhase _phase = LeavePhase.NotStarted;
@@ -79,7 +82,9 @@ internal sealed class LeaveProtocol(
     private Instant _handoverRetryAt = Instant.DistantPast;
     private Instant _nextSuccessorSearchAt = Instant.DistantPast;
 
-    /// <summary>What currently prevents the handover. It is reported if the deadline passes.</summary>
+    /// <summary>
+    /// Why this node cannot hand over its keys yet. The error message includes this text if leaving times out.
+    /// </summary>
     private string _handoverBlockedReason =
         "this node was still waiting for writes to finish or for another node to finish joining";
 
@@ -100,7 +105,9 @@ internal sealed class LeaveProtocol(
         /// <summary>The node is not leaving.</summary>
         NotStarted,
 
-        /// <summary>The node waits for writes, for a join, or for the time of its next attempt.</summary>
+        /// <summary>
+        /// The node is waiting for writes to finish, for another node to finish joining, or for a retry delay to end.
+        /// </summary>
         Waiting,
 
         /// <summary>
@@ -108,7 +115,9 @@ internal sealed class LeaveProtocol(
         /// </summary>
         HandingOver,
 
-        /// <summary>The offer was accepted, no handover was needed, or the deadline has passed.</summary>
+        /// <summary>
+        /// The departure is over. The successor took over the range, no handover was needed, or leaving timed out.
+        /// </summary>
         Finished,
     }
 
@@ -337,7 +346,8 @@ internal sealed class LeaveProtocol(
                 return;
             }
 
-            // After a timeout the outcome is unknown. Only a rejection proves that the range is still this node's.
+            // Only a rejection proves that the successor did not take over the range. After a timeout, the successor
+            // may have accepted the offer.
             if (response is NotifyResponse rejection)
             {
                 _rangeOfferMayBeAccepted = false;
@@ -437,7 +447,10 @@ internal sealed class LeaveProtocol(
         context.Send(leavingNode, new LeaveResponse(request.RequestId));
     }
 
-    /// <summary>Returns the response that rejects an offer, or null if the offer can be accepted.</summary>
+    /// <summary>
+    /// Checks whether this node can take over a leaving node's range. Returns null if it can, or otherwise the
+    /// rejection to send.
+    /// </summary>
     private RingResponse? GetRangeOfferRejection(NodeRef leavingNode, ulong requestId)
     {
         // This node has finished or abandoned its own handover and is about to stop. Any keys that it accepted now

@@ -32,9 +32,9 @@ internal enum NodeState
 internal sealed class Membership(NodeContext context, RoutingTable table, OwnedKeyRange range)
 {
     /// <summary>
-    /// Limits how many stabilization rounds a node refuses to renew its predecessor's lease (the permission to serve
-    /// keys). A node refuses when its own lease has expired. Without this limit, a ring in which every lease has
-    /// expired could never recover, because no node would grant the first new lease.
+    /// A node needs a lease from its successor to serve keys. When a node's own lease expires, the node stops renewing
+    /// its predecessor's lease for at most this many stabilization rounds. Without the limit, a ring could never
+    /// recover after all its leases expired, because no node would grant the first new one.
     /// </summary>
     private const int MaxStabilizeRoundsWithoutLease = 4;
 
@@ -55,7 +55,10 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
 
     public bool IsOnRing => State is NodeState.Member or NodeState.Leaving;
 
-    /// <summary>Whether a successor or the registry has accepted this node, or it is the only node.</summary>
+    /// <summary>
+    /// Whether this node has been admitted to the ring by its successor or by the registry. Also true if this node is
+    /// the only node.
+    /// </summary>
     public bool IsAcceptedBySuccessor { get; set; }
 
     /// <summary>Whether this node has entered the ring, but may still lack keys that its successor wrote.</summary>
@@ -70,7 +73,9 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
     /// </summary>
     public HashSet<string> LegacyAddresses { get; } = [];
 
-    /// <summary>Addresses that may lead to parts of the ring that this node has lost contact with.</summary>
+    /// <summary>
+    /// The addresses that this node tries in order to reconnect to other nodes, for example after a network partition.
+    /// </summary>
     public RecentAddresses ReconnectAddresses { get; } = new(MaxReconnectAddresses);
 
     /// <summary>
@@ -138,15 +143,15 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
         range.StopOwningWholeRing();
         range.MoveStart(neighbors.RangeStart);
 
-        // The successor's range may begin with unconfirmed IDs, which an unreachable node may still own. After the
-        // range is split, one of the two nodes must still have unconfirmed IDs. If this node's ID lies in the confirmed
-        // part, this node inherits all unconfirmed IDs. If this node's ID lies in the unconfirmed part, the successor
-        // keeps some unconfirmed IDs, so this node can treat its own range as confirmed.
+        // An unreachable node may still own the first IDs of the successor's range. Such IDs are called unconfirmed.
+        // This node or the successor must keep some IDs unconfirmed, so that the unreachable node is not forgotten. If
+        // this node joins after the unconfirmed IDs, it inherits all of them. If it joins among them, the successor
+        // keeps some, so this node can treat its own range as confirmed.
         var isInConfirmedPart = context.Self.Id.IsInRange(neighbors.ConfirmedStart, successor.Id);
         range.ConfirmedRange.ResetStart(isInConfirmedPart ? neighbors.ConfirmedStart : neighbors.RangeStart);
     }
 
-    /// <summary>Describes this node's position to another node.</summary>
+    /// <summary>Creates a response that lists this node's predecessor, key range and successors.</summary>
     public NeighborsResponse CreateNeighborsResponse(ulong requestId) =>
         new(requestId, table.Predecessor, range.Start, range.ConfirmedRange.Start, [.. table.Successors]);
 
@@ -236,8 +241,8 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
     }
 
     /// <summary>
-    /// Counts the stabilization rounds without a lease. Also marks this node's range as having no other owner, if the
-    /// range has not grown for long enough.
+    /// Counts how many consecutive stabilization rounds this node has had no lease. Also marks this node's range as
+    /// having no other owner, once the range has been stable for a minute.
     /// </summary>
     public void OnStabilizeRound()
     {
@@ -255,8 +260,8 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
     public void OnMessageReceived() => _lastMessageReceivedAt = context.Now;
 
     /// <summary>
-    /// Returns whether this node may grant the candidate a lease, which permits the candidate to serve the keys just
-    /// before this node's range. That is safe only while this node is sure of its own range.
+    /// Returns whether this node may accept the candidate as its predecessor and grant it a lease. The lease permits
+    /// the candidate to serve the keys just before this node's range.
     /// </summary>
     public bool CanGrantLeaseTo(NodeRef candidate)
     {
@@ -284,7 +289,9 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
     public bool PeerMayHoldLease(NodeRef other) =>
         table.Predecessor == other && context.Now <= _predecessorLeaseStart + context.Options.LeaseDuration;
 
-    /// <summary>Ends the predecessor's lease early because that node has reported that it is not in a ring.</summary>
+    /// <summary>
+    /// Handles a peer's report that it is not in a ring. If the peer is the predecessor, its lease ends at once.
+    /// </summary>
     public void OnPeerNotOnRing(NodeRef other)
     {
         if (table.Predecessor == other)
@@ -321,7 +328,10 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
         OwnRingIfAlone();
     }
 
-    /// <summary>Removes the nodes at an address whose connection broke, without waiting for their leases.</summary>
+    /// <summary>
+    /// Removes all nodes at an address from the routing table after the connection to that address broke. Does not wait
+    /// for the predecessor's lease to expire.
+    /// </summary>
     /// <returns>Whether any node was removed.</returns>
     public bool OnConnectionLost(string address)
     {
@@ -371,7 +381,9 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
         OwnRingIfAlone();
     }
 
-    /// <summary>Records the node that has accepted this node's range. Operations are forwarded to it.</summary>
+    /// <summary>
+    /// Records which node has taken over this node's range. This node then forwards operations to the new owner.
+    /// </summary>
     public void SetHandoverTarget(NodeRef handoverTarget)
     {
         HandoverTarget = handoverTarget;
@@ -411,7 +423,9 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
         }
     }
 
-    /// <summary>Sorts nodes by their clockwise distance from this node, without duplicates or this node.</summary>
+    /// <summary>
+    /// Sorts nodes by their clockwise distance from this node. The result omits duplicates and this node.
+    /// </summary>
     private List<NodeRef> SortClockwise(IReadOnlyList<NodeRef> others)
     {
         var nodes = new List<NodeRef>(new HashSet<NodeRef>(others));

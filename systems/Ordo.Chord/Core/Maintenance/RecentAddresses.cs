@@ -1,6 +1,8 @@
 namespace Ordo.Chord.Core.Maintenance;
 
-/// <summary>The most recently added addresses, which are tried in turn to find other nodes.</summary>
+/// <summary>
+/// A bounded list of recently added addresses. A node tries them in turn when it searches for other nodes.
+/// </summary>
 internal sealed class RecentAddresses(int maxAddresses)
 {
     /// <summary>The addresses, from the oldest to the newest.</summary>

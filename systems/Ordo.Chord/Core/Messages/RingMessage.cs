@@ -123,7 +123,7 @@ internal sealed record StoreEntriesResponse(
     bool SenderMustKeepCopies = false
 ) : RingResponse(RequestId);
 
-/// <summary>Requests entries by name.</summary>
+/// <summary>Requests specific entries. Each entry is identified by its key and the key's ID.</summary>
 internal sealed record FetchEntriesRequest(ulong RequestId, IReadOnlyList<EntryName> Names) : RingRequest(RequestId);
 
 /// <summary>Requests a page of a range. A joining node uses this to copy its future keys.</summary>

@@ -299,7 +299,7 @@ internal sealed class OperationExecutor(
             CompleteOperation(
                 operation,
                 OutcomeKind.Unknown,
-                "the key moved to another node, which cannot tell whether an earlier attempt at this write "
+                "the key moved to another node. That node cannot tell whether an earlier attempt at this write "
                     + "succeeded. Read the key to check whether the write was applied"
             );
         }
@@ -494,8 +494,8 @@ internal sealed class OperationExecutor(
         var name = GetEntryName(operation);
         if (!range.Owns(operation.KeyId) || !membership.CanServeReads)
         {
-            // Another node may already be serving the key. It must see this operation before the client gets a
-            // response, or a later read could miss an acknowledged write.
+            // This node may no longer serve the key, and another node may have taken over. Route the operation to the
+            // current owner before responding. Otherwise, a later read at that owner could miss an acknowledged write.
             Reroute(operation, name, operation with { IsRetry = true });
             return;
         }

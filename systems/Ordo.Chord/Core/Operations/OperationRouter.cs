@@ -30,7 +30,10 @@ internal sealed class OperationRouter(
     /// </summary>
     private const int MaxPendingBytes = 16 * 1024 * 1024;
 
-    /// <summary>How many operations may wait until this node can serve or forward them.</summary>
+    /// <summary>
+    /// The maximum number of deferred operations. This node defers an operation while it can neither serve nor forward
+    /// it.
+    /// </summary>
     private const int MaxDeferredOperations = 4096;
 
     private readonly Dictionary<ulong, PendingOperation> _pendingOperations = [];
@@ -151,8 +154,8 @@ internal sealed class OperationRouter(
     }
 
     /// <summary>
-    /// Rejects an operation. A retried write gets an unknown outcome instead, because another attempt may have been
-    /// applied.
+    /// Reports that an operation was rejected. For a retried write, reports that the outcome is unknown, because
+    /// another attempt may have been applied.
     /// </summary>
     public void RejectOperation(Operation operation, string error)
     {

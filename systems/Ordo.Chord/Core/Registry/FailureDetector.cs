@@ -39,7 +39,8 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
             .ToHashSet();
         foreach (var monitored in existing.Where(monitored => added.Contains(monitored.Node.Address)))
         {
-            // A new registration at the same address suggests a restart, so probe the old entry early.
+            // A new node has registered at this monitored node's address, so the process has probably restarted. Probe
+            // the old node early.
             monitored.NextProbeAt = Instant.Min(
                 monitored.NextProbeAt,
                 Instant.Max(now, monitored.LastProbeAt + options.ProbeRetryDelay)
@@ -108,9 +109,9 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
     }
 
     /// <summary>
-    /// Handles a response with an unexpected ID. If that ID is registered at the same address, a new node has replaced
-    /// the monitored node. If the ID is not registered there, the node may still be starting, so the mismatch is
-    /// tolerated briefly.
+    /// Handles a probe response that reports a different ID than the monitored node's. If the reported ID is registered
+    /// at the same address, a new node has replaced the monitored node. Otherwise, the node may still be starting, so
+    /// the detector tolerates the wrong ID for <c>ResponseTimeout</c>.
     /// </summary>
     private string? OnIdMismatch(MonitoredNode monitored, int reportedId, Instant now)
     {

@@ -3,15 +3,17 @@ namespace Ordo.Chord.Core.Registry;
 /// <summary>The intervals and thresholds of the registry's failure detector.</summary>
 internal sealed record FailureDetectorOptions
 {
-    /// <summary>How often each node is probed. The default removes a killed node within a second.</summary>
+    /// <summary>
+    /// How often the registry probes each node. With the default, the registry removes a killed node within a second.
+    /// </summary>
     public TimeSpan ProbeInterval { get; init; } = TimeSpan.FromSeconds(0.5);
 
     /// <summary>The delay before a failed probe is retried. The default gives a node time to reopen its port.</summary>
     public TimeSpan ProbeRetryDelay { get; init; } = TimeSpan.FromSeconds(0.1);
 
     /// <summary>
-    /// How long a probe may take, and how long a node may report the wrong ID. The default outlasts a garbage
-    /// collection pause.
+    /// How long the registry waits for a response to a probe. The registry also tolerates responses with the wrong node
+    /// ID for this long. The default is longer than a garbage collection pause.
     /// </summary>
     public TimeSpan ResponseTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
@@ -27,7 +29,7 @@ internal sealed record FailureDetectorOptions
     /// </summary>
     public int MaxConsecutiveFailures { get; init; } = 2;
 
-    /// <summary>How many probes may run at once. Each uses a connection and a few kilobytes.</summary>
+    /// <summary>How many probes may run at once. Each probe uses a connection and a few kilobytes of memory.</summary>
     public int MaxConcurrentProbes { get; init; } = 256;
 
     /// <summary>

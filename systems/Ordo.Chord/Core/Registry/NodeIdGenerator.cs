@@ -20,7 +20,9 @@ internal sealed class NodeIdGenerator
         _idBits = bits;
     }
 
-    /// <summary>The generator's position, which counts all draws, including those that were out of range.</summary>
+    /// <summary>
+    /// How many random numbers the generator has drawn. The count includes numbers that were too large to be IDs.
+    /// </summary>
     public long RandomDrawCount { get; private set; }
 
     /// <summary>Restores a generator from a saved <see cref="RandomDrawCount"/>.</summary>

@@ -15,7 +15,8 @@ internal sealed record RegisteredNode(int Id, string Address);
 internal sealed class RegistryTable
 {
     /// <summary>
-    /// Limits the table to about 2 MB, at 30 bytes per node. The table is always written and sent in full.
+    /// The maximum number of registered nodes. The registry always writes and sends the whole table, so the table must
+    /// stay small. At 30 bytes per node, a full table takes about 2 MB.
     /// </summary>
     public const int MaxNodes = 1 << 16;
 

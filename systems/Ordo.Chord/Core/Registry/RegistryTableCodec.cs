@@ -5,7 +5,8 @@ namespace Ordo.Chord.Core.Registry;
 /// <summary>Encodes and decodes the registry's table. Chord's docs/REGISTRY.md describes the format.</summary>
 internal static class RegistryTableCodec
 {
-    private const ulong Magic = 0x47455244_52484341; // "ACHRDREG" in the file.
+    // The file starts with these eight bytes, which spell "ACHRDREG" in ASCII.
+    private const ulong Magic = 0x47455244_52484341;
     private const uint FormatVersion = 1;
     private const int ChecksumOffset = 12;
     private const int HeaderBytes = 16;

@@ -54,7 +54,9 @@ internal sealed class IterativeLookup(
         QueryNextNode();
     }
 
-    /// <summary>Starts the lookup at any node of the given address.</summary>
+    /// <summary>
+    /// Starts the lookup by sending the first query to an address. Any node at that address may respond.
+    /// </summary>
     public void StartAtAddress(string address)
     {
         _queryCount++;

@@ -2,7 +2,10 @@ using Ordo.Primitives;
 
 namespace Ordo.Classics.Core.Files;
 
-/// <summary>A server's rank in an election. The more recent history wins, and then the higher server number.</summary>
+/// <summary>
+/// A server's rank in an election. The server with the more recent transaction history ranks higher. In a tie, the
+/// higher server number wins.
+/// </summary>
 /// <param name="ServerNumber">The number of the server.</param>
 /// <param name="HistoryPosition">The <see cref="ZabHistory.Position"/> of its history.</param>
 internal readonly record struct ElectionRank(int ServerNumber, Zxid HistoryPosition)
@@ -105,7 +108,7 @@ internal sealed class BullyElection(FilesNodeContext context, ZabHistory history
         }
     }
 
-    /// <summary>Notifies a server that this one has won.</summary>
+    /// <summary>Notifies another server that this server has won the election.</summary>
     public void SendCoordinatorMessage(int server) =>
         Send(server, new CoordinatorMessage(OwnRank, IsLeaderEstablished, context.LeaderToken));
 
@@ -138,7 +141,9 @@ internal sealed class BullyElection(FilesNodeContext context, ZabHistory history
                 when LeaderNumber == context.OwnServerNumber
                     && !IsLeaderEstablished
                     && sender.HistoryPosition > history.Position:
-                context.Print($"LEADER: Resigning, because server {sender.ServerNumber} has a more recent history");
+                context.Print(
+                    $"LEADER: Resigning, because server {sender.ServerNumber} has a more recent history of transactions"
+                );
                 ClearLeaderAndScheduleElection();
                 break;
             case LowerRankResponse when _state == State.AwaitingResponses && _awaitedPeers.Remove(sender.ServerNumber):
@@ -204,7 +209,7 @@ internal sealed class BullyElection(FilesNodeContext context, ZabHistory history
     {
         if (LeaderNumber == context.OwnServerNumber)
         {
-            // Announce this leader before answering the request. Otherwise a higher-ranked candidate could declare
+            // This server leads, so it announces that first. Otherwise a higher-ranked candidate could declare
             // itself the winner before it learns that a quorum already follows this leader.
             SendCoordinatorMessage(candidate.ServerNumber);
         }

@@ -13,12 +13,12 @@ internal sealed record FileCommand(string Operation, string FileName, string Tex
 
     private static readonly char[] AsciiWhitespace = [' ', '\t', '\n', '\r', '\v', '\f'];
 
-    /// <summary>Whether the command is a transaction, which the leader must order.</summary>
+    /// <summary>Whether the command changes a file. Such a command must go through the leader.</summary>
     public bool IsWrite => Operation != "read";
 
     public int Length => Operation.Length + FileName.Length + TextToAppend.Length;
 
-    /// <summary>Parses a command line. The words of the text are joined by single spaces.</summary>
+    /// <summary>Parses a command line. In the text to append, repeated spaces become one space.</summary>
     /// <remarks>
     /// A line that contains U+FFFD is rejected. Decoding turns all invalid UTF-8 into that character, so two different
     /// invalid names could refer to the same file.

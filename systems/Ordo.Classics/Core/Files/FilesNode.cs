@@ -32,7 +32,9 @@ internal sealed record FilesNodeOptions(
 /// </summary>
 internal sealed class FilesNode : INode<Message>
 {
-    /// <summary>How long a change waits for its commit. Clients expect a response within five seconds.</summary>
+    /// <summary>
+    /// How long the server waits for a client's write to commit. Clients expect a response within five seconds.
+    /// </summary>
     public static readonly TimeSpan WriteCommitTimeout = TimeSpan.FromSeconds(4);
 
     public const int MaxPendingClientWrites = 1024;
@@ -42,7 +44,7 @@ internal sealed class FilesNode : INode<Message>
     private readonly ZabHistory _history;
     private readonly BullyElection _election;
 
-    /// <summary>The changes that wait for their commit, by request ID. The oldest comes first.</summary>
+    /// <summary>The client writes that have not committed yet, by request ID. The oldest comes first.</summary>
     private readonly SortedList<long, PendingClientWrite> _pendingClientWrites = [];
 
     private ZabLeader? _leaderRole;
@@ -51,7 +53,8 @@ internal sealed class FilesNode : INode<Message>
     private int _appliedTransactionCount;
 
     /// <summary>
-    /// The <see cref="ZabHistory.ImportedHistoryDiscardCount"/> of the history that the files were built from.
+    /// The value of <see cref="ZabHistory.ImportedHistoryDiscardCount"/> when this server last rebuilt its files. If
+    /// that count changes, a leader has replaced the history, and the server rebuilds the files again.
     /// </summary>
     private int? _appliedHistoryResetCount;
     private long _nextRequestOrSessionId;
@@ -65,7 +68,7 @@ internal sealed class FilesNode : INode<Message>
         _nextRequestOrSessionId = options.RequestAndSessionIdSeed + 1;
     }
 
-    /// <summary>Whether this server can start from a history file.</summary>
+    /// <summary>Whether this server may import a history file, which lists committed transactions as text.</summary>
     /// <remarks>
     /// A history file does not record which epochs a server has accepted or which proposals it has acknowledged. Only a
     /// server that has never accepted an epoch may therefore import one. The import does not make the server count
@@ -132,7 +135,8 @@ internal sealed class FilesNode : INode<Message>
         {
             _leaderRole.Tick();
 
-            // The announcement is repeated, so that the two sides of a partition find each other when it ends.
+            // Keep announcing this leader to the disconnected servers, so that they find it when a network partition
+            // ends.
             foreach (var server in _leaderRole.DisconnectedPeers)
             {
                 _election.SendCoordinatorMessage(server);
@@ -195,7 +199,10 @@ internal sealed class FilesNode : INode<Message>
         ApplyCommitted();
     }
 
-    /// <summary>Starts an election if a role has failed, and replaces the roles if the leader has changed.</summary>
+    /// <summary>
+    /// Starts an election if this server can no longer lead or follow. If the leader has changed, replaces this
+    /// server's <see cref="ZabLeader"/> and <see cref="ZabFollower"/>.
+    /// </summary>
     private void UpdateRoles()
     {
         if (_leaderRole?.ResignationReason is { } resignation)
@@ -252,10 +259,12 @@ internal sealed class FilesNode : INode<Message>
         }
     }
 
-    /// <summary>Sends the waiting changes to a new leader, including those that went to an earlier one.</summary>
+    /// <summary>
+    /// Forwards pending client writes to the new leader, even if they were already sent to an earlier leader.
+    /// </summary>
     /// <remarks>
-    /// This cannot apply a change twice. The follower has just adopted the history of an established leader. A request
-    /// from an earlier session is either in that history, or it can never be committed.
+    /// No write is applied twice. This server has just adopted the new leader's history, and so has a quorum. If a
+    /// write is in that history, this method skips it. Otherwise, the copy sent earlier can never commit.
     /// </remarks>
     private void ForwardPendingRequests(ZabFollower follower)
     {

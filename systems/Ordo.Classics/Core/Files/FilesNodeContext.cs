@@ -3,7 +3,8 @@ using Ordo.Primitives;
 namespace Ordo.Classics.Core.Files;
 
 /// <summary>
-/// What the election and both Zab roles share: the configuration, the time and the effects of a step.
+/// The state that one server's election, leader and follower code share. It holds the configuration, the current time
+/// and the output of the current step.
 /// </summary>
 /// <param name="self">The number of this server.</param>
 /// <param name="servers">The numbers of all configured servers.</param>

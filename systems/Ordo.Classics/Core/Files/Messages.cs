@@ -60,7 +60,9 @@ internal sealed record TransactionRequest(FileCommand Command, int OriginServerN
 /// <summary>Confirms that a proposal is durable on the follower.</summary>
 internal sealed record TransactionAck(Transaction Transaction) : FollowerMessage;
 
-/// <summary>Confirms that the follower has handled everything up to the heartbeat with this number.</summary>
+/// <summary>
+/// Acknowledges a heartbeat. It confirms that the follower has also handled all earlier messages from the leader.
+/// </summary>
 internal sealed record HeartbeatAck(long Number) : FollowerMessage;
 
 /// <summary>
@@ -68,7 +70,10 @@ internal sealed record HeartbeatAck(long Number) : FollowerMessage;
 /// </summary>
 internal abstract record LeaderMessage : Message;
 
-/// <summary>Answers <see cref="FollowerInfo"/>. All later messages belong to that session.</summary>
+/// <summary>
+/// Confirms the session that a follower requested with <see cref="FollowerInfo"/>. All later messages from the leader
+/// belong to this session.
+/// </summary>
 internal sealed record LeaderInfo(long SessionId) : LeaderMessage;
 
 /// <summary>Ends the session, because the follower has committed transactions that the leader lacks.</summary>
@@ -83,7 +88,10 @@ internal sealed record NewEpoch(long Epoch) : LeaderMessage;
 /// </summary>
 internal sealed record HistoryReplay(int KeptPrefixLength) : LeaderMessage;
 
-/// <summary>Ends the replay and asks the follower to adopt the history. This is NEWLEADER in the paper.</summary>
+/// <summary>
+/// Marks the end of the leader's history, and asks the follower to adopt that history. This is NEWLEADER in the Zab
+/// paper.
+/// </summary>
 internal sealed record NewLeader(long Epoch, int CommittedCount) : LeaderMessage;
 
 /// <summary>Reports that a quorum has adopted the history. This is COMMIT-LD in the paper.</summary>
@@ -104,7 +112,7 @@ internal sealed record ClientRequest(FileCommand Command) : Message;
 /// <summary>The text that the client gets.</summary>
 internal sealed record ClientResponse(string Text) : Message;
 
-/// <summary>Reports to the host which transactions were applied, for the history file.</summary>
+/// <summary>Reports applied transactions to the host, which writes them to the history file.</summary>
 /// <param name="Transactions">The transactions, in order.</param>
-/// <param name="IsFullHistory">Whether they replace all that were reported before.</param>
+/// <param name="IsFullHistory">True to replace the contents of the file, or false to append to it.</param>
 internal sealed record TransactionsApplied(IReadOnlyList<Transaction> Transactions, bool IsFullHistory) : Message;

@@ -20,7 +20,7 @@ internal readonly record struct Zxid(long Epoch, long Counter)
 /// <param name="OriginServerNumber">
 /// The server that the client is connected to, or <see cref="ReplayedOriginSentinel"/>.
 /// </param>
-/// <param name="RequestId">Lets that server recognize its request, even among identical commands.</param>
+/// <param name="RequestId">Lets the client's server match the transaction to the waiting client.</param>
 internal sealed record Transaction(Zxid Zxid, FileCommand Command, int OriginServerNumber, long RequestId)
 {
     /// <summary>

@@ -27,20 +27,21 @@ namespace Ordo.Classics.Core.Files;
 /// <summary>The leader role of Zab. An instance serves one attempt to lead, and thus at most one epoch.</summary>
 internal sealed class ZabLeader
 {
-    /// <summary>A leader or follower ends the session after this much silence.</summary>
+    /// <summary>A leader or follower ends their session if it receives no message for this long.</summary>
     public static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// The timeout during a replay, like ZooKeeper's initLimit. Adopting a long history takes a while, and an
-    /// interrupted replay starts over.
+    /// The session timeout while the leader sends its history to a follower, like ZooKeeper's initLimit. It exceeds the
+    /// normal timeout, because a long history takes time to adopt and an interrupted transfer starts over.
     /// </summary>
     public static readonly TimeSpan SessionTimeoutDuringReplay = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
-    /// How long a quorum of empty servers waits for a server with a history before bootstrapping a new cluster. The
-    /// delay is three seconds. It is measured in heartbeats, so that it cannot elapse while this process is paused.
+    /// How many heartbeats the leader waits before it bootstraps a new cluster. The wait lasts three seconds and gives
+    /// a server with existing data time to respond. Counting heartbeats ensures that the wait cannot end while this
+    /// process is paused.
     /// </summary>
     private const int BootstrapDelayHeartbeats = 15;
 
@@ -50,7 +51,7 @@ internal sealed class ZabLeader
     /// </summary>
     private const int MaxUncommittedTransactions = 16 * 1024;
 
-    /// <summary>The approximate size of a replayed transaction without its command.</summary>
+    /// <summary>The approximate number of bytes that a message adds to the command of a transaction.</summary>
     private const int TransactionOverheadBytes = 64;
 
     private readonly FilesNodeContext _context;
@@ -58,7 +59,7 @@ internal sealed class ZabLeader
     private readonly int _replayWindowBytes;
     private readonly SortedDictionary<int, FollowerSession> _followerSessions = [];
 
-    /// <summary>The initial history of the epoch, followed by the proposals of the epoch.</summary>
+    /// <summary>The transactions that this leader started with, followed by those that it has proposed.</summary>
     private readonly List<Transaction> _historyAndProposals;
     private readonly int _initialHistoryLength;
     private readonly Zxid _initialHistoryPosition;
@@ -186,7 +187,7 @@ internal sealed class ZabLeader
 
         if (_phase == Phase.AwaitingQuorum)
         {
-            ProposeEpochIfQuorumConnected(); // The bootstrap delay may have ended.
+            ProposeEpochIfQuorumConnected(); // The wait before bootstrapping a new cluster may have ended.
         }
     }
 
@@ -196,15 +197,16 @@ internal sealed class ZabLeader
     {
         if (info.LeaderToken != _context.LeaderToken)
         {
-            return; // The message is forged, or it answers an announcement from before this server's restart.
+            return; // The token is forged, or this server issued it before restarting.
         }
 
         OnDisconnected(server); // A new connection ends the previous session.
         if (!_context.EpochJumpLimiter.TryRaiseToAllow(info.AcceptedEpoch, _ownHistory.HighestEpoch, _context.Now))
         {
             _context.Print(
-                $"LEADER: Ignoring server {server} for now, because its epoch (Zab's term number) is implausibly "
-                    + $"far ahead of this server's epoch. The allowed difference grows as server {server} retries"
+                $"LEADER: Ignoring server {server} for now, because its epoch (Zab's term number) is implausibly far "
+                    + "ahead of this server's epoch. This server gradually allows a larger difference, so a later "
+                    + "attempt to connect can succeed"
             );
             return;
         }
@@ -263,9 +265,8 @@ internal sealed class ZabLeader
     private void PrintEmptyFollowerWarning(FollowerSession session)
     {
         _context.Print(
-            $"LEADER: Server {session.ServerNumber} is new or has lost its data, so it cannot vote until a "
-                + "quorum of servers "
-                + "with data has brought it up to date"
+            $"LEADER: Server {session.ServerNumber} is new or has lost its data, so it cannot vote until it has "
+                + "caught up. Catching up requires a quorum of servers that still have their data"
         );
         var emptyCount = _followerSessions.Values.Count(other => !CanFollowerCountInQuorum(other));
         var serverCount = _context.PeerNumbers.Count + 1;
@@ -284,7 +285,10 @@ internal sealed class ZabLeader
     /// </summary>
     private bool CanFollowerCountInQuorum(FollowerSession session) => IsNewCluster || !session.HasNeverAcceptedEpoch;
 
-    /// <summary>Whether every server is connected, or a quorum has been connected for the bootstrap delay.</summary>
+    /// <summary>
+    /// Returns whether this leader may bootstrap a new cluster. Either all servers must be connected, or a quorum must
+    /// have been connected for <see cref="BootstrapDelayHeartbeats"/> heartbeats.
+    /// </summary>
     /// <remarks>
     /// With every heartbeat, this server announces itself to the servers that are not connected. If any of them has a
     /// history, that server answers <c>higher_id</c>, and this server resigns.
@@ -338,7 +342,7 @@ internal sealed class ZabLeader
     private bool HasConflictingHistory(FollowerSession session) =>
         session.FollowerInfo.SenderRank.HistoryPosition.Epoch > 0 && !ContainsFollowerCommittedPrefix(session);
 
-    /// <summary>Whether this history starts with the transactions that the follower has committed.</summary>
+    /// <summary>Whether the leader's history starts with the transactions that the follower has committed.</summary>
     private bool ContainsFollowerCommittedPrefix(FollowerSession session) =>
         _ownHistory.GetPrefixChecksum(session.FollowerInfo.CommittedCount) == session.FollowerInfo.CommittedChecksum;
 
@@ -428,7 +432,7 @@ internal sealed class ZabLeader
         ContinueReplay(session);
     }
 
-    /// <summary>Sends the next window of the history, and NEWLEADER after the last one.</summary>
+    /// <summary>Sends the next part of the history to a follower. After the last part, sends NEWLEADER.</summary>
     private void ContinueReplay(FollowerSession session)
     {
         var sentBytes = 0;
@@ -554,15 +558,17 @@ internal sealed class ZabLeader
         public Instant LastSeenAt { get; set; }
 
         /// <summary>
-        /// The number of transactions that the follower will have once it receives all of the history that the leader
-        /// has sent so far.
+        /// The index of the next transaction to send while the leader copies its history to the follower.
         /// </summary>
         public int ReplayedTransactionCount { get; set; }
 
-        /// <summary>How much of the history is known to be durable on the follower.</summary>
+        /// <summary>How many transactions the follower is known to have on disk.</summary>
         public int DurableTransactionCount { get; set; }
 
-        /// <summary>The heartbeat that must be acknowledged before the replay starts or continues.</summary>
+        /// <summary>
+        /// The leader sends this follower no more history until the heartbeat with this sequence number is
+        /// acknowledged.
+        /// </summary>
         public long AwaitedHeartbeatNumber { get; set; }
         public long AcknowledgedHeartbeatNumber { get; set; }
     }
@@ -597,7 +603,7 @@ internal sealed class ZabFollower(
 
     public int LeaderNumber => winner.SenderRank.ServerNumber;
 
-    /// <summary>Whether the leader is established and accepts requests from this follower.</summary>
+    /// <summary>Whether a quorum has adopted the leader's history, and this follower may forward writes.</summary>
     public bool CanForwardRequests => _phase == Phase.Broadcast;
 
     /// <summary>Why this server must stop following the leader, or null.</summary>

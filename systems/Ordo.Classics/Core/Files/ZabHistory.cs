@@ -13,9 +13,9 @@ internal sealed class ZabHistory
 {
     /// <summary>What the operator must do about two servers that have committed different histories.</summary>
     public const string ConflictRecoveryHint =
-        "Neither server's files were changed. To resolve the conflict, decide which server has the history "
-        + "that you want to keep, and copy its history file. Then stop all servers, move their data "
-        + "directories elsewhere, and start each server with the copy as its history file.";
+        "Neither server's files were changed. To resolve the conflict, choose the server whose transactions you "
+        + "want to keep. Copy its server_N.history file. Then stop all servers and move their data directories "
+        + "elsewhere. Start each server with the copy as its HISTORY argument.";
 
     private readonly FilesNodeContext _context;
     private readonly ByteWriter _recordWriter = new();
@@ -24,7 +24,10 @@ internal sealed class ZabHistory
     /// <summary>Element n is the checksum of the first n transactions.</summary>
     private readonly List<ulong> _prefixChecksums = [0];
 
-    /// <summary>The transactions of an unfinished replay. They have no effect until the replay is adopted.</summary>
+    /// <summary>
+    /// The part of the leader's history that has arrived so far. These transactions take effect only when this server
+    /// adopts the whole history.
+    /// </summary>
     private List<Transaction> _replayedTransactions = [];
     private int _prefixLengthKeptByReplay;
 
@@ -74,7 +77,9 @@ internal sealed class ZabHistory
     /// </remarks>
     public long ClusterId { get; private set; }
 
-    /// <summary>The number of times that a leader's history has replaced an imported history.</summary>
+    /// <summary>
+    /// How many times this server has discarded transactions from a history file in favor of a leader's history.
+    /// </summary>
     public int ImportedHistoryDiscardCount { get; private set; }
 
     /// <summary>
@@ -119,8 +124,8 @@ internal sealed class ZabHistory
     }
 
     /// <summary>
-    /// Starts to collect a replacement history. When the replacement is adopted, the first
-    /// <paramref name="prefixLength"/> transactions are kept and the collected transactions follow them.
+    /// Prepares to receive a new history. The new history will consist of this server's first
+    /// <paramref name="prefixLength"/> transactions, followed by the received transactions.
     /// </summary>
     public void BeginReplay(int prefixLength) => PersistAndApplyRecord(RecordKind.BeginReplay, prefixLength);
 
@@ -128,8 +133,8 @@ internal sealed class ZabHistory
         PersistAndApplyRecord(RecordKind.AppendToReplay, transaction);
 
     /// <summary>
-    /// Returns whether the kept and the replayed transactions together form a valid history for
-    /// <paramref name="epoch"/>.
+    /// Returns whether the new history is valid for <paramref name="epoch"/>. The new history consists of the
+    /// transactions that this server keeps, followed by those that the leader sent.
     /// </summary>
     /// <remarks>
     /// The zxids must increase, and none may be from a later epoch. The counters of each epoch start at 0 and have no

@@ -2,12 +2,16 @@ using Ordo.Primitives;
 
 namespace Ordo.Classics.Core.Primary;
 
-/// <summary>Limits how fast the messages of other servers can raise a node's views, epochs, IDs and clocks.</summary>
+/// <summary>
+/// Protects a node from forged messages that would make its counters overflow. It limits how fast messages can raise
+/// view numbers, epoch numbers, IDs and logical clocks.
+/// </summary>
 /// <remarks>
 /// This class drops every message that contains a number above the current limit (see
-/// <see cref="RateLimitedCeiling"/>). That is safe, because both protocols tolerate lost messages. A server that really
-/// is far ahead keeps resending its messages, and the limit rises until they are accepted. Even a constant flood of
-/// forged messages needs 25 years to raise the limit to <see cref="MaxCounterValue"/>.
+/// <see cref="RateLimitedCeiling"/>). That is safe, because the primary-backup and multicast protocols both tolerate
+/// lost messages. A server that really is far ahead keeps resending its messages, and the limit rises until they are
+/// accepted. Even a constant flood of forged messages needs 25 years to raise the limit to
+/// <see cref="MaxCounterValue"/>.
 /// </remarks>
 /// <param name="node">The node to protect.</param>
 /// <param name="self">The number of this server.</param>
@@ -21,8 +25,8 @@ internal sealed class CounterJumpFilter(INode<Message> node, int self, Persisted
     public const long MaxCounterValue = 4_000_000_000_000_000_000;
 
     /// <summary>
-    /// How much the highest accepted number may rise in one tick. A working cluster needs hours to advance its counters
-    /// this far, so the limit does not delay normal operation.
+    /// How much the limit on received counter values may rise per <see cref="IdServerNodeSettings.TickInterval"/>. A
+    /// working cluster needs hours to count this far, so the limit does not delay normal operation.
     /// </summary>
     public const long MaxCounterJumpPerTick = 1_000_000_000;
 
@@ -80,10 +84,9 @@ internal sealed class CounterJumpFilter(INode<Message> node, int self, Persisted
         {
             _nextWarningAt = now + WarningInterval;
             effects.Print(
-                $"Server {self} dropped a message from server {from.Number}, because the message contains the "
-                    + $"implausibly high counter value {number} and may be forged. No action is needed if the "
-                    + $"value is real, because server {self} gradually raises its limit until it accepts the "
-                    + "resent message"
+                $"Server {self} dropped a message from server {from.Number}. The message contains the implausibly "
+                    + $"high counter value {number} and may be forged. No action is needed if the value is real. "
+                    + $"Server {self} gradually allows higher values, so a later retry will succeed"
             );
         }
     }

@@ -23,7 +23,7 @@ internal sealed record InsertIntoQueueMessage(long View, long RequestId) : Messa
 /// </summary>
 /// <param name="View">The number of the primary's view. A view is a period with one primary, like a Raft term.</param>
 /// <param name="LastAssignedId">The new value, which is the ID of the last request.</param>
-/// <param name="RequestingServerNumber">The server at which the clients wait.</param>
+/// <param name="RequestingServerNumber">The server that received the requests from the clients.</param>
 /// <param name="RequestIds">The requests that get the consecutive IDs up to <paramref name="LastAssignedId"/>.</param>
 /// <param name="IsCommitted">Whether a quorum has stored the value, so that the clients may be answered.</param>
 internal sealed record UpdateIdMessage(
@@ -38,11 +38,11 @@ internal sealed record UpdateIdMessage(
 }
 
 /// <summary>
-/// Confirms that a backup has stored an update. If the backup's view is newer than the primary's view, the message
-/// rejects the update instead.
+/// Confirms that a backup has stored an update. A backup that has joined a newer view uses the same message to reject
+/// the update.
 /// </summary>
 /// <param name="View">The backup's view.</param>
-/// <param name="AcknowledgedId">The value of the update, or 0 for a rejection.</param>
+/// <param name="AcknowledgedId">The last assigned ID in the update, or 0 for a rejection.</param>
 /// <param name="LastStoredId">
 /// The highest ID that the backup has stored. It can exceed the ID of the update if an earlier primary was interrupted
 /// during a broadcast.
@@ -95,9 +95,9 @@ internal sealed record LegacyInsertIntoQueueMessage : Message;
 /// </summary>
 internal sealed record LegacyUpdateIdMessage(long Id, int RequestingServerNumber) : Message;
 
-/// <summary>One uninterrupted run of the multicast algorithm.</summary>
+/// <summary>One run of the multicast algorithm. The servers start a new epoch after every failure.</summary>
 /// <param name="Number">Increases with every new epoch.</param>
-/// <param name="BaseId">The first message of the epoch gets the ID after this one.</param>
+/// <param name="BaseId">The first request of the epoch gets the ID <c>BaseId + 1</c>.</param>
 internal readonly record struct MulticastEpoch(long Number, long BaseId)
 {
     public bool IsAfter(MulticastEpoch other) => (Number, BaseId).CompareTo((other.Number, other.BaseId)) > 0;
@@ -112,7 +112,10 @@ internal abstract record EpochMessage(MulticastEpoch Epoch) : Message;
 /// </summary>
 internal sealed record JoinEpochMessage(MulticastEpoch Epoch, bool IsResponse) : EpochMessage(Epoch);
 
-/// <summary>A message that must arrive in order. Each sender numbers these from 0 in every epoch.</summary>
+/// <summary>
+/// A message that must arrive in the order in which it was sent. Each sender's sequence numbers restart at 0 in every
+/// epoch.
+/// </summary>
 internal abstract record FifoMessage(MulticastEpoch Epoch, long SequenceNumber) : EpochMessage(Epoch);
 
 /// <summary>A client request, stamped with the sender's logical time.</summary>

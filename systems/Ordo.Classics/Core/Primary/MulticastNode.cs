@@ -11,10 +11,10 @@ namespace Ordo.Classics.Core.Primary;
 /// </para>
 /// <para>
 /// Lamport's algorithm assumes reliable FIFO channels and servers that never fail. This class runs the algorithm in
-/// epochs, which are numbered intervals without a failure. A server that restarts, loses a connection, sees a gap in a
-/// sender's sequence numbers or makes no progress starts a new epoch. All servers then discard their queues and
-/// multicast their waiting requests again. An epoch delivers nothing until every server has joined it, so no ID is
-/// issued while a server is down.
+/// epochs, which are numbered intervals without a failure. A server starts a new epoch when it restarts, loses a
+/// connection, misses a message or makes no progress. All servers then discard their queues and multicast their waiting
+/// requests again. An epoch delivers nothing until every server has joined it, so no ID is issued while a server is
+/// down.
 /// </para>
 /// <para>
 /// A server cannot know which of its queued requests another server has already delivered. Before a server acknowledges
@@ -32,7 +32,7 @@ internal sealed class MulticastNode(IdServerNodeSettings settings, PersistedServ
 
     private readonly PendingRequestTable _pendingRequests = new(settings);
 
-    /// <summary>The other servers that have joined the epoch, each with the next sequence number it must use.</summary>
+    /// <summary>Maps each peer that has joined the epoch to the sequence number expected in its next message.</summary>
     private readonly Dictionary<int, long> _expectedSequenceNumberByPeer = [];
 
     private TotallyOrderedMulticast<long> _multicast = CreateMulticast(settings);
@@ -44,7 +44,9 @@ internal sealed class MulticastNode(IdServerNodeSettings settings, PersistedServ
     /// <summary>The ID of the last delivered request.</summary>
     private long _lastDeliveredId = storedState?.LastIssuedId ?? 0;
 
-    /// <summary>How many servers were missing when this server last reported them in this epoch.</summary>
+    /// <summary>
+    /// How many servers had not joined this epoch when this server last printed a warning about them.
+    /// </summary>
     private int _reportedMissingPeerCount;
 
     private bool _hasPrintedReadyMessage;
@@ -134,7 +136,7 @@ internal sealed class MulticastNode(IdServerNodeSettings settings, PersistedServ
     {
         if (_epoch.IsAfter(message.Epoch))
         {
-            // A server that had joined this epoch and is now in an older one has lost its disk.
+            // If the sender joined this epoch earlier but now reports an older epoch, it has lost its disk.
             if (_expectedSequenceNumberByPeer.ContainsKey(sender))
             {
                 StartEpochAfter(_epoch.Number, effects);
@@ -308,7 +310,9 @@ internal sealed class MulticastNode(IdServerNodeSettings settings, PersistedServ
         effects.Print($"Server {OwnServerNumber} is waiting for {servers}, because multicast needs all servers");
     }
 
-    /// <summary>Skips the IDs of earlier epochs. Another server may or may not have delivered them.</summary>
+    /// <summary>
+    /// Skips the IDs that were reserved in earlier epochs. Another server may already have issued them.
+    /// </summary>
     private void SkipIdsOfEarlierEpochs(Effects<Message> effects)
     {
         if (_epoch.BaseId <= _lastDeliveredId)
@@ -319,8 +323,8 @@ internal sealed class MulticastNode(IdServerNodeSettings settings, PersistedServ
         var first = _lastDeliveredId + 1;
         var ids = first == _epoch.BaseId ? $"ID {first}" : $"IDs {first} to {_epoch.BaseId}";
         effects.Print(
-            $"Server {OwnServerNumber} skipped {ids}, which another server may have issued before a failure "
-                + "interrupted the multicast"
+            $"Server {OwnServerNumber} skipped {ids} to avoid duplicates. A failure interrupted the multicast, and "
+                + $"another server may already have issued {ids}"
         );
         _lastDeliveredId = _epoch.BaseId;
     }

@@ -21,7 +21,9 @@ internal sealed record PersistedServerState(OrderingProtocol Protocol, int Serve
 {
     private const string FormatId = "ordo classic primary 1";
 
-    /// <summary>Whether the server has neither joined a view nor seen an ID.</summary>
+    /// <summary>
+    /// Whether the state is still empty, which means that its view number and its last ID are both 0.
+    /// </summary>
     public bool IsNew => View == 0 && LastIssuedId == 0;
 
     /// <summary>Returns the latest state, or null if there are no records.</summary>

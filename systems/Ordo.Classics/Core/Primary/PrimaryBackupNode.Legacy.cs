@@ -8,7 +8,10 @@ namespace Ordo.Classics.Core.Primary;
 /// quorum of any other primary consists of Ordo servers, so quorums still overlap in an Ordo server.</content>
 internal sealed partial class PrimaryBackupNode
 {
-    /// <summary>The primary of a new cluster, and the only one that legacy servers know.</summary>
+    /// <summary>
+    /// Server 1 is the first primary of a new cluster. Servers of the original course project always treat it as the
+    /// primary.
+    /// </summary>
     public const int InitialPrimaryNumber = 1;
 
     private readonly HashSet<int> _legacyServerNumbers = [];
@@ -19,10 +22,16 @@ internal sealed partial class PrimaryBackupNode
     /// </summary>
     private long _legacyRequestCount;
 
-    /// <summary>The ID in the latest update of a legacy primary, whether or not it was applied.</summary>
+    /// <summary>
+    /// The last ID received from a primary that runs the original course project's code. It is recorded even if this
+    /// server ignored the update.
+    /// </summary>
     private long _lastIdFromLegacyPrimary;
 
-    /// <summary>Tracks the legacy servers. It returns true if the message needs no further handling.</summary>
+    /// <summary>
+    /// Handles messages from and about servers that run the original course project's code. Returns true if the message
+    /// needs no further handling.
+    /// </summary>
     private bool TryHandleLegacyMessage(int sender, Message message, Instant now, Effects<Message> effects)
     {
         switch (message)
@@ -37,7 +46,8 @@ internal sealed partial class PrimaryBackupNode
                 OnLegacyUpdateId(update, now, effects);
                 return true;
             case UpdateAck when _legacyServerNumbers.Contains(sender):
-                // The host reports each successful update_id as an acknowledgment.
+                // The host creates this acknowledgment when an update_id call succeeds. Only server 1 may count it
+                // toward a quorum, so the other servers drop it.
                 return OwnServerNumber != InitialPrimaryNumber;
             case StatusRequest when _legacyServerNumbers.Remove(sender) && sender == InitialPrimaryNumber:
                 // Only Ordo servers send status requests, so an Ordo server has replaced the legacy primary.
@@ -103,10 +113,10 @@ internal sealed partial class PrimaryBackupNode
     {
         var request = update.RequestingServerNumber == OwnServerNumber ? _pendingRequests.All.FirstOrDefault() : null;
 
-        // Ignore an update that skips IDs, unless it directly follows the previous update. This primary runs the
-        // original course project's code, which never skips ahead to match a backup. After accepting one stray high ID,
-        // this server would therefore reject the primary's real IDs as duplicates. The ignored update may have been
-        // real, so forward the waiting request again.
+        // Ignore a single update that skips IDs. For example, ignore ID 90 after ID 5, but accept 91 if it comes next.
+        // If this server accepted a stray 90, it would reject the real IDs 6 to 90 as duplicates. The original course
+        // project's primary never skips ahead to match a backup. The ignored update may have been real, so forward the
+        // waiting request again.
         var isUnconfirmedJump = update.Id > _lastIssuedId + 1 && update.Id != _lastIdFromLegacyPrimary + 1;
         _lastIdFromLegacyPrimary = update.Id;
         if (isUnconfirmedJump)
@@ -119,7 +129,8 @@ internal sealed partial class PrimaryBackupNode
             return;
         }
 
-        // A legacy primary starts from 0 again when it restarts. This server does not pass the repeated IDs on.
+        // The original course project's primary counts from 0 again after a restart. If it repeats an ID, send the
+        // client an error.
         Message response =
             update.Id > _lastIssuedId
                 ? new IdIssuedResponse(update.Id)

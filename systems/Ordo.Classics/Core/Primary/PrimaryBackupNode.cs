@@ -45,7 +45,7 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
     /// </summary>
     private readonly HashSet<int> _serversThatPromisedView = [];
 
-    /// <summary>The backups that have responded to this primary since they were last down.</summary>
+    /// <summary>The backups that have responded to this primary and have not been considered down since.</summary>
     private readonly HashSet<int> _connectedBackups = [];
 
     private readonly RoundRobinRequestQueue _requestQueue = new();
@@ -69,7 +69,10 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
 
     private enum Role
     {
-        /// <summary>The directory was empty, or the cluster has not had its first view yet.</summary>
+        /// <summary>
+        /// The server waits to learn the state of its peers. Either its data directory was empty, or the cluster has
+        /// never had a primary.
+        /// </summary>
         Recovering,
 
         /// <summary>The server knows no primary and probes the others.</summary>
@@ -322,7 +325,8 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
 
     private void ApplyUpdate(UpdateIdMessage update, Effects<Message> effects)
     {
-        // Start one ID before the update, so that a server that missed earlier updates catches up in one step.
+        // A server that missed earlier updates first jumps to the ID just before this update. It then advances through
+        // the update's IDs one at a time.
         for (var id = update.FirstIssuedId - 1; id <= update.LastAssignedId; id++)
         {
             RaiseLastIssuedId(id, effects);
@@ -385,9 +389,9 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
 
         if (broadcast.ServersThatStoredUpdate.Count < settings.QuorumSize)
         {
-            // The requesting server is needed for the quorum, so it gets the update now. It must not answer its client
-            // until the primary confirms the commit. If the requesting server decided on its own that a quorum had the
-            // update, it could be counting a primary that has since lost its disk.
+            // The quorum needs the server that forwarded the request, so send it the update now. That server must not
+            // answer its client until the primary confirms the commit. It cannot assume that the primary still has the
+            // update, because the primary may have lost its disk.
             if (update.RequestingServerNumber != OwnServerNumber && !broadcast.WasSentToRequester)
             {
                 broadcast.WasSentToRequester = true;
@@ -569,7 +573,7 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
         _role = Role.Primary;
         effects.Print($"Server {OwnServerNumber} is the primary server");
 
-        // The first broadcast issues no ID. It brings all servers to the value from which this view continues.
+        // The first broadcast issues no ID. It only sends the new primary's last ID to all servers.
         StartBroadcast(OwnServerNumber, requestIds: [], now, effects);
         RunBroadcasts(now, effects);
         ForwardRequests(_ => true, now, effects);
@@ -604,7 +608,7 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
         var statuses = _peerStatuses.Values;
         if (_hasStoredState && statuses.Any(status => status.View > 0))
         {
-            // This server has lost nothing. It has only missed the start of the first view.
+            // This server still has its data. It only missed the election of the first primary.
             _role = Role.SearchingForPrimary;
             _roleTimeoutStartedAt = now;
             return;
@@ -629,8 +633,8 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
             SendToPeers(new StatusRequest(settings.Incarnation), effects);
         }
 
-        // The first view starts only when every server has state. Otherwise the slower servers of a new cluster would
-        // see a view, and conclude that they have lost their disks.
+        // A new cluster chooses its first primary only after every server has stored its initial state. Otherwise a
+        // slow server would find a running cluster, and wrongly conclude that it had lost its disk.
         if (_viewNumber > 0 || statuses.All(status => status.HasStoredState))
         {
             _role = Role.SearchingForPrimary;
@@ -745,7 +749,10 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
     {
         public HashSet<int> ServersThatStoredUpdate { get; } = [];
 
-        /// <summary>The live backups that must acknowledge before the requesting server is updated.</summary>
+        /// <summary>
+        /// The live backups whose acknowledgments are still missing. The primary waits for them before it updates the
+        /// server that forwarded the requests.
+        /// </summary>
         public HashSet<int> AwaitedBackups { get; } = [];
 
         /// <summary>Whether the requesting server has been asked to store the update before it is committed.</summary>

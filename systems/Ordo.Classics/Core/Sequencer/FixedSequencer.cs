@@ -14,12 +14,15 @@ namespace Ordo.Classics.Core.Sequencer;
 /// <summary>The sequencer. It numbers requests, broadcasts the IDs, and answers the clients.</summary>
 internal sealed class SequencerNode : INode<SequencerMessage>
 {
-    /// <summary>How long a server may be silent before clients stop waiting for it.</summary>
+    /// <summary>
+    /// How long the sequencer waits for a silent server. After this time, the sequencer answers clients without that
+    /// server's acknowledgment.
+    /// </summary>
     public static readonly TimeSpan AcknowledgmentTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// The maximum number of removed servers whose last acknowledged ID is remembered. If there are more, the servers
-    /// with the highest IDs are kept.
+    /// The sequencer remembers the progress of at most this many servers that were removed from the configuration. It
+    /// keeps the servers that acknowledged the highest IDs.
     /// </summary>
     public const int MaxRememberedFormerServers = 1000;
 
@@ -31,7 +34,9 @@ internal sealed class SequencerNode : INode<SequencerMessage>
     /// </summary>
     private readonly Dictionary<int, long> _formerServerAcknowledgedIds;
 
-    /// <summary>The clients that await a response, ordered by ID. The host limits their number.</summary>
+    /// <summary>
+    /// The clients that await a response, ordered by their assigned IDs. The host limits how many clients can wait.
+    /// </summary>
     private readonly Queue<(Address Client, long Id)> _pendingRequests = [];
 
     private long _lastIssuedId;
@@ -172,13 +177,13 @@ internal sealed class SequencerNode : INode<SequencerMessage>
     }
 
     /// <summary>
-    /// A server counts as live only once it has every ID that a client has received. Otherwise the next client would
-    /// have to wait for the server's whole backlog.
+    /// The sequencer resumes waiting for a server only once that server has every ID already sent to a client.
+    /// Otherwise the next client would have to wait while the server catches up.
     /// </summary>
     private bool HasCaughtUp(ServerDeliveryProgress server) =>
         !server.IsRecovering && server.LastAcknowledgedId >= _lastRespondedId;
 
-    /// <summary>Answers the clients whose IDs every live server has delivered.</summary>
+    /// <summary>Sends each waiting client its ID once every live server has acknowledged that ID.</summary>
     private void RespondToClients(Effects<SequencerMessage> effects)
     {
         var deliveredByAll = _progressByServerPort.Values.Min(server =>
@@ -192,8 +197,8 @@ internal sealed class SequencerNode : INode<SequencerMessage>
             effects.Send(next.Client, SequencerMessage.Response(next.Id));
         }
 
-        // Uniqueness does not depend on this write. It saves the acknowledgments, so that a restart resends only the
-        // IDs that were in flight. See ServerDeliveryProgress for why duplicates are worth avoiding.
+        // Save the acknowledgments, so that the sequencer resends only unacknowledged IDs after a restart. IDs would be
+        // unique without this write, but a duplicate blocks a server of the original course project.
         if (_lastRespondedId > previousRespondedId)
         {
             PersistState(effects);
@@ -259,8 +264,8 @@ internal sealed class DeliveryServerNode(IReadOnlyList<byte[]> records) : INode<
     public void Tick(Instant now, Effects<SequencerMessage> effects) { }
 
     /// <summary>
-    /// Drops the highest ID from the full queue. Dropping the newest ID instead would let a flood of very high IDs keep
-    /// out the IDs that are needed next.
+    /// Drops the highest ID from the full queue. If the queue dropped the latest arrival, a flood of very high IDs
+    /// could keep out the IDs that the server needs next.
     /// </summary>
     private void DropHighestHeldBackId(Effects<SequencerMessage> effects)
     {

@@ -33,10 +33,13 @@ internal sealed class ServerDeliveryProgress(int port, long lastAcknowledgedId, 
     /// </summary>
     public const int MaxInFlightIds = 10;
 
-    /// <summary>The pause after a failed connection.</summary>
+    /// <summary>How long the sequencer waits before it reconnects after a failure.</summary>
     public static readonly TimeSpan ReconnectDelay = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>How long the sequencer waits for the acknowledgment of a probe before it sends ID 1.</summary>
+    /// <summary>
+    /// After a failure, the sequencer resends the last acknowledged ID as a probe. If the server does not acknowledge
+    /// the probe within this time, the sequencer starts again from ID 1.
+    /// </summary>
     public static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>
@@ -48,12 +51,15 @@ internal sealed class ServerDeliveryProgress(int port, long lastAcknowledgedId, 
     private State _state = State.Streaming;
     private long _lastSentId = lastAcknowledgedId;
 
-    /// <summary>The last probe that the server could not acknowledge. It may still be in the server's queue.</summary>
+    /// <summary>
+    /// The last ID that the sequencer resent as a probe without getting an acknowledgment. The server may still have
+    /// this ID in its queue.
+    /// </summary>
     private long _unacknowledgedProbeId;
 
     private enum State
     {
-        /// <summary>IDs are sent in order, as far as the window allows.</summary>
+        /// <summary>The sequencer sends IDs in order, up to the limit on unacknowledged IDs.</summary>
         Streaming,
 
         /// <summary>A connection has failed. Nothing is sent for <see cref="ReconnectDelay"/>.</summary>
@@ -62,7 +68,9 @@ internal sealed class ServerDeliveryProgress(int port, long lastAcknowledgedId, 
         /// <summary>The last acknowledged ID has been sent again, to learn whether the server still has it.</summary>
         Probing,
 
-        /// <summary>The probe was not acknowledged, and ID 1 has been sent.</summary>
+        /// <summary>
+        /// The server did not acknowledge the resent ID, so the sequencer has started again from ID 1.
+        /// </summary>
         ResendingFromFirstId,
     }
 
@@ -71,7 +79,7 @@ internal sealed class ServerDeliveryProgress(int port, long lastAcknowledgedId, 
     /// <summary>The last ID that the server is known to have delivered.</summary>
     public long LastAcknowledgedId { get; private set; } = lastAcknowledgedId;
 
-    /// <summary>Whether clients wait for this server.</summary>
+    /// <summary>Whether the sequencer waits for this server's acknowledgment before it answers a client.</summary>
     public bool IsLive { get; set; }
 
     /// <summary>Whether a failure has left the sequencer unsure which ID the server delivered last.</summary>
@@ -91,7 +99,7 @@ internal sealed class ServerDeliveryProgress(int port, long lastAcknowledgedId, 
             _ => WaitStartedAt + ResendTimeout,
         };
 
-    /// <summary>Sends the next IDs, as far as the window allows.</summary>
+    /// <summary>Sends the next IDs, up to the limit on unacknowledged IDs.</summary>
     public void SendPendingIds(long lastIssuedId, Instant now, Effects<SequencerMessage> effects)
     {
         if (IsRecovering)

@@ -5,12 +5,15 @@ namespace Ordo.Transfer.Core.Records;
 internal enum FileReplyKind : byte
 {
     /// <summary>
-    /// Asks the sender to send the file's content from a given offset. The receiver sends this reply only if the file
-    /// is large enough to resume, or if the sender reports that it already sent the file in an earlier session.
+    /// Asks the sender to send the file's content from a given offset. The sender waits for this reply in two cases.
+    /// Either the file is large enough for a resumable transfer, or the sender already sent it in an earlier session.
     /// </summary>
     Proceed = 1,
 
-    /// <summary>The file was stored under the offered name plus the suffix in the reply.</summary>
+    /// <summary>
+    /// The receiver stored the file. If the requested name was taken, the reply contains the suffix that the receiver
+    /// appended, such as <c>.1</c>.
+    /// </summary>
     Stored = 2,
 
     /// <summary>The receiver rejected the file. The reply contains the reason.</summary>
@@ -22,7 +25,9 @@ internal enum FileReplyKind : byte
     SessionEnded = 5,
 }
 
-/// <summary>The receiver's reply to a record. Replies are carried in acknowledgments.</summary>
+/// <summary>
+/// The receiver's reply about a file or about the end of the session. Acknowledgments carry replies to the sender.
+/// </summary>
 /// <param name="ResumeOffset">With <see cref="FileReplyKind.Proceed"/>, the offset to begin at.</param>
 /// <param name="NameSuffixOrReason">
 /// The suffix of a stored file's name, such as <c>.1</c>, or the reason for a rejection.
@@ -38,7 +43,10 @@ internal sealed record FileReply(
     ReadOnlyMemory<byte> ExistingPrefixDigest = default
 )
 {
-    /// <summary>The maximum text length in characters, chosen so that a reply fits in one acknowledgment.</summary>
+    /// <summary>
+    /// The maximum length of <see cref="NameSuffixOrReason"/> in characters. The limit lets every reply fit in one
+    /// acknowledgment.
+    /// </summary>
     public const int MaxSuffixOrReasonLength = 180;
 
     /// <summary>Parses a reply, or returns null if it is malformed.</summary>

@@ -1,6 +1,9 @@
 namespace Ordo.Transfer.Core.StopAndWait;
 
-/// <summary>The I/O that a <see cref="StopAndWaitReceiver"/> requests from its host.</summary>
+/// <summary>
+/// The I/O that a <see cref="StopAndWaitReceiver"/> requests from its host. The host is the code that runs the state
+/// machine and accesses the network and the disk.
+/// </summary>
 /// <remarks>
 /// The host reports the result of storing a file by session ID. IDs are never reused, so a late result cannot affect a
 /// newer session.

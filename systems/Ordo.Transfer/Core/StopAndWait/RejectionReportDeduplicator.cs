@@ -2,7 +2,10 @@ using Ordo.Primitives;
 
 namespace Ordo.Transfer.Core.StopAndWait;
 
-/// <summary>Tracks recent rejections, so that a retransmitted start message is reported only once.</summary>
+/// <summary>
+/// Remembers recently rejected files. A client retries a rejected file several times, but the user should see only one
+/// report.
+/// </summary>
 internal sealed class RejectionReportDeduplicator
 {
     /// <summary>
@@ -12,8 +15,8 @@ internal sealed class RejectionReportDeduplicator
     private const int MaxEntries = 256;
 
     /// <summary>
-    /// How long a rejection is remembered. The time exceeds the 2.5 seconds for which a client retries a start message,
-    /// so the retries are not reported again.
+    /// How long to remember a rejection. A client retries for 2.5 seconds. This time is longer, so the retries cause no
+    /// further reports.
     /// </summary>
     private static readonly TimeSpan EntryLifetime = TimeSpan.FromSeconds(3);
 

@@ -16,10 +16,12 @@ internal static class StopAndWaitCodec
     /// </summary>
     public const long MaxNumericFieldValue = 1_000_000_000_000_000_000;
 
-    /// <summary>The buffer size for a start message with the longest name and numbers.</summary>
+    /// <summary>
+    /// The buffer size in bytes that fits a start message with the longest file name, sequence number and file size.
+    /// </summary>
     public const int MaxStartMessageSize = 512;
 
-    /// <summary>The buffer size for an acknowledgment with the longest numbers.</summary>
+    /// <summary>The buffer size in bytes that fits the longest possible acknowledgment.</summary>
     public const int MaxAckSize = 64;
 
     private static readonly UTF8Encoding StrictUtf8 = new(
@@ -179,7 +181,8 @@ internal static class StopAndWaitCodec
     }
 
     /// <summary>
-    /// Parses decimal digits, and detects the single leading zero that signals support for fast mode.
+    /// Parses a decimal number and reports whether it has exactly one leading zero. A peer writes <c>0512</c> instead
+    /// of <c>512</c> to signal that it supports fast mode, the sliding-window protocol.
     /// </summary>
     private static bool TryReadNumber(ReadOnlySpan<byte> text, out long number, out bool hasLeadingZero)
     {

@@ -21,15 +21,15 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
     public static readonly TimeSpan FinishedSessionLingerTime = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// The threshold for detecting that a client has restarted on the same port. The receiver assumes a restart if two
-    /// repeats of the start message arrive at least this far apart, with no data between them.
+    /// A client that restarts on the same port keeps repeating its start message. The receiver assumes a restart if two
+    /// repeats arrive at least this far apart, with no data between them.
     /// </summary>
     /// <remarks>Clients retry after 0.5 seconds, whereas network duplicates arrive almost together.</remarks>
     public static readonly TimeSpan MinStartGapForClientRestart = TimeSpan.FromSeconds(0.4);
 
     /// <summary>
-    /// How long a session that has received no data must be idle before a new session may evict it. Sessions are
-    /// evicted only when the session limit is reached.
+    /// At the session limit, a new session may evict a session that has been idle this long. Sessions that have
+    /// received data are never evicted.
     /// </summary>
     public static readonly TimeSpan HalfOpenEvictionAge = TimeSpan.FromSeconds(1);
 
@@ -52,7 +52,9 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
     /// <summary>The number of fast-mode sessions, which also count toward the session limit.</summary>
     public int FastModeSessionCount { get; set; }
 
-    /// <summary>The number of timers. A session has no timer while its file is being committed.</summary>
+    /// <summary>
+    /// How many expiry timers are scheduled. A session has no timer while the host moves its file to the final name.
+    /// </summary>
     public int ScheduledDeadlineCount => _deadlines.Count;
 
     /// <summary>Handles a datagram. Malformed and oversized datagrams are ignored.</summary>
@@ -284,7 +286,7 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
                 HandleInOrderData(now, session, bytes);
             }
 
-            return; // A repeated last message is not acknowledged until the file is stored.
+            return; // Do not acknowledge the file's last message until the host has stored the file.
         }
 
         if (sequence < session.ExpectedSequenceNumber)

@@ -93,7 +93,9 @@ internal sealed class StopAndWaitSender
 
     public StopAndWaitSenderAction RequestStartMessageSend(Instant now) => ArmAckTimerAndRequestSend(now);
 
-    /// <summary>Requests transmission after the host has filled <see cref="PayloadBuffer"/>.</summary>
+    /// <summary>
+    /// Tells the host to send the next data message. Call this after filling <see cref="PayloadBuffer"/>.
+    /// </summary>
     public StopAndWaitSenderAction OnPayloadFilled(Instant now) => ArmAckTimerAndRequestSend(now);
 
     /// <summary>

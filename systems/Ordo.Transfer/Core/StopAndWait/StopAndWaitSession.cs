@@ -34,8 +34,8 @@ internal sealed class StopAndWaitSession(long id, PeerEndPoint peer, StopAndWait
     public Instant DuplicateStartReceivedAt { get; set; } = Instant.DistantPast;
 
     /// <summary>
-    /// The sequence number in the last acknowledgment for the client's previous file, or -1 if there is none. The
-    /// receiver needs this number to repeat that acknowledgment after a loss.
+    /// The sequence number that the receiver sent in its final acknowledgment of this client's previous file. The
+    /// receiver keeps it in case that acknowledgment was lost. The value is -1 if there is no such file.
     /// </summary>
     public long PreviousSessionFinalAckNumber { get; set; } = -1;
 
@@ -50,7 +50,7 @@ internal enum StopAndWaitSessionState
     /// <summary>More data is expected.</summary>
     Receiving,
 
-    /// <summary>All data has arrived, and the host is committing the file.</summary>
+    /// <summary>All data has arrived, and the host is moving the file to its final name.</summary>
     Storing,
 
     /// <summary>The file is stored under its final name.</summary>

@@ -39,7 +39,7 @@ internal sealed class BbrCongestionControl
     private const int BandwidthFilterRounds = 10;
 
     /// <summary>
-    /// The number of round trips after which Startup ends if the measured bandwidth has grown by less than 25%. Such
+    /// The Startup state ends after this many round trips in which the measured bandwidth grew by less than 25%. Such
     /// slow growth means that the network path is fully used.
     /// </summary>
     private const int FullPipeRoundsWithoutGrowth = 3;
@@ -47,7 +47,9 @@ internal sealed class BbrCongestionControl
     /// <summary>The smallest window, in packets (BBRMinPipeCwnd).</summary>
     private const int MinPipeCwndPackets = 4;
 
-    /// <summary>The initial congestion window. RFC 6928 uses 10 packets for TCP.</summary>
+    /// <summary>
+    /// The initial congestion window, in packets. For comparison, TCP starts with 10 packets (RFC 6928).
+    /// </summary>
     private const int InitialCwndPackets = 32;
 
     /// <summary>
@@ -63,8 +65,7 @@ internal sealed class BbrCongestionControl
     private const double PacingMarginFactor = 0.99;
 
     /// <summary>
-    /// The highest packet loss rate that is compensated for. While the sender probes for more bandwidth, it sends
-    /// faster to make up for lost packets.
+    /// The probing phase sends faster to make up for lost packets. It compensates for a loss rate up to this limit.
     /// </summary>
     private const double MaxLossCompensation = 0.3;
 
@@ -96,7 +97,9 @@ internal sealed class BbrCongestionControl
 
     /// <summary>Creates a controller in the Startup state.</summary>
     /// <param name="maxDatagramSize">The size of a datagram, in bytes.</param>
-    /// <param name="random">Chooses the first phase of the gain cycle, so that flows do not synchronize.</param>
+    /// <param name="random">
+    /// Chooses the first phase of the sending rate cycle, so that competing senders probe at different times.
+    /// </param>
     public BbrCongestionControl(int maxDatagramSize, SeededRandom random)
     {
         (_maxDatagramSize, _random) = (maxDatagramSize, random);
@@ -115,8 +118,8 @@ internal sealed class BbrCongestionControl
     public long CongestionWindow { get; private set; }
 
     /// <summary>
-    /// The sending rate in bytes per microsecond, or 0 before the first sample. During Startup, it is at least one
-    /// initial window per RTT.
+    /// The sending rate in bytes per microsecond, or 0 before the first measurement. During Startup, the sender may
+    /// send at least <see cref="InitialCwndPackets"/> packets per round trip.
     /// </summary>
     public double PacingRate =>
         PacingMarginFactor
@@ -184,7 +187,8 @@ internal sealed class BbrCongestionControl
     }
 
     /// <summary>
-    /// Counts losses outside the probing phase. These are assumed to be random, not caused by congestion.
+    /// Counts lost and acknowledged bytes to estimate the rate of random loss. It skips the probing phase, because
+    /// sending faster can itself cause losses.
     /// </summary>
     private void UpdateLossCounters(in RateSample sample)
     {
@@ -238,7 +242,9 @@ internal sealed class BbrCongestionControl
         };
     }
 
-    /// <summary>Starts the gain cycle in a random phase other than the draining phase.</summary>
+    /// <summary>
+    /// Starts the sending rate cycle in a random phase. It never starts in the slow phase that drains network queues.
+    /// </summary>
     private void EnterProbeBandwidth(Instant now)
     {
         _state = BbrState.ProbeBandwidth;

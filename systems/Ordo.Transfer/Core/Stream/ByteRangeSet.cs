@@ -37,7 +37,10 @@ internal sealed class ByteRangeSet
         return true;
     }
 
-    /// <summary>Removes the ranges that no gap separates from the data before <paramref name="offset"/>.</summary>
+    /// <summary>
+    /// Extends the contiguous data that ends at <paramref name="offset"/>, and removes the ranges that join it. For
+    /// example, offset 10 with the ranges [10, 20) and [30, 40) removes the first range and returns 20.
+    /// </summary>
     /// <returns>The new end of the contiguous data.</returns>
     public long RemoveContiguousFrom(long offset)
     {

@@ -37,7 +37,10 @@ internal sealed class DeliveryRateEstimator
     private long _sampleAckedBytes;
     private long _sampleMinRttUs;
 
-    /// <summary>Captures the delivery state at the time a packet is sent.</summary>
+    /// <summary>
+    /// Returns a record of a sent packet, including how many bytes have been delivered so far. The estimator uses the
+    /// record to compute a rate when the packet is acknowledged.
+    /// </summary>
     /// <param name="bytesInFlight">The bytes in flight, excluding this packet.</param>
     public SentPacket OnPacketSent(long offset, int size, long bytesInFlight, Instant now)
     {
@@ -64,7 +67,7 @@ internal sealed class DeliveryRateEstimator
     public void MarkAppLimited(long bytesInFlight) =>
         _appLimitedUntilDeliveredBytes = Math.Max(_deliveredBytes + bytesInFlight, 1);
 
-    /// <summary>Adds an acknowledged packet to the sample.</summary>
+    /// <summary>Includes an acknowledged packet in the next <see cref="RateSample"/>.</summary>
     public void OnPacketAcked(in SentPacket packet, Instant now)
     {
         if (_sampleAckedBytes == 0 || packet.SentAt >= _newestAckedPacket.SentAt)
@@ -78,7 +81,7 @@ internal sealed class DeliveryRateEstimator
         _deliveredBytes += packet.PayloadSize;
     }
 
-    /// <summary>Completes the sample for one acknowledgment.</summary>
+    /// <summary>Computes the delivery rate after the caller has reported all packets of one acknowledgment.</summary>
     /// <param name="minRttUs">
     /// The minimum RTT in microseconds. A sample that covers less time than this is unreliable, so its rate is reported
     /// as 0.

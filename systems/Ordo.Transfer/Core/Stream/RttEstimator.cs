@@ -7,8 +7,8 @@ internal sealed class RttEstimator
     private const long InitialRttUs = 333_000;
 
     /// <summary>
-    /// The minimum amount by which the probe timeout exceeds the RTT. It allows for scheduling delays and imprecise
-    /// timers.
+    /// The sender waits at least one RTT plus this many microseconds for an acknowledgment. The extra time allows for
+    /// scheduling delays and imprecise timers.
     /// </summary>
     private const long TimerGranularityUs = 2_000;
 
@@ -19,7 +19,10 @@ internal sealed class RttEstimator
 
     public long LatestRttUs { get; private set; } = InitialRttUs;
 
-    /// <summary>The time to wait for an acknowledgment before sending a probe.</summary>
+    /// <summary>
+    /// How long the sender waits for an acknowledgment. It then sends a probe, which is a packet that makes the
+    /// receiver acknowledge again.
+    /// </summary>
     public long ProbeTimeoutUs => SmoothedRttUs + Math.Max(4 * _rttVarUs, TimerGranularityUs);
 
     public void AddSample(long rttUs)

@@ -14,8 +14,8 @@ internal sealed class StreamReceiver
     private const int MaxPacketsPerAck = 16;
 
     /// <summary>
-    /// The maximum number of separate byte ranges that are tracked after a gap in the stream. Each lost packet creates
-    /// at most one gap, so the limit matches the number of packets that can be tracked at once.
+    /// The maximum number of separate byte ranges that may wait behind gaps in the stream. Each lost packet creates at
+    /// most one gap, so one range per tracked packet is enough.
     /// </summary>
     private const int MaxOutOfOrderRanges = PacketNumberSet.Capacity;
 

@@ -41,8 +41,8 @@ internal readonly record struct OutgoingPacket(
 internal sealed class StreamSender
 {
     /// <summary>
-    /// A lost packet is tracked until it is more than this many packet numbers behind the oldest packet in flight. If
-    /// the lost packet is acknowledged after all, its delay shows how much the network reorders packets.
+    /// How long the sender remembers a lost packet, measured in packet numbers behind the oldest packet in flight. A
+    /// packet that seemed lost may still be acknowledged. Its delay then shows how much the network reorders packets.
     /// </summary>
     private const int MaxTrackedLostPackets = 2048;
 
@@ -52,14 +52,14 @@ internal sealed class StreamSender
     private static readonly TimeSpan MaxProbeTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// The interval between pings while no data is in flight. The acknowledgment of a ping repeats the receiver's flow
-    /// control limit, so a lost update of that limit cannot block the sender forever.
+    /// The interval between pings while no data is in flight. A ping is a packet without data. Its acknowledgment tells
+    /// the sender how much more it may send, in case an earlier acknowledgment was lost.
     /// </summary>
     private static readonly TimeSpan PingInterval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>
-    /// If the sending thread wakes up late, the sender catches up with a burst of packets. This is the longest delay
-    /// for which it catches up.
+    /// The most sending time that the sender makes up after its thread wakes up late. It sends the overdue packets in
+    /// one burst, so this value limits the burst.
     /// </summary>
     private static readonly TimeSpan MaxPacingLag = TimeSpan.FromMilliseconds(2);
 
@@ -91,7 +91,7 @@ internal sealed class StreamSender
 
     /// <summary>Begins a stream at offset 0.</summary>
     /// <param name="maxPayloadSize">The maximum number of stream bytes per datagram.</param>
-    /// <param name="maxData">The initial flow control limit.</param>
+    /// <param name="maxData">The stream offset up to which the receiver initially allows sending.</param>
     public StreamSender(int maxPayloadSize, long maxData, SeededRandom random, Instant now)
     {
         (_maxPayloadSize, _flowControlLimit) = (maxPayloadSize, maxData);
@@ -132,8 +132,8 @@ internal sealed class StreamSender
     }
 
     /// <summary>
-    /// The time at which the next probe or ping is due. A probe is scheduled while data is in flight. A ping is
-    /// scheduled while no data is in flight and none can be sent.
+    /// The time at which the next probe or ping is due. A probe resends data whose acknowledgment is overdue. A ping is
+    /// an empty packet, used while no data is in flight and none can be sent.
     /// </summary>
     private Instant ProbeOrPingDeadline =>
         _bytesInFlight > 0 ? _probeTimeoutAt
@@ -223,7 +223,9 @@ internal sealed class StreamSender
         }
     }
 
-    /// <summary>Gets the next packet if the pacing rate and the windows allow sending.</summary>
+    /// <summary>
+    /// Gets the next packet if the pacing rate, the congestion window and the receiver's buffer space allow sending.
+    /// </summary>
     public bool TryGetNextPacket(Instant now, out OutgoingPacket packet)
     {
         packet = default;
@@ -257,7 +259,9 @@ internal sealed class StreamSender
 
     private bool FitsInCongestionWindow(int size) => _bytesInFlight + size <= _congestionControl.CongestionWindow;
 
-    /// <summary>Returns the next range, preferring retransmissions. The range is empty if no data is pending.</summary>
+    /// <summary>
+    /// Returns the next byte range to send. Lost data goes before new data. The range is empty if no data is pending.
+    /// </summary>
     private (long Offset, int Size) TakeNextRangeToSend()
     {
         while (_retransmitQueue.TryDequeue(out var lostRange))
@@ -359,7 +363,8 @@ internal sealed class StreamSender
         }
         else
         {
-            // The packet was declared lost but was only late. Widen the reordering window to tolerate this delay.
+            // The packet was declared lost but was only late. From now on, allow for such a delay before declaring a
+            // loss.
             var latenessUs = now.Microseconds - packet.SentAt.Microseconds - _rttEstimator.SmoothedRttUs;
             _reorderWindowUs = Math.Clamp(
                 latenessUs + (latenessUs / 4),
@@ -428,8 +433,8 @@ internal sealed class StreamSender
     }
 
     /// <summary>
-    /// Declares all packets in flight lost. Only a limited range of packet numbers can be tracked at once. If that
-    /// range is full when a timeout occurs, the sender must stop tracking the old packets to make space for a probe.
+    /// Declares all packets in flight lost. The sender can track only a limited number of packets. If a timeout occurs
+    /// at that limit, the sender must forget the old packets before it can send another.
     /// </summary>
     private void DeclareAllPacketsLost()
     {

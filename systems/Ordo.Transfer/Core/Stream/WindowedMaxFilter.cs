@@ -1,7 +1,7 @@
 namespace Ordo.Transfer.Core.Stream;
 
-/// <summary>Tracks the maximum value in a sliding window of rounds.</summary>
-/// <param name="rounds">The length of the window.</param>
+/// <summary>Tracks the largest value measured during the most recent round trips.</summary>
+/// <param name="rounds">For how many round trips a value counts.</param>
 internal sealed class WindowedMaxFilter(int rounds)
 {
     private readonly double[] _maxByRound = new double[rounds];

@@ -3,7 +3,10 @@ using Ordo.Primitives;
 
 namespace Ordo.Transfer.Core.Wire;
 
-/// <summary>An acknowledgment with the received packet numbers, the flow control limit and pending replies.</summary>
+/// <summary>
+/// An acknowledgment. It tells the sender which packets arrived and how much more it may send. It also carries the
+/// receiver's replies about files, such as "stored" or "rejected".
+/// </summary>
 internal ref struct AckFrame
 {
     /// <summary>The highest packet number that has arrived.</summary>
@@ -20,7 +23,10 @@ internal ref struct AckFrame
     /// <summary>The offset up to which the sender may send.</summary>
     public long FlowControlLimit { get; set; }
 
-    /// <summary>The packet number of the first bit, a multiple of <see cref="PacketNumberSet.BitsPerWord"/>.</summary>
+    /// <summary>
+    /// The packet number that the first bit of the bitmap represents. It is a multiple of
+    /// <see cref="PacketNumberSet.BitsPerWord"/>.
+    /// </summary>
     public long BitmapFirstPacketNumber { get; set; }
 
     /// <summary>One bit per packet, set if the packet has arrived. The bits form little-endian 64-bit words.</summary>
@@ -31,7 +37,7 @@ internal ref struct AckFrame
     /// </summary>
     public long FirstReplyIndex { get; set; }
 
-    /// <summary>A sequence of length-prefixed replies.</summary>
+    /// <summary>The receiver's replies about files. Each reply is preceded by its length.</summary>
     public ReadOnlySpan<byte> EncodedReplies { get; set; }
 
     public readonly ulong GetBitmapWord(int index) =>

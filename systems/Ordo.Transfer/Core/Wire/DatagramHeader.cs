@@ -4,7 +4,8 @@ using Ordo.Primitives;
 namespace Ordo.Transfer.Core.Wire;
 
 /// <summary>
-/// The first byte of a fast-mode datagram. Stop-and-wait messages start with an ASCII letter instead.
+/// The first byte of a datagram in fast mode, the sliding-window protocol. It distinguishes these datagrams from
+/// stop-and-wait messages, which start with an ASCII letter.
 /// </summary>
 internal enum DatagramKind : byte
 {
@@ -82,7 +83,10 @@ internal readonly record struct DatagramHeader(DatagramKind Kind, ulong SessionI
     public static void WriteCrc(Span<byte> datagram) =>
         BinaryPrimitives.WriteUInt32LittleEndian(datagram[CrcOffset..], ComputeCrc(datagram));
 
-    /// <summary>Zeroes the checksum in a copy of the header that is used as associated data for encryption.</summary>
+    /// <summary>
+    /// Zeroes the checksum in a copy of the header. The cipher authenticates the header without the checksum, because
+    /// the checksum is computed after encryption.
+    /// </summary>
     public static void ClearCrc(Span<byte> header) => header[CrcOffset..SessionIdOffset].Clear();
 
     private static uint ComputeCrc(ReadOnlySpan<byte> datagram) =>

@@ -1,6 +1,8 @@
 namespace Ordo.Transfer.Core.Wire;
 
-/// <summary>The reason code that follows the sender's nonce in a rejection.</summary>
+/// <summary>
+/// Why the receiver rejected a handshake. A Reject datagram contains the sender's nonce, followed by this code.
+/// </summary>
 internal enum HandshakeRejectionReason : byte
 {
     /// <summary>The receiver has reached its session or memory limit. The sender may retry.</summary>

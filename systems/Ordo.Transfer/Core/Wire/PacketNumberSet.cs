@@ -6,7 +6,8 @@ namespace Ordo.Transfer.Core.Wire;
 internal sealed class PacketNumberSet
 {
     /// <summary>
-    /// The window size in packets. With 1,472-byte datagrams, it allows 120 MB/s at an RTT of 100 ms.
+    /// How many packet numbers the set can hold. This limits the packets in flight. With 1,472-byte datagrams, the
+    /// limit allows 120 MB/s at an RTT of 100 ms.
     /// </summary>
     /// <remarks>The bitmap needs 1 KiB, so it fits in one acknowledgment even at the smallest datagram size.</remarks>
     public const int Capacity = 8192;

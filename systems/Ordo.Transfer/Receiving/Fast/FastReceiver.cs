@@ -16,8 +16,8 @@ namespace Ordo.Transfer.Receiving.Fast;
 internal sealed class FastReceiver : IDisposable
 {
     /// <summary>
-    /// A session that has been idle this long is closed if the same IP address has opened a newer session. The idle
-    /// sender has probably exited, because a running sender pings four times per second.
+    /// The receiver closes a session after this much idle time if the same IP address has opened a newer session. The
+    /// old sender has probably exited, because a running sender pings four times per second.
     /// </summary>
     private static readonly TimeSpan SupersededSessionTimeout = TimeSpan.FromSeconds(2);
 
@@ -72,7 +72,9 @@ internal sealed class FastReceiver : IDisposable
         }
     }
 
-    /// <returns>True if the peer is switching to fast mode, so that its stop-and-wait session can be dropped.</returns>
+    /// <returns>
+    /// True if the peer is switching to fast mode. The caller can then drop the peer's stop-and-wait session.
+    /// </returns>
     public bool HandleDatagram(Instant now, PeerEndPoint from, ReadOnlySpan<byte> datagram)
     {
         if (!DatagramHeader.TryRead(datagram, out var header))
@@ -156,7 +158,7 @@ internal sealed class FastReceiver : IDisposable
                 handshake.Nonce.Write(body);
                 body[^1] = (byte)rejection;
                 SendControlDatagram(DatagramKind.Reject, 0, from, body);
-                return rejection == HandshakeRejectionReason.Busy; // The sender will retry the handshake.
+                return rejection == HandshakeRejectionReason.Busy; // After Busy, the sender retries in fast mode.
             }
 
             parameters = CreateSessionParameters(now, from, handshake.Nonce);
@@ -306,8 +308,8 @@ internal sealed class FastReceiver : IDisposable
             _reporter.Warn(
                 "The sender at "
                     + $"{session.Parameters.SenderEndPoint.FormatAddress()}:{session.Parameters.SenderEndPoint.Port} "
-                    + "stopped responding, and its session timed out. Partly received files whose full size is 1 "
-                    + "MiB or more are kept, so that the sender can resume them."
+                    + "stopped responding, and its session timed out. The sender can resume files of 1 MiB or more, "
+                    + "because the receiver keeps their partial data."
             );
         }
 
@@ -318,8 +320,8 @@ internal sealed class FastReceiver : IDisposable
         _nextReapAt = Instant.DistantPast;
     }
 
-    /// <summary>Disposes of the closed sessions whose workers have exited.</summary>
-    /// <param name="timeout">The total time to wait for the workers.</param>
+    /// <summary>Disposes of the closed sessions whose file-writing threads have exited.</summary>
+    /// <param name="timeout">The total time to wait for the threads.</param>
     private void ReapClosedSessions(TimeSpan timeout)
     {
         var deadline = MonotonicClock.Now + timeout;

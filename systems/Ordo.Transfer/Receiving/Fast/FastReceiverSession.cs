@@ -19,8 +19,8 @@ internal sealed class FastReceiverSession : IDisposable
     private const ulong MaxPacketNumber = 1UL << 62;
 
     /// <summary>
-    /// The maximum number of replies about files that the sender has not confirmed yet. At this limit, the file worker
-    /// waits. A sender announces up to 64 files in advance and gets one or two replies for each.
+    /// The file worker pauses when the sender has this many replies left to acknowledge. A sender announces up to 64
+    /// files in advance and gets one or two replies for each.
     /// </summary>
     private const int MaxUnackedReplies = 1024;
 

@@ -1,6 +1,7 @@
 namespace Ordo.Transfer.Receiving.Fast;
 
 /// <summary>
-/// Identifies the partial file from which a transfer can resume. A digest verifies the content separately.
+/// Describes a source file. An interrupted transfer resumes only if the path, size and modification time are unchanged.
+/// The sender separately checks the SHA-256 of the bytes that the receiver already has.
 /// </summary>
 internal readonly record struct FileIdentity(string Path, long Size, long ModifiedAtUnixMs);

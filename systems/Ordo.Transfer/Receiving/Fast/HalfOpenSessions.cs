@@ -55,7 +55,8 @@ internal sealed class HalfOpenSessions
 
     public void Remove(FastSessionParameters parameters)
     {
-        // Check the ID first, because a newer session may have the same address and nonce.
+        // If this session was already removed, leave _byNonce alone. A newer session may have the same address and
+        // nonce.
         if (_byId.Remove(parameters.SessionId))
         {
             _byNonce.Remove((parameters.SenderEndPoint, parameters.SenderNonce));

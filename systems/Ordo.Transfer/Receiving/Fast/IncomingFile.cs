@@ -47,7 +47,9 @@ internal sealed class IncomingFile : IDisposable
 
     public FileOffer Offer { get; }
 
-    /// <summary>The number of bytes from an earlier session that were found and hashed.</summary>
+    /// <summary>
+    /// The offset at which the transfer can resume. An earlier session wrote the bytes before this offset.
+    /// </summary>
     public long ResumeOffset { get; private set; }
 
     /// <summary>Validates the offered path and reserves disk space for the missing bytes.</summary>
@@ -150,7 +152,8 @@ internal sealed class IncomingFile : IDisposable
     }
 
     /// <summary>
-    /// Commits the file if it matches the offered size and the sender's SHA-256. Otherwise, deletes it.
+    /// Moves the file to its final name if it has the size and SHA-256 that the sender announced. Otherwise, deletes
+    /// it.
     /// </summary>
     /// <returns>The stored name, or null if verification failed.</returns>
     /// <exception cref="IOException">The file cannot be renamed.</exception>
@@ -220,7 +223,7 @@ internal sealed class IncomingFile : IDisposable
         }
     }
 
-    /// <summary>Adds the existing bytes to the digest.</summary>
+    /// <summary>Adds the bytes that an earlier session wrote to the file's running SHA-256.</summary>
     /// <returns>
     /// The number of bytes hashed. It is less than requested if the file was truncated or the session was closed.
     /// </returns>

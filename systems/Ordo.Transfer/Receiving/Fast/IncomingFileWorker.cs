@@ -19,8 +19,7 @@ internal sealed class IncomingFileWorker
     private const int MaxPendingOffers = 256;
 
     /// <summary>
-    /// The length to which the name of a rejected file is truncated in reports. The sender chooses the name, so it may
-    /// be very long.
+    /// Reports show at most this many characters of a rejected file's name. The sender may choose a very long name.
     /// </summary>
     private const int MaxReportedNameLength = 255;
 
@@ -111,7 +110,7 @@ internal sealed class IncomingFileWorker
             _partialFileLocks.LatestSessionPerSender.RegisterAndSupersedePrevious(_senderEndPoint, this);
             while (TryReadHeader(out var header) && HandleRecord(header))
             {
-                // The loop condition does all the work.
+                // The body is empty, because the loop condition reads and handles each record.
             }
         }
         finally
@@ -230,8 +229,8 @@ internal sealed class IncomingFileWorker
             return false;
         }
 
-        // The content of a rejected file may already be in flight. Such a file has no entry, so its records are
-        // ignored.
+        // The sender may send a file before it learns that the file was rejected. A rejected file is not in
+        // _offeredFiles, so the worker ignores its records.
         if (_offeredFiles.Remove(record.FileIndex, out var file))
         {
             if (record.StartOffset != 0 && record.StartOffset != file.ResumeOffset)

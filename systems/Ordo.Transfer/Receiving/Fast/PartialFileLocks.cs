@@ -10,7 +10,7 @@ internal sealed class PartialFileLocks(TimeSpan timeout)
     /// </summary>
     private static readonly TimeSpan DefaultLockTimeout = TimeSpan.FromSeconds(4);
 
-    private readonly object _lock = new(); // Monitor.Wait requires an object instead of a Lock.
+    private readonly object _lock = new(); // Monitor.Wait does not support System.Threading.Lock.
     private readonly HashSet<string> _lockedPaths = [];
 
     public PartialFileLocks()

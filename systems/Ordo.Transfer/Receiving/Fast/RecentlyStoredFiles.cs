@@ -2,12 +2,15 @@ using Ordo.Transfer.Core.Records;
 
 namespace Ordo.Transfer.Receiving.Fast;
 
-/// <summary>Tracks recently stored files, so that a file is not stored twice if its confirmation was lost.</summary>
+/// <summary>
+/// Remembers recently stored files. If the "stored" reply is lost, the sender announces the file again, and the
+/// receiver must not store a second copy.
+/// </summary>
 internal sealed class RecentlyStoredFiles
 {
     /// <summary>
-    /// How many stored files are remembered. If a session breaks, the sender may miss all confirmations that are still
-    /// outstanding. This limit is higher than the number of such confirmations in one session.
+    /// How many stored files to remember. A broken session can lose every "stored" reply that the sender has not
+    /// acknowledged. This limit covers all such replies of one session.
     /// </summary>
     private const int MaxEntries = 16 * 1024;
 
@@ -40,12 +43,14 @@ internal sealed class RecentlyStoredFiles
         }
     }
 
-    /// <summary>Finds a stored copy with the offer's path and digest.</summary>
+    /// <summary>
+    /// Checks whether the receiver already stored a file with the path and SHA-256 that the sender announces.
+    /// </summary>
     /// <param name="alreadyMatched">
-    /// The stored copies that matched earlier offers of this session. This method skips them and adds the copy that it
-    /// finds, so that each copy matches only one offer.
+    /// The stored copies that this method already returned in this session. The method skips them and adds the copy
+    /// that it finds. A file that is deliberately sent twice is therefore stored twice.
     /// </param>
-    /// <returns>The name suffix of the copy, or null if no copy matches.</returns>
+    /// <returns>The suffix of the copy's name, such as <c>.1</c>, or null if there is no such copy.</returns>
     public string? ClaimStoredCopyNameSuffix(FileOffer offer, ISet<(string Path, string NameSuffix)> alreadyMatched)
     {
         lock (_lock)

@@ -13,7 +13,9 @@ internal sealed class RecordReader(StreamRingBuffer buffer)
     /// <summary>Handles a chunk of file content. Returns false if the chunk violates the protocol.</summary>
     public delegate bool ContentHandler(ReadOnlySpan<byte> chunk);
 
-    /// <summary>Called with the consumed stream offset after each chunk of content.</summary>
+    /// <summary>
+    /// Called after each chunk of file content. The argument is the offset up to which the stream has been read.
+    /// </summary>
     public Action<long>? OnStreamConsumed { get; init; }
 
     public bool TryReadHeader(out ReadOnlySpan<byte> header) => TryRead(RecordHeader.EncodedSize, out header);

@@ -28,7 +28,8 @@ internal sealed class FastSendLoop
     private const int MaxBurstPackets = 64;
 
     /// <summary>
-    /// How many sessions in a row may be lost without finishing a file. One more loss makes the transfer fail.
+    /// How many times in a row the sender may reconnect without finishing a file. If it loses one more session, the
+    /// transfer fails.
     /// </summary>
     private const int MaxSessionLossesWithoutProgress = 20;
 
@@ -51,8 +52,8 @@ internal sealed class FastSendLoop
     private static readonly TimeSpan MtuBlackHoleTimeout = TimeSpan.FromSeconds(4);
 
     /// <summary>
-    /// In an encrypted session, the sender ignores UnknownSession datagrams until it has received no valid
-    /// acknowledgment for this long. Such datagrams are not authenticated, so an attacker could forge them.
+    /// How long an encrypted session must go without a valid acknowledgment before the sender trusts an UnknownSession
+    /// datagram. That datagram is not authenticated, so an attacker could forge it.
     /// </summary>
     private static readonly TimeSpan MinSilenceBeforeSessionReset = TimeSpan.FromSeconds(1);
 

@@ -6,7 +6,7 @@ namespace Ordo.Transfer.Sending.Fast;
 /// <remarks>The event loop records the replies, and the file worker thread waits for them.</remarks>
 internal sealed class FileSendStatusTracker
 {
-    private readonly object _lock = new(); // Monitor.Wait requires an object instead of a Lock.
+    private readonly object _lock = new(); // Monitor.Wait does not support System.Threading.Lock.
     private readonly IReadOnlyList<SendItem> _filesToSend;
     private readonly FileReply?[] _proceedReplies;
     private readonly string?[] _storedNames;
@@ -33,7 +33,9 @@ internal sealed class FileSendStatusTracker
     /// <summary>Returns the file's name on the receiver, or null if it is not known to be stored.</summary>
     public string? GetStoredName(int fileIndex) => ReadUnderLock(_storedNames, fileIndex);
 
-    /// <summary>Returns the offered size, or 0 if the file has not been offered.</summary>
+    /// <summary>
+    /// Returns the size in bytes that the sender announced for a file, or 0 if it has not announced the file.
+    /// </summary>
     public long GetFileSize(int fileIndex)
     {
         lock (_lock)
@@ -50,7 +52,10 @@ internal sealed class FileSendStatusTracker
         }
     }
 
-    /// <summary>Returns the offer and digest of a file that was fully sent but not confirmed, or null.</summary>
+    /// <summary>
+    /// Returns the <see cref="FileOffer"/> of a file that was fully sent, including its SHA-256. Returns null if the
+    /// file is not marked as fully sent.
+    /// </summary>
     public FileOffer? GetFullySentFileOffer(int fileIndex)
     {
         lock (_lock)
@@ -102,7 +107,10 @@ internal sealed class FileSendStatusTracker
         }
     }
 
-    /// <summary>Clears the intermediate replies of the previous session, and keeps the final results.</summary>
+    /// <summary>
+    /// Forgets the resume offsets and digest mismatches of the previous session. The tracker still remembers which
+    /// files were stored and which failed.
+    /// </summary>
     public void ResetForNewSession()
     {
         lock (_lock)
@@ -180,7 +188,10 @@ internal sealed class FileSendStatusTracker
         return reply;
     }
 
-    /// <summary>Waits for the result of a file, and clears its digest mismatch flag.</summary>
+    /// <summary>
+    /// Waits until a file is stored, fails, or turns out to have the wrong SHA-256 on the receiver. The method reports
+    /// each mismatch only once, so that the caller can resend the file and wait again.
+    /// </summary>
     /// <returns>True if the receiver reported a digest mismatch.</returns>
     public bool WaitForResultAndTakeDigestMismatch(int fileIndex)
     {

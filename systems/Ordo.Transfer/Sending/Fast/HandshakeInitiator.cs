@@ -95,7 +95,10 @@ internal sealed class HandshakeInitiator(UdpSocket port, PeerEndPoint receiver, 
         }
     }
 
-    /// <summary>Reads the pending responses, and returns the session with the largest datagram size, if any.</summary>
+    /// <summary>
+    /// Reads the handshake responses that have arrived. Returns a session that uses the largest accepted datagram size,
+    /// or null if the receiver has accepted none.
+    /// </summary>
     private FastSenderSession? ReceiveResponses()
     {
         FastSenderSession? session = null;

@@ -44,8 +44,8 @@ internal sealed class OutgoingFileWorker(
     }
 
     /// <summary>
-    /// Returns the file that the most recently acknowledged data belongs to, with its progress. Only the event loop may
-    /// call this method.
+    /// Returns the file that the receiver is currently acknowledging, its acknowledged bytes and its size. Only the
+    /// event loop may call this method.
     /// </summary>
     public (SendItem Item, long AckedBytes, long Size) GetProgress()
     {
@@ -54,7 +54,9 @@ internal sealed class OutgoingFileWorker(
         return (items[checkpoint.FileIndex], checkpoint.GetAckedBytes(acknowledged), checkpoint.FileSize);
     }
 
-    /// <summary>Sends all files that have no final result yet. Returns early if the stream is closed.</summary>
+    /// <summary>
+    /// Sends all files that have neither been stored nor failed. Returns early if the stream is closed.
+    /// </summary>
     public void Run()
     {
         if (TrySendAll())
@@ -97,7 +99,9 @@ internal sealed class OutgoingFileWorker(
         return true;
     }
 
-    /// <summary>Waits for the result of a file, and resends it once after a digest mismatch.</summary>
+    /// <summary>
+    /// Waits until a file is stored or fails. If the receiver reports a wrong SHA-256, sends the file once more.
+    /// </summary>
     /// <returns>False when the stream is closed.</returns>
     private bool AwaitResultAndResendIfCorrupt(int fileIndex)
     {
@@ -334,7 +338,8 @@ internal sealed class OutgoingFileWorker(
     }
 
     /// <summary>
-    /// Checks that the receiver's partial file is a prefix of the source, and adds that prefix to the hash.
+    /// Checks that the receiver's partial file equals the start of the local file. Also adds those bytes to
+    /// <paramref name="hash"/>.
     /// </summary>
     private bool HashPrefixAndCompareWithReceiver(SourceFile source, FileReply proceedReply, IncrementalHash hash)
     {

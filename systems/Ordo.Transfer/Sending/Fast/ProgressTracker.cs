@@ -2,7 +2,9 @@ using System.Collections.Concurrent;
 
 namespace Ordo.Transfer.Sending.Fast;
 
-/// <summary>Maps a stream offset to an offset in a file.</summary>
+/// <summary>
+/// Records which file, and which offset in that file, corresponds to an offset in the session's stream.
+/// </summary>
 internal readonly record struct ProgressCheckpoint(long StreamOffset, int FileIndex, long FileOffset, long FileSize)
 {
     /// <summary>Converts an acknowledged stream offset to the number of acknowledged bytes of the file.</summary>
@@ -18,7 +20,9 @@ internal sealed class ProgressTracker
 
     public void Add(ProgressCheckpoint checkpoint) => _checkpoints.Enqueue(checkpoint);
 
-    /// <summary>Returns the latest acknowledged checkpoint and discards the earlier ones.</summary>
+    /// <summary>
+    /// Returns the last checkpoint at or before the acknowledged stream offset, and discards the earlier checkpoints.
+    /// </summary>
     public ProgressCheckpoint AdvanceTo(long ackedOffset)
     {
         while (_checkpoints.TryPeek(out var next) && next.StreamOffset <= ackedOffset)

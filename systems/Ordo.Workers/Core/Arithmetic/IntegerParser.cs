@@ -7,8 +7,8 @@ namespace Ordo.Workers.Core.Arithmetic;
 internal static class IntegerParser
 {
     /// <summary>
-    /// The maximum number of characters, including the sign. A primality test of this size already takes on the order
-    /// of ten seconds.
+    /// The maximum length of an integer in characters, including the sign. Testing such a long number for primality
+    /// already takes roughly ten seconds.
     /// </summary>
     public const int MaxTextLength = 4096;
 

@@ -37,8 +37,8 @@ internal readonly struct MontgomeryArithmetic
     public ulong MinusOne => _modulus - One;
 
     /// <summary>
-    /// Computes the inverse modulo 2⁶⁴ by Newton's method. The first estimate has five correct bits, and each iteration
-    /// doubles that number.
+    /// Computes the inverse modulo 2⁶⁴ by Newton's method. The first estimate has five correct bits. Each iteration
+    /// doubles the count of correct bits.
     /// </summary>
     public static ulong ComputeInverseModTwoPow64(ulong odd)
     {

@@ -16,8 +16,8 @@ internal static class StrongLucasPrimality
     /// <param name="number">The number to test. It must be odd and at least 3.</param>
     public static bool? IsProbablePrime(BigInteger number, Func<bool> shouldStop)
     {
-        // Rule out perfect squares first. For a square, no discriminant has the Jacobi symbol −1, so the search could
-        // run practically forever.
+        // Rule out perfect squares first. The test searches for a discriminant whose Jacobi symbol is −1. A square has
+        // no such discriminant, so the search could run practically forever.
         if (SquareRoot.IsPerfectSquare(number) || FindDiscriminant(number) is not { } discriminant)
         {
             return false;

@@ -2,9 +2,7 @@ using System.Numerics;
 
 namespace Ordo.Workers.Core.Arithmetic;
 
-/// <summary>
-/// Trial division by the primes below 60. This cheap test finds a factor of about six out of seven numbers.
-/// </summary>
+/// <summary>Trial division by the primes below 60. This cheap test rules out about six in seven numbers.</summary>
 internal static class TrialDivision
 {
     /// <summary>Every composite number below this bound has a prime factor below 61.</summary>

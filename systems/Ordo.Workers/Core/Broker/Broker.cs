@@ -6,15 +6,18 @@ namespace Ordo.Workers.Core.Broker;
 /// The routing rules of the broker, without I/O. This project's docs/BROKER.md describes the protocol.
 /// </summary>
 /// <remarks>
-/// The broker acknowledges each line immediately, and forwards it to the workers or to all clients. It forwards the
-/// workers' results to all clients.
+/// Clients send lines of text, and the broker acknowledges each line immediately. A request, such as "isprime 7", goes
+/// to the workers. Any other line goes to all clients, and so do the workers' results.
 /// </remarks>
 /// <param name="echoAll">Whether requests are also published to the clients.</param>
 internal sealed class Broker(bool echoAll)
 {
     private static readonly byte[] AcknowledgmentBytes = MessageText.Encode(MessageText.Acknowledgment);
 
-    /// <summary>Handles a message from the client_inputs port, including its routing frames.</summary>
+    /// <summary>
+    /// Handles a message that a client sent to the client_inputs port. The message starts with the frames that route
+    /// the reply back to the client.
+    /// </summary>
     public IEnumerable<BrokerEffect> HandleClientMessage(byte[][] message)
     {
         if (!ReplyEnvelope.TrySplit(message, out var envelope, out var body))
@@ -47,7 +50,7 @@ internal sealed class Broker(bool echoAll)
         }
     }
 
-    /// <summary>Handles a message from the worker_outputs port.</summary>
+    /// <summary>Handles a result that a worker sent to the worker_outputs port.</summary>
     public static IEnumerable<BrokerEffect> HandleWorkerMessage(byte[][] message) =>
         message is [var response] && TryDecodePublishable(response, out var text)
             ?
@@ -57,7 +60,10 @@ internal sealed class Broker(bool echoAll)
             ]
             : [];
 
-    /// <summary>Accepts only non-empty UTF-8 text, because other implementations may crash on anything else.</summary>
+    /// <summary>
+    /// Decodes a message, or returns false if it is empty or not valid UTF-8. Publishing such a message could crash
+    /// non-Ordo clients and workers.
+    /// </summary>
     private static bool TryDecodePublishable(byte[] message, [NotNullWhen(true)] out string? text)
     {
         text = message.Length == 0 ? null : MessageText.TryDecode(message);

@@ -1,6 +1,9 @@
 namespace Ordo.Workers.Core.Broker;
 
-/// <summary>An action that the host performs for the broker. The host must perform effects in order.</summary>
+/// <summary>
+/// An I/O action that <see cref="Broker"/> asks its caller to perform. The caller must perform the actions in the order
+/// in which they are returned.
+/// </summary>
 internal abstract record BrokerEffect
 {
     private BrokerEffect() { }

@@ -1,6 +1,6 @@
 namespace Ordo.Workers.Core.Broker;
 
-/// <summary>The prefix of a request, which selects the type of worker that handles it.</summary>
+/// <summary>The word at the start of a request, either "isprime" or "gcd". It selects the type of worker.</summary>
 internal sealed record RequestKeyword
 {
     private readonly byte[] _bytes;

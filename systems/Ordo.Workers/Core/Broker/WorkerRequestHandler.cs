@@ -4,7 +4,8 @@ using Ordo.Workers.Core.Arithmetic;
 namespace Ordo.Workers.Core.Broker;
 
 /// <summary>
-/// Computes a worker's responses. A number may have up to <see cref="IntegerParser.MaxTextLength"/> characters.
+/// Computes a worker's responses. Each number in a request may be up to <see cref="IntegerParser.MaxTextLength"/>
+/// characters long.
 /// </summary>
 internal static class WorkerRequestHandler
 {

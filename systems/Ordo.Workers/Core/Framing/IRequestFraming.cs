@@ -18,10 +18,12 @@ internal interface IRequestFraming
 
     void AppendBytes(ReadOnlySpan<byte> bytes, Instant now);
 
-    /// <summary>Completes the pending request if its idle deadline has passed.</summary>
+    /// <summary>
+    /// Treats the buffered bytes as a complete request if <see cref="PendingRequestIdleDeadline"/> has passed.
+    /// </summary>
     void Tick(Instant now);
 
-    /// <summary>Completes the pending request at the end of the stream.</summary>
+    /// <summary>Handles the end of the stream. Any buffered bytes become the last request.</summary>
     void CompleteInput();
 
     bool TryDequeueRequest([NotNullWhen(true)] out PrimeRequest? request);

@@ -12,13 +12,16 @@ internal sealed record PrimeResponseFormat(bool IncludeNumber = false, bool Appe
 
 internal static class PrimeResponseWriter
 {
-    /// <summary>The length in bytes of a signed 64-bit number, a space, "is not prime" and a newline.</summary>
+    /// <summary>
+    /// The length of the longest response in bytes. That response consists of a signed 64-bit number, a space, "is not
+    /// prime" and a newline.
+    /// </summary>
     public const int MaxResponseLength = 20 + 1 + 12 + 1;
 
-    /// <summary>The answer for a prime, without the number.</summary>
+    /// <summary>The response text for a prime. It does not include the tested number.</summary>
     public static ReadOnlySpan<byte> PrimeText => "is prime"u8;
 
-    /// <summary>The answer for a number that is not prime, without the number.</summary>
+    /// <summary>The response text for a non-prime. It does not include the tested number.</summary>
     public static ReadOnlySpan<byte> NotPrimeText => "is not prime"u8;
 
     public static ReadOnlySpan<byte> InvalidInputText => "invalid input"u8;

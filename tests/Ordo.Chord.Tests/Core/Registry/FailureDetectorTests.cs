@@ -162,8 +162,8 @@ public sealed class FailureDetectorTests
     private void ProbeSuccessfully() => Assert.Null(WaitForProbeAndComplete(new ProbeOutcome.RespondedWithId(24)));
 
     /// <summary>
-    /// Waits for the next probe and completes it. Time advances in small steps, so that the detector does not assume
-    /// that its own process was paused.
+    /// Waits for the detector to probe node 24, and ends the probe with <paramref name="outcome"/>. Time advances in
+    /// small steps. After a large jump, the detector would assume that its own process had been paused.
     /// </summary>
     private string? WaitForProbeAndComplete(ProbeOutcome outcome, double seconds = 0)
     {

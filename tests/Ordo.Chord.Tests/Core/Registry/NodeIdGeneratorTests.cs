@@ -2,7 +2,9 @@ using Ordo.Chord.Core.Registry;
 
 namespace Ordo.Chord.Tests.Core.Registry;
 
-/// <summary>Tests that node IDs match those of other implementations of the classic protocol.</summary>
+/// <summary>
+/// Tests that the registry generates the same node IDs as registries that use Python's <c>randint</c>.
+/// </summary>
 public sealed class NodeIdGeneratorTests
 {
     [Fact]

@@ -2,7 +2,7 @@ using Ordo.Chord.Core.Registry;
 
 namespace Ordo.Chord.Tests.Core.Registry;
 
-/// <summary>Tests that a stored table is either decoded completely or rejected.</summary>
+/// <summary>Tests that the registry's saved table of nodes is either decoded completely or rejected.</summary>
 public sealed class RegistryTableCodecTests
 {
     [Theory]

@@ -224,8 +224,8 @@ public sealed class NodeDepartureTests
         ring.SaveKeysAndRunUntilStable(existingNodes[0], 20);
         var joiner = ring.World.AddNode();
 
-        // The joining node enters the ring, but the network drops the node's first Notify request and all its later
-        // messages.
+        // Cut the joining node off from the network just as it announces itself with its first Notify request. That
+        // request and all later messages from the node are lost.
         ring.World.Network.OnMessageSent = envelope =>
         {
             if (envelope.From == joiner.Self && envelope.Message is NotifyRequest)

@@ -12,7 +12,7 @@ internal sealed class SimulatedRingHarness(ChordOptions? options = null, ulong s
 
     public ChordSimulationWorld World { get; } = new(seed, options ?? new ChordOptions(IdSpace.FullWidthSha1));
 
-    /// <summary>The violation that the simulator's checkers currently report, or null if there is none.</summary>
+    /// <summary>A description of a ring invariant that is currently violated, or null if all invariants hold.</summary>
     public string? RingInvariantViolationMessage
     {
         get

@@ -62,9 +62,8 @@ public sealed class SimulatedRingTests
         Assert.True(owned > 0, "The node's range contains no keys. Choose another seed.");
         Assert.Equal(300L * replicas, ring.World.GetLiveNodes().Sum(node => node.ChordNode.Store.LiveKeyCount));
 
-        // The new node fetches the keys that it now owns from its successor. It also receives copies of other keys from
-        // the owners of those keys. Some nodes now hold copies that they no longer need, and they send each such copy
-        // once to the key's owner.
+        // Keys move in three ways. The new node asks its successor for the keys in its range. Other owners replicate
+        // their keys to the new node. Finally, nodes send each copy that they no longer need to the key's owner, once.
         var copies = (int)joiner.ChordNode.Store.LiveKeyCount - owned;
         Assert.Equal(owned, fetched);
         Assert.Equal(copies + owned + copies, stored);

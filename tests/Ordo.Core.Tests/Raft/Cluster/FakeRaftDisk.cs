@@ -26,7 +26,10 @@ internal sealed class FakeRaftDisk
 
     public LogIndex SnapshotIndex => Snapshot?.Index ?? default;
 
-    /// <summary>The last entry that a restart would recover. Elections compare it (Raft paper, §5.4.1).</summary>
+    /// <summary>
+    /// The term and index of the last entry that a restart would recover. A voter uses them to decide whether a
+    /// candidate's log is up to date (Raft paper, §5.4.1).
+    /// </summary>
     public (Term Term, LogIndex Index) LastTermAndIndex
     {
         get

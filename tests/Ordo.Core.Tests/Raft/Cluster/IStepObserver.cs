@@ -8,7 +8,7 @@ internal interface IStepObserver
     /// </summary>
     void OnStepEnded(RaftTestCluster cluster, RaftTestMember member, RaftEffects effects);
 
-    /// <summary>Handles a read barrier request, before the Raft machine receives it.</summary>
+    /// <summary>Called when a linearizable read is requested, before the Raft machine receives the request.</summary>
     void OnReadBarrierRequested(long barrierId) { }
 
     void OnMemberRestarted(RaftTestMember member) { }

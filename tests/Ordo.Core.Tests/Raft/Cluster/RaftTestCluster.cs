@@ -9,7 +9,8 @@ namespace Ordo.Raft.Tests.Cluster;
 /// </summary>
 internal sealed class RaftTestCluster
 {
-    // The size of each snapshot read. It is a multiple of every chunk size that the trace scripts set.
+    // The number of bytes in each read from a snapshot. It is a multiple of every snapshot chunk size in the test
+    // scripts.
     private const int SnapshotPartBytes = 12;
 
     private readonly HashSet<(MemberId From, MemberId To)> _cutLinks = [];

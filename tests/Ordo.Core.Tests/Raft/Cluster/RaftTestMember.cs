@@ -27,7 +27,7 @@ internal sealed class RaftTestMember(RaftOptions options)
     /// <summary>The batch that is being flushed, or null if the disk is idle.</summary>
     public PersistBatch? FlushingBatch { get; set; }
 
-    /// <summary>Parts of snapshots to be read or written.</summary>
+    /// <summary>The pending disk operations. Each one reads or writes one part of a snapshot.</summary>
     public Queue<Action> PendingSnapshotIoJobs { get; } = new();
 
     /// <summary>The parts of the leader's snapshot that have arrived so far.</summary>
@@ -38,7 +38,10 @@ internal sealed class RaftTestMember(RaftOptions options)
 
     public InMemorySnapshot? SnapshotOpenForSending { get; set; }
 
-    /// <summary>Whether the Raft machine is waiting for its snapshot to be opened.</summary>
+    /// <summary>
+    /// Whether the Raft machine needs to send its snapshot to a follower and is waiting for the test to open the
+    /// snapshot.
+    /// </summary>
     public bool ShouldOpenSnapshot { get; set; }
 
     /// <summary>The last applied membership, or null if no change has been applied.</summary>

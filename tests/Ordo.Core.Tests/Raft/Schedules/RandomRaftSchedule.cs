@@ -119,7 +119,8 @@ internal sealed class RandomRaftSchedule
         };
 
     /// <summary>
-    /// Multiplies a weight by 0, 2 or 4, so that different seeds test different combinations of faults.
+    /// Multiplies an event's relative probability by 0, 2 or 4 at random. Different seeds therefore test different
+    /// combinations of faults.
     /// </summary>
     private int RandomizeWeight(int weight) => weight * _random.Next(3) * 2;
 
@@ -237,7 +238,8 @@ internal sealed class RandomRaftSchedule
     }
 
     /// <summary>
-    /// Requests a read barrier. Leaders are preferred, because a deposed leader could serve a stale read.
+    /// Starts a linearizable read on a random member. Prefers leaders, because a deposed leader could serve a stale
+    /// read.
     /// </summary>
     private void RequestReadBarrier()
     {
@@ -387,7 +389,7 @@ internal sealed class RandomRaftSchedule
 
     /// <summary>
     /// Stops all faults and asserts that the cluster recovers. Within ten simulated seconds, it must elect a leader and
-    /// apply a new command on every member. Read barriers must then complete.
+    /// apply a new command on every member. Linearizable reads must then complete.
     /// </summary>
     private void HealAndAssertRecovery()
     {
@@ -462,7 +464,10 @@ internal sealed class RandomRaftSchedule
         }
     }
 
-    /// <summary>Returns the current members, according to a member that has applied the last command.</summary>
+    /// <summary>
+    /// Finds a running member that has applied <paramref name="lastCommand"/>, and returns the members in its cluster
+    /// configuration.
+    /// </summary>
     private IEnumerable<RaftTestMember> GetMembersInLatestMembership(string lastCommand) =>
         _cluster
             .Members.First(m => m.IsUp && m.AppliedCommands.Contains(lastCommand))

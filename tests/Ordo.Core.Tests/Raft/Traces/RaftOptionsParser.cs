@@ -4,8 +4,8 @@ using Ordo.Primitives;
 namespace Ordo.Raft.Tests.Traces;
 
 /// <summary>
-/// Parses the <c>name=value</c> settings of the <c>members</c> command. The election timeout is fixed by default, so
-/// that the script controls which member campaigns.
+/// Parses the <c>name=value</c> settings of the <c>members</c> command in a test script. By default, the election
+/// timeout is not randomized, so the script controls which member campaigns.
 /// </summary>
 internal static class RaftOptionsParser
 {

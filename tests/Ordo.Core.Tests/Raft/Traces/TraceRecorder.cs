@@ -12,7 +12,7 @@ internal sealed class TraceRecorder : IStepObserver
     private readonly StringBuilder _traceText = new();
     private readonly Dictionary<MemberId, (RaftRole Role, Term Term, MemberId Leader)> _lastRoleByMember = [];
 
-    /// <summary>While set, nothing is written.</summary>
+    /// <summary>Whether recording is paused.</summary>
     public bool IsMuted { get; set; }
 
     public void OnStepEnded(RaftTestCluster cluster, RaftTestMember member, RaftEffects effects)

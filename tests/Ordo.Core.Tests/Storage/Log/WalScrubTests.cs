@@ -72,7 +72,7 @@ public sealed class WalScrubTests
                 while (scrub.MoveNext()) { }
             })
         );
-        // The file no longer exists, which is how the caller distinguishes this failure from corruption.
+        // The scrub failed because the segment file is gone. A caller can rule out corruption by checking for the file.
         Assert.DoesNotContain(FirstSegmentFileName, disk.ListFiles());
     }
 

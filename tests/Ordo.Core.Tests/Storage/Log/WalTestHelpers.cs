@@ -49,7 +49,7 @@ internal static class WalTestHelpers
         return position;
     }
 
-    /// <summary>Creates a pseudorandom payload that the record number determines.</summary>
+    /// <summary>Creates a pseudorandom payload, using the record number as the seed.</summary>
     public static byte[] CreatePayload(ulong number, int length = 40)
     {
         var random = new SeededRandom(number);

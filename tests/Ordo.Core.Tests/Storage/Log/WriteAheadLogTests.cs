@@ -222,7 +222,8 @@ public sealed class WriteAheadLogTests
     [Fact]
     public void Generation_in_the_checksum_invalidates_stale_records()
     {
-        // In the worst case, the reused segment starts with the same record number as before.
+        // A reused segment file still contains its old records. Here even their record numbers match the new header.
+        // Only the header's generation, which changes on reuse, shows that the records are stale.
         var staleSegment = WalTestHelpers.CreateDiskWithRecords(records: 20).ReadAllBytes("wal-0000000000000001.log");
         foreach (var (generation, records) in new[] { (1UL, 20), (2UL, 0) })
         {

@@ -8,7 +8,8 @@ using Ordo.Server.Runtime;
 namespace Ordo.Server.Tests.Runtime;
 
 /// <summary>
-/// Messages arrive once and in order while the socket is open, and no send remains in progress after it is closed.
+/// Tests that messages arrive once and in order while the socket is open. Closing the socket must end every pending
+/// send.
 /// </summary>
 public sealed class FrameSenderTests : IDisposable
 {
