@@ -3,8 +3,8 @@ using Ordo.Client;
 namespace Worker;
 
 /// <summary>
-/// Requests and prints ticket numbers. The settings are <c>Interval</c> (one second by default) and <c>Count</c>
-/// (unlimited by default).
+/// Requests and prints ticket numbers. It reads the configuration keys <c>Interval</c> (one second by default) and
+/// <c>Count</c> (unlimited by default).
 /// </summary>
 internal sealed partial class TicketPrinter(
     IOrdoClient ordo,

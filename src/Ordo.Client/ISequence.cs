@@ -150,7 +150,7 @@ public partial interface ISequence
     /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
     Task<SequenceInfo> SetKeyRetentionAsync(TimeSpan keyRetention, CancellationToken cancellationToken = default);
 
-    /// <summary>Reads the settings and the last issued ID.</summary>
+    /// <summary>Reads the sequence's last issued ID and its definition, such as its step.</summary>
     /// <param name="readLevel">The consistency of the read.</param>
     /// <param name="cancellationToken">Cancels the read.</param>
     /// <returns>The sequence, or null if it does not exist.</returns>

@@ -559,8 +559,8 @@ public sealed class BootstrapMachine
         new($"Member {member} does not belong to a cluster yet.", IsTransient: true);
 
     /// <summary>
-    /// Checks that the settings list every member of the initial configuration. Until the first configuration change,
-    /// the settings are the only source of the members' addresses.
+    /// Checks that this member's startup options list every member of the initial cluster configuration. Until the
+    /// first membership change, the startup options are the only source of the members' addresses.
     /// </summary>
     private static string? ValidateMemberList(ClusterConfiguration configuration, IReadOnlyList<MemberId> members) =>
         configuration.Version > 0 || configuration.Members.All(entry => members.Contains(entry.Id))

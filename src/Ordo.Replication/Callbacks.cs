@@ -3,7 +3,7 @@ using Ordo.StateMachine;
 namespace Ordo.Replication;
 
 /// <summary>
-/// Whether a request that failed may still take effect (docs/reference/guarantees.md, "Kinds of failure").
+/// Whether a request that failed may still take effect. See "Kinds of failure" in <c>docs/reference/guarantees.md</c>.
 /// </summary>
 public enum FailureKind
 {

@@ -9,8 +9,12 @@ namespace Ordo.Replication;
 /// </param>
 /// <param name="IsVoter">Whether the member counts in elections and commits.</param>
 /// <param name="ShouldBeVoter">Whether the member is a voter, or is promoted as soon as it has caught up.</param>
-/// <param name="PeerAddress">The <c>host:port</c> for other members, or empty to use the settings.</param>
-/// <param name="ApiAddress">The <c>host:port</c> for clients, or empty to use the settings.</param>
+/// <param name="PeerAddress">
+/// The <c>host:port</c> for other members. If empty, the address comes from the member list in the startup options.
+/// </param>
+/// <param name="ApiAddress">
+/// The <c>host:port</c> for clients. If empty, the address comes from the member list in the startup options.
+/// </param>
 public sealed record MemberEntry(
     MemberId Id,
     Guid DirectoryId,
@@ -67,9 +71,9 @@ public sealed record ClusterConfiguration(
     }
 
     /// <summary>
-    /// Returns a copy in which missing member addresses are filled in from the settings. The initial configuration
-    /// stores no addresses. The first membership change is built from this copy, and so stores the addresses of all
-    /// members.
+    /// Returns a copy in which missing member addresses are filled in from <paramref name="configuredMembers"/>. The
+    /// initial configuration stores no addresses. The first membership change is built from this copy, and so stores
+    /// the addresses of all members.
     /// </summary>
     public ClusterConfiguration WithDefaultAddresses(IReadOnlyList<MemberEntry> configuredMembers)
     {

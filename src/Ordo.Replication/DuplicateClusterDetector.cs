@@ -6,8 +6,8 @@ namespace Ordo.Replication;
 /// restored cluster continues an older history, so it uses the time of the last command in its backup instead.
 /// </param>
 /// <param name="WasCreatedByBootstrap">
-/// True if the members bootstrapped an empty cluster. False if the cluster was restored from a backup, or if its
-/// configuration comes from the settings alone, as with etcd.
+/// True if the members bootstrapped an empty cluster. False if the cluster was restored from a backup, or if its member
+/// list comes directly from the startup options, as with etcd.
 /// </param>
 /// <param name="RestoredFromClusterId">The ID of the cluster whose backup was restored, or an empty ID.</param>
 public readonly record struct ClusterOrigin(

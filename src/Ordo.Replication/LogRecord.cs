@@ -31,7 +31,9 @@ public sealed record LogRecord(PersistBatch PersistBatch, ulong Incarnation, Mem
                 },
             };
 
-    /// <summary>Appends the record to a writer (docs/internals/formats.md, "Log record").</summary>
+    /// <summary>
+    /// Appends the record to a writer. For the format, see "Log record" in <c>docs/internals/formats.md</c>.
+    /// </summary>
     public void Write(ByteWriter writer)
     {
         writer.WriteVarInt64(PersistBatch.Term.Value);

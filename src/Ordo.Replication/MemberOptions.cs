@@ -27,8 +27,8 @@ public sealed record MemberOptions
     public int MaxPendingReads { get; init; } = 16_384;
 
     /// <summary>
-    /// The cluster configuration to use until the replicated state contains one. Missing addresses are filled in from
-    /// the settings.
+    /// The cluster configuration to use until the replicated state contains one. It must already include each member's
+    /// addresses, for example from the member list in the file <c>ordo.json</c>.
     /// </summary>
     public required ClusterConfiguration InitialConfiguration { get; init; }
 

@@ -77,7 +77,7 @@ internal sealed class OrdoServer : IAsyncDisposable
     /// <summary>Opens the ports and starts the member.</summary>
     /// <exception cref="ServerStartException">
     /// A port cannot be opened. Or the member would expose a new, unsecured cluster to the network, and the operator
-    /// did not pass <c>--insecure</c>.
+    /// did not accept that risk with <c>--insecure</c>.
     /// </exception>
     public async Task StartAsync(CancellationToken cancellation = default)
     {

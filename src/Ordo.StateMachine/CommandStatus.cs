@@ -95,8 +95,8 @@ public enum CommandStatus
     LastNumberRequired = 36,
 
     /// <summary>
-    /// Restoring a backup blocks sequences to prevent duplicate numbers. An operator tried to unblock a sequence with
-    /// <c>--never-used</c>, but the sequence has already issued numbers.
+    /// Restoring a backup blocks sequences to prevent duplicate numbers. An operator tried to unblock a sequence by
+    /// declaring that it was never used, but the sequence has already issued numbers.
     /// </summary>
     SequenceAlreadyUsed = 37,
 

@@ -31,10 +31,11 @@ public sealed class BackingClusterCliOptions
         );
 
     /// <summary>
-    /// Connects to the cluster at <c>--server</c>. If that option is not given, starts an embedded member instead.
+    /// Connects to the cluster whose addresses the user passed to <c>--server</c>. If that option is not given, starts
+    /// an embedded member instead.
     /// </summary>
     /// <param name="directory">
-    /// The member's subdirectory of <c>--data</c>. It is empty for a system with one member.
+    /// The member's subdirectory of the system's data directory. It is empty for a system with one member.
     /// </param>
     /// <exception cref="CommandException">The directory is in use or cannot be used, or a port is taken.</exception>
     public async Task<BackingCluster> ConnectOrStartEmbeddedAsync(

@@ -7,8 +7,8 @@ using YamlDotNet.Serialization;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>
-/// Checks the settings and probes in <c>deploy/Dockerfile</c> and <c>deploy/kubernetes.yaml</c> against the executable,
-/// without running a container.
+/// Checks the Ordo configuration and health probes in <c>deploy/Dockerfile</c> and <c>deploy/kubernetes.yaml</c>
+/// against the executable, without running a container.
 /// </summary>
 public sealed class DockerAndKubernetesFilesTests
 {

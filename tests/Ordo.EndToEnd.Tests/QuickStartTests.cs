@@ -70,7 +70,8 @@ public sealed class QuickStartTests
             await cluster.RunOrdoAsync("next", "orders", "--count", "3", "--key", "order-4711")
         ).AssertFailedWithOneErrorLine(1, "key was used for another request");
 
-        // Without --key, the CLI generates an idempotency key. A retry with the generated key must get the same ID.
+        // If the user gives no idempotency key, the CLI generates one. A retry with the generated key must get the same
+        // ID.
         var report = JsonDocument
             .Parse(Assert.Single(await cluster.RunOrdoAndGetOutputAsync("next", "orders", "--json")))
             .RootElement;

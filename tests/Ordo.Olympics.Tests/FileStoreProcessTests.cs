@@ -2,7 +2,7 @@ using Ordo.Olympics.Api;
 
 namespace Ordo.Olympics.Tests;
 
-/// <summary>Tests <c>--store files</c> with real processes.</summary>
+/// <summary>Tests real server processes that store the scores in files.</summary>
 [Tier(TestTier.Integration)]
 public sealed class FileStoreProcessTests(FileStoreProcessTests.FileStoreClusterFixture olympics)
     : IClassFixture<FileStoreProcessTests.FileStoreClusterFixture>

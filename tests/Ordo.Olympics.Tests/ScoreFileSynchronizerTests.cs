@@ -9,8 +9,8 @@ using Ordo.Testing;
 namespace Ordo.Olympics.Tests;
 
 /// <summary>
-/// Tests how scores are copied between the cluster and the <c>--files</c> directory. Also tests switching between
-/// <c>--store replicated</c> and <c>--store files</c>.
+/// Tests how scores are copied between the cluster and the directory of score files. Also tests switching between
+/// storing the scores in the cluster and storing them only in files.
 /// </summary>
 public sealed class ScoreFileSynchronizerTests : IAsyncLifetime
 {

@@ -7,7 +7,9 @@ using Ordo.Testing;
 
 namespace Ordo.Olympics.Tests;
 
-/// <summary>Tests which <c>--store</c> values a server accepts when it starts after all servers have stopped.</summary>
+/// <summary>
+/// Tests which score store, files or replicated state, a server may use when it starts after all servers have stopped.
+/// </summary>
 public sealed class ScoreStoreSelectionGuardTests : IAsyncLifetime
 {
     private OrdoTestMember _ordoTestMember = null!;

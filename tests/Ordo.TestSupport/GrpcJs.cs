@@ -3,7 +3,10 @@ namespace Ordo.TestSupport;
 /// <summary>Runs Node.js programs that use @grpc/grpc-js, which <c>eng/install-test-deps</c> installs.</summary>
 public static class GrpcJs
 {
-    /// <summary>The directory that holds the packages of Node/package.json.</summary>
+    /// <summary>
+    /// The directory of the installed npm packages. The file <c>tests/Ordo.TestSupport/Node/package.json</c> lists
+    /// them.
+    /// </summary>
     public static string NodeModulesDirectory { get; } =
         Path.Combine(Repository.Root, "artifacts", "grpc-js", "node_modules");
 

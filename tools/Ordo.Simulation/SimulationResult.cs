@@ -46,7 +46,10 @@ internal sealed class SimulationResult
         $"seed {Seed} ({ProfileSummary}) at {SimulatedTime.TotalSeconds:F6} s, event {EventCount}: "
         + $"{Violation!.Message}";
 
-    /// <summary>Runs a seed. The seed and the optional fault theme determine the whole run.</summary>
+    /// <summary>
+    /// Runs one simulation. <paramref name="theme"/> names a set of fault kinds to inject more often than others. If it
+    /// is null, the random seed selects the set. The same arguments always produce the same run.
+    /// </summary>
     public static SimulationResult RunSeed(ulong seed, string? theme = null, TextWriter? trace = null)
     {
         var world = new SimulationWorld(seed, theme, trace);

@@ -161,7 +161,15 @@ internal static partial class AccessCommand
     {
         var servers = new ServerOption();
         var name = NameArgument.ForUser("The user.");
-        var command = new CliCommand("revoke", "Removes a user.", "ordo access revoke shop") { name, servers };
+        var command = new CliCommand(
+            "revoke",
+            "Removes a user, with the user's token and permissions.",
+            "ordo access revoke shop"
+        )
+        {
+            name,
+            servers,
+        };
         command.SetAction(async parsed =>
         {
             var user = parsed.GetRequiredValue(name);

@@ -35,14 +35,16 @@ internal static class BackupCommand
         var every = DurationOption.ForBackupInterval("Keep running and take a backup at this interval.");
         var keep = CliOptions.IntegerOption(
             "--keep",
-            "The number of backups to keep in the directory. Older ones are removed once a new one is complete.",
+            "How many backups to keep in the directory. After each complete backup, the oldest ones beyond "
+                + "this count are deleted. Only files with the timestamped names that this command generates are "
+                + "counted or deleted.",
             1,
             100_000
         );
         var servers = new ServerOption();
         var command = new CliCommand(
             "backup",
-            "Writes a backup of the running cluster to a file.",
+            "Writes a backup of the running cluster to a file. It includes all sequences, topics and users.",
             "ordo backup ordo.backup",
             "ordo backup /var/backups/ordo/ --every 1d --keep 14",
             "ordo backup - | ssh vault 'cat > ordo.backup'"
@@ -194,8 +196,8 @@ internal static class BackupCommand
     }
 
     /// <summary>
-    /// Returns whether the file has a name that this command generates for backups. <c>--keep</c> deletes only such
-    /// files, so other files in the directory are safe.
+    /// Returns whether the file has a name that this command generates for backups. The cleanup of old backups deletes
+    /// only such files.
     /// </summary>
     private static bool IsGeneratedFileName(string path) =>
         Path.GetFileName(path) is var name

@@ -77,8 +77,8 @@ internal static class BenchCommand
         new("--data")
         {
             Description =
-                "The directory for temporary data. It must be on a disk, not on an in-memory file system "
-                + "such as tmpfs. Default: /var/tmp.",
+                "The directory for the benchmark's temporary data. It must be on a disk, not on an in-memory file "
+                + "system such as tmpfs. Default: /var/tmp.",
             HelpName = "DIR",
         };
 

@@ -29,7 +29,7 @@ internal static class MembershipCommands
         [
             CreateAddCommand(),
             CreateMemberCommand("promote", "Makes a learner a voter.", PromoteAsync),
-            CreateMemberCommand("remove", "Removes a member permanently.", RemoveAsync),
+            CreateMemberCommand("remove", "Removes a member from the cluster permanently.", RemoveAsync),
             CreateMemberCommand(
                 "replace",
                 "Lets a member rejoin after it has lost its data. Run this command, and then start the member with "

@@ -18,7 +18,9 @@ internal static partial class NumberRegisterCommands
     public static CliCommand CreateRegisterCommand()
     {
         var name = CreateNameArgument();
-        var period = CreatePeriodOption("Show only one period, such as 2026.");
+        var period = CreatePeriodOption(
+            "Show or archive only the numbers of this period (a year, month or day), such as 2026."
+        );
         var from = CreateBoundOption("--from", "The first ID or document date to show.");
         var to = CreateBoundOption("--to", "The last ID or document date to show.");
         var number = new Option<string>("--number")
@@ -33,15 +35,17 @@ internal static partial class NumberRegisterCommands
         {
             CustomParser = CreateNonEmptyParser("--archive"),
             Description =
-                "Move the numbers from the register to a new CSV file. This frees space in the register, which "
-                + "holds at most a million numbers.",
+                "Write all numbers in this sequence's register to a new CSV file, and then remove them from the "
+                + "register. With --period, move only the numbers of that period. This frees space for new numbers. "
+                + "All registers together hold at most 1,000,000 numbers.",
             HelpName = "FILE",
         };
         var servers = new ServerOption();
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "register",
-            "Shows each number with its document date, its idempotency key, and whether it is void and why.",
+            "Lists the numbers that a sequence with a format has issued, except archived ones. Shows each "
+                + "number with its document date, its idempotency key, and whether it is void and why.",
             "ordo seq register invoices --period 2026",
             "ordo seq register invoices --number INV-2026-01236",
             "ordo seq register invoices --period 2026 --csv > invoices-2026.csv",
@@ -172,7 +176,10 @@ internal static partial class NumberRegisterCommands
             Description = "The period (a year, month or day), such as 2025, 2025-12 or 2025-12-31.",
             HelpName = "PERIOD",
         };
-        var reopen = new Option<bool>("--reopen") { Description = "Reopen the period instead." };
+        var reopen = new Option<bool>("--reopen")
+        {
+            Description = "Reopen the closed period, so that the sequence can issue numbers for it again.",
+        };
         var servers = new ServerOption();
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
@@ -273,7 +280,7 @@ internal static partial class NumberRegisterCommands
     }
 
     /// <summary>
-    /// Returns the period as it is written after <c>--period</c>, such as "year". Returns null if the numbering never
+    /// Returns how often the numbering restarts: "year", "month" or "day". Returns null if the numbering never
     /// restarts.
     /// </summary>
     public static string? FormatPeriod(NumberPeriod period) =>

@@ -74,7 +74,7 @@ internal sealed class RestoreDropUserOptions
         );
     }
 
-    /// <param name="DroppedUserNames">The names that were passed to <c>--drop-user</c>.</param>
+    /// <param name="DroppedUserNames">The users that the operator excluded from the restore.</param>
     /// <param name="NewAdminToken">The token of the admin that replaces all users. Null if users are kept.</param>
     internal sealed record UserChanges(IReadOnlyList<string> DroppedUserNames, string? NewAdminToken)
     {
@@ -85,7 +85,7 @@ internal sealed class RestoreDropUserOptions
         /// This method also revokes names that are not in the backup. A user who was created after the backup may still
         /// hold certificates. Those certificates must not authenticate a future user with the same name.
         /// </remarks>
-        /// <returns>The names that were passed to <c>--drop-user</c> but are not users in the backup.</returns>
+        /// <returns>The names of the excluded users that do not exist in the backup.</returns>
         public IReadOnlyList<string> ApplyTo(OrdoState backup, DateTimeOffset now)
         {
             var users = backup.AccessControl.Users;

@@ -108,8 +108,9 @@ internal sealed class RestoreFenceReleaseOptions
             releases.Add(new ReleaseFenceCommand(EnsureValidName(name)) { IsSequenceNeverUsed = true });
         }
 
-        // Apply --allow-new-periods after --above, which sets the last used numbers. For example, a backup from 2026
-        // has no numbers for 2027. In the opposite order, the sequence could issue the first numbers of 2027 again.
+        // Set the last used numbers first, and only then unblock the periods that are not in the backup. For example, a
+        // backup from 2026 has no numbers for 2027. In the opposite order, the sequence could issue the first numbers
+        // of 2027 again.
         foreach (var name in parsed.GetValue(_allowNewPeriodsOption) ?? [])
         {
             releases.Add(new ReleaseFenceCommand(EnsureValidName(name)) { AllowNewNamesOrPeriods = true });
@@ -128,13 +129,17 @@ internal sealed class RestoreFenceReleaseOptions
         return releases;
     }
 
-    /// <summary>Returns the line to print after a <see cref="ReleaseFenceCommand"/> has succeeded.</summary>
+    /// <summary>
+    /// Returns the line to print after a command has unblocked restored sequences. A restore blocks sequences so that
+    /// they cannot repeat IDs.
+    /// </summary>
     /// <param name="release">The command that succeeded.</param>
     /// <param name="existed">
-    /// Whether the sequence existed before the command. Used only if the command has a last ID from <c>--above</c>.
+    /// Whether the sequence existed before the command. Ignored unless the operator stated the sequence's last issued
+    /// ID.
     /// </param>
     /// <param name="exists">
-    /// Whether the sequence exists after the command. Used only if the command has a last ID from <c>--above</c>.
+    /// Whether the sequence exists after the command. Ignored unless the operator stated the sequence's last issued ID.
     /// </param>
     public static string FormatReleaseResult(ReleaseFenceCommand release, bool existed, bool exists) =>
         release switch
@@ -195,8 +200,8 @@ internal sealed class RestoreFenceReleaseOptions
     }
 
     /// <summary>
-    /// Combines the <c>--above</c> values of one sequence into one command. The values are either a single ID, or one
-    /// formatted number for each period.
+    /// Creates the command that makes a restored sequence continue after its last used numbers. The operator states
+    /// either a single ID, or one formatted number for each period.
     /// </summary>
     /// <remarks>
     /// A plain integer can be an ID or a formatted number, because a format may produce only digits. This method sends

@@ -15,8 +15,8 @@ namespace Ordo.Cli.Commands;
 internal static partial class RestoreFenceReleaseWarning
 {
     /// <summary>
-    /// Prints a warning for each <c>--above</c> value that is below the sequence's last number. Call this method after
-    /// the command has succeeded.
+    /// Prints a warning if the operator stated a last used number, but the sequence has already issued a higher one.
+    /// Call this method after the command has succeeded.
     /// </summary>
     /// <param name="lastId">The last ID of the sequence.</param>
     /// <param name="lastNumbers">

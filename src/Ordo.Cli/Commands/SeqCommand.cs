@@ -80,7 +80,7 @@ internal static partial class SeqCommand
             SequenceRules.MaxStep
         );
         var retention = DurationOption.ForIdempotencyKeyRetention(
-            "How long idempotency keys are kept. Default: 7 days."
+            "How long this sequence keeps idempotency keys. Default: 7 days."
         );
         var format = CreateFormatOption(
             "The template for the numbers, such as INV-{yyyy}-{id:00000}. A sequence with a format records every "
@@ -182,13 +182,13 @@ internal static partial class SeqCommand
         var name = CreateNameArgument();
         var local = new Option<bool>("--local")
         {
-            Description = "Read the state of one member, which may be stale. This needs no quorum.",
+            Description = "Read the sequence from one member's copy, which may be stale. This needs no quorum.",
         };
         var servers = new ServerOption();
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "show",
-            "Shows a sequence.",
+            "Shows a sequence's last issued ID and its definition, such as its step and format.",
             "ordo seq show invoices --local --server 127.0.0.1:7420"
         )
         {
@@ -218,8 +218,8 @@ internal static partial class SeqCommand
                 + "shorten the time from 7 days to 1 day, a new key may therefore still be kept for up to 7 days."
         );
         var format = CreateFormatOption(
-            "The new number format. It takes effect when numbering restarts in the next "
-                + "period (year, month or day)."
+            "The new number format. It takes effect when numbering restarts in the next period (year, month or "
+                + "day). Numbers that were already issued keep their format."
         );
         var servers = new ServerOption();
         var json = CliOptions.JsonOption();

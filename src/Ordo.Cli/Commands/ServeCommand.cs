@@ -39,7 +39,7 @@ internal static class ServeCommand
             Description = "The log backend: raft (the default) or etcd.",
             HelpName = "BACKEND",
         };
-        var etcd = new Option<string?>("--etcd") { Description = "The etcd endpoints.", HelpName = "HOST:PORT,..." };
+        var etcd = new Option<string?>("--etcd") { Description = "The etcd servers that store Ordo's log." };
         var print = new Option<bool>("--print-config")
         {
             Description = "Print each effective setting and its source, and exit.",

@@ -205,7 +205,7 @@ internal static partial class TopicCommand
     private static CliCommand CreateSkipCommand()
     {
         var name = CreateNameArgument();
-        var offset = CreateOffsetArgument("The offset of the message.", min: 1);
+        var offset = CreateOffsetArgument("The offset of the message to skip.", min: 1);
         var servers = new ServerOption();
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
@@ -356,7 +356,7 @@ internal static partial class TopicCommand
         public Option<long?> MaxMessages { get; } =
             CliOptions.IntegerOption(
                 "--max-messages",
-                "The number of messages to retain. 0 means no limit.",
+                "The most messages that the topic retains. The oldest are deleted first. 0 means no limit.",
                 0,
                 long.MaxValue
             );
@@ -364,7 +364,8 @@ internal static partial class TopicCommand
         public Option<long?> MaxBytes { get; } =
             CliOptions.IntegerOption(
                 "--max-bytes",
-                "The number of bytes to retain. 0 means no limit.",
+                "The maximum total size of the topic's messages, in bytes. The oldest are deleted first. 0 "
+                    + "means no limit.",
                 0,
                 long.MaxValue
             );

@@ -155,8 +155,8 @@ internal static partial class TopicReadCommand
     }
 
     /// <summary>
-    /// Prints the error and waits before the next attempt. With <c>--follow</c>, the command keeps retrying, because
-    /// the cluster was reachable before and may recover.
+    /// Prints the error and waits before the next attempt. A command that waits for new messages keeps retrying,
+    /// because the cluster was reachable before and may recover.
     /// </summary>
     private static Task ReportOutageAsync(OrdoUnavailableException failure)
     {

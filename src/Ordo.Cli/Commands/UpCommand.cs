@@ -30,7 +30,8 @@ internal static class UpCommand
         );
         var data = new Option<string>("--data")
         {
-            Description = "The data directory. If it contains a cluster, that cluster is restarted.",
+            Description =
+                "The directory for the data of all members. If it contains a cluster, that cluster is restarted.",
             HelpName = "DIR",
             DefaultValueFactory = _ => "./ordo-data",
         };

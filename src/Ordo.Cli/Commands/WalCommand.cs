@@ -19,7 +19,7 @@ internal static class WalCommand
             Description = "The data directory of a member, or one of its log files.",
             HelpName = "PATH",
         };
-        var limit = CliOptions.IntegerOption("--limit", "The maximum number of records to print.", 1, long.MaxValue);
+        var limit = CliOptions.IntegerOption("--limit", "Stop after this many log records.", 1, long.MaxValue);
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "wal",

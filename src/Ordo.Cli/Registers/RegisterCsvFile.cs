@@ -45,7 +45,7 @@ internal static class RegisterCsvFile
         return (position ?? 0, count);
     }
 
-    /// <summary>Reads a file that <c>--archive</c> wrote.</summary>
+    /// <summary>Reads an archive, which is a CSV file of numbers that were moved out of a register.</summary>
     /// <exception cref="CommandException">The file is unreadable, or is not an archive.</exception>
     public static IReadOnlyList<RegisterCsvRow> ReadArchive(string file)
     {

@@ -2,7 +2,7 @@ using Ordo.Client;
 
 namespace Ordo.Cli.Watch;
 
-/// <summary>The statistics of <c>ordo next --watch</c>.</summary>
+/// <summary>The statistics of <c>ordo next --watch</c>, which requests IDs continuously.</summary>
 internal sealed class IdRequestStatistics(TimeProvider clock)
 {
     /// <summary>

@@ -1,6 +1,8 @@
 namespace Ordo.Cli.Watch;
 
-/// <summary>Formats the status line and the summary of <c>ordo next --watch</c>.</summary>
+/// <summary>
+/// Formats the status line and the summary of <c>ordo next --watch</c>, which requests IDs continuously.
+/// </summary>
 internal static class IdRequestStatisticsFormatter
 {
     /// <summary>Formats the status line, truncated to the width of the terminal.</summary>

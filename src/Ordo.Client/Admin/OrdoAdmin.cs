@@ -133,7 +133,9 @@ public sealed class OrdoAdmin
     /// <exception cref="ArgumentException">The name is invalid.</exception>
     /// <exception cref="OrdoRejectedException">The user does not exist, or is the last admin.</exception>
     /// <exception cref="OrdoUnavailableException">The user was not removed.</exception>
-    /// <exception cref="OrdoOutcomeUnknownException">Use <see cref="ListUsersAsync"/> to see the outcome.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">
+    /// Use <see cref="ListUsersAsync"/> to see whether the sequence is still blocked.
+    /// </exception>
     public Task RevokeAsync(string user, CancellationToken cancellationToken = default)
     {
         ClientLimits.CheckName(user, "user");

@@ -131,8 +131,8 @@ public interface ILogBackendFactory
     string DescribeBarrierTimeout(TimeSpan timeout);
 
     /// <summary>
-    /// Returns the cluster configuration if this backend derives it from the settings alone. Returns null if the
-    /// members create the configuration in a bootstrap and store later changes in the log.
+    /// Returns the cluster configuration if this backend derives it from <paramref name="members"/> without contacting
+    /// them. Returns null if the members create the configuration in a bootstrap and store later changes in the log.
     /// </summary>
     /// <param name="members">The configured members.</param>
     /// <param name="self">This member.</param>
@@ -142,7 +142,7 @@ public interface ILogBackendFactory
     ILogBackend Create(LogBackendSetup setup);
 }
 
-/// <summary>The settings, recovered data and request queues that are passed to a new log backend.</summary>
+/// <summary>The member options, recovered data and request queues that are passed to a new log backend.</summary>
 /// <param name="Options">The options of the member.</param>
 /// <param name="Recovered">The state that the member has read from its data directory.</param>
 /// <param name="Configuration">The cluster configuration as of the recovered snapshot.</param>

@@ -32,8 +32,8 @@ public sealed record LifecycleOptions
     public bool SupportsPeerTls { get; init; }
 
     /// <summary>
-    /// Whether the settings define the cluster's first admin user. If so, the member does not report itself as ready
-    /// until its state contains a user.
+    /// Whether the member's startup options define the cluster's first admin user. If so, the member does not report
+    /// itself as ready until its state contains a user.
     /// </summary>
     public bool HasFirstAdmin { get; init; }
 
@@ -132,7 +132,9 @@ public abstract record LifecycleEffect
     private LifecycleEffect() { }
 
     /// <summary>Connect to the peers in a configuration, and close the connections of all other members.</summary>
-    /// <param name="Configuration">The cluster configuration, or null to use the members in the settings.</param>
+    /// <param name="Configuration">
+    /// The cluster configuration, or null to use the member list in this member's startup options.
+    /// </param>
     public sealed record ConnectToPeers(ClusterConfiguration? Configuration) : LifecycleEffect;
 
     /// <summary>Dial all peers again, because this member's handshake has changed.</summary>

@@ -53,7 +53,9 @@ public sealed class MemberLifecycle
     private bool _hasFinishedStartup;
     private bool _hasFailed;
 
-    /// <exception cref="MemberInvariantException">The directory does not match the settings.</exception>
+    /// <exception cref="MemberInvariantException">
+    /// The directory conflicts with <paramref name="options"/>. For example, it was created for another log backend.
+    /// </exception>
     /// <exception cref="IOException">The directory cannot be written.</exception>
     public MemberLifecycle(LifecycleOptions options, MemberDirectory directory, MemberEnvironment environment)
     {

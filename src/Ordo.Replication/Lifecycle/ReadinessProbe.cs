@@ -7,7 +7,8 @@ namespace Ordo.Replication;
 /// <remarks>
 /// The probe is submitted as a linearizable read, so it detects a lost quorum even on an idle member. The member is
 /// ready if a quorum confirms the read in time and three further conditions hold at that moment. The member must be
-/// running. Its log backend must accept commands. If the settings define a first admin, a user must exist.
+/// running. Its log backend must accept commands. If the member's startup options define a first admin, a user must
+/// exist.
 /// </remarks>
 /// <param name="lifecycle">The life cycle of the member.</param>
 /// <param name="getTime">Reads the member's monotonic clock.</param>

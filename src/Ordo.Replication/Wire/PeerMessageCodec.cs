@@ -5,7 +5,7 @@ using Ordo.Replication.Wire.Protobuf;
 namespace Ordo.Replication.Wire;
 
 /// <summary>
-/// Encodes peer messages as one byte for the kind, followed by the fields. See docs/internals/formats.md.
+/// Encodes peer messages as one byte for the kind, followed by the fields. See <c>docs/internals/formats.md</c>.
 /// </summary>
 /// <remarks>
 /// Raft messages and forwarded commands have a hand-written encoding, so that the commands in them are slices of the

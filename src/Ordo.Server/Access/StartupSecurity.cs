@@ -17,7 +17,8 @@ internal static partial class StartupSecurity
     /// mutual TLS, or if it bootstraps a cluster without an admin token.
     /// </summary>
     /// <exception cref="ServerStartException">
-    /// An unprotected standalone member would bootstrap a cluster, and <c>--insecure</c> is not set.
+    /// An unprotected standalone member would bootstrap a cluster, and the operator has not accepted the risk with
+    /// <c>--insecure</c>.
     /// </exception>
     public static void RejectOrWarnIfInsecurelyExposed(
         MemberHost host,
@@ -38,7 +39,8 @@ internal static partial class StartupSecurity
         var warning =
             $"Member {options.MemberId} is not secured on {address}. Anyone who can reach its ports can change all "
             + "data, read the traffic, or impersonate a member.";
-        // An embedded member allows bootstrapping by default and has no --insecure option, so it only logs the warning.
+        // An embedded member allows bootstrapping by default and has no option to skip this security check. It
+        // therefore logs the warning and still starts.
         if (isBootstrapping && !options.AllowsInsecureBootstrap && !options.IsEmbedded)
         {
             throw new ServerStartException(

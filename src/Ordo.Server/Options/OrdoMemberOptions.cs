@@ -12,7 +12,8 @@ namespace Ordo.Server.Options;
 /// <remarks>
 /// Every option has a default. Together they give a single-member cluster that opens no port and keeps its data in
 /// <c>ordo-data/member-1</c> under the content root. The keys are those of <c>ordo.json</c> (see
-/// docs/reference/configuration.md), except that an embedded member uses the logging and telemetry of its application.
+/// <c>docs/reference/configuration.md</c>), except that an embedded member uses the logging and telemetry of its
+/// application.
 /// </remarks>
 /// <example>
 /// <code>

@@ -86,7 +86,9 @@ internal sealed class ServerConfiguration
         };
     }
 
-    /// <summary>Returns every setting with its value and source, for <c>--print-config</c>.</summary>
+    /// <summary>
+    /// Returns every setting with its value and source. <c>ordo serve --print-config</c> prints this list.
+    /// </summary>
     /// <exception cref="ConfigurationException">No member was specified, or settings contradict each other.</exception>
     public IReadOnlyList<EffectiveSetting> GetEffectiveSettings()
     {

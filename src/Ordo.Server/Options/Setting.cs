@@ -40,7 +40,10 @@ internal sealed class Setting<TRoot>
     /// </summary>
     public string AllowedValues { get; }
 
-    /// <summary>Returns the settings of the object that <paramref name="getOwner"/> selects.</summary>
+    /// <summary>
+    /// Returns one setting for each property of <typeparamref name="TOwner"/> that has a
+    /// <see cref="SettingAttribute"/>.
+    /// </summary>
     public static IEnumerable<Setting<TRoot>> DeclaredBy<TOwner>(Func<TRoot, TOwner> getOwner)
         where TOwner : class =>
         typeof(TOwner)

@@ -15,7 +15,7 @@ internal sealed class SettingAttribute(string key) : Attribute
     /// <summary>Which kinds of member accept the setting.</summary>
     public SettingScope Scope { get; init; } = SettingScope.All;
 
-    /// <summary>Whether the value must be kept out of error messages and <c>--print-config</c>.</summary>
+    /// <summary>Whether the value must be kept out of error messages and the printed configuration.</summary>
     public bool IsSecret { get; init; }
 }
 

@@ -151,7 +151,7 @@ internal sealed class MemberHost : IAsyncDisposable
         });
 
     /// <summary>Opens a member on any disk, such as one in memory.</summary>
-    /// <param name="options">The settings of the member. Their data directory is used only in messages.</param>
+    /// <param name="options">The member's options. The data directory path in them is used only in messages.</param>
     /// <param name="loggerFactory">Creates the loggers.</param>
     /// <param name="disk">The data directory.</param>
     /// <param name="clock">

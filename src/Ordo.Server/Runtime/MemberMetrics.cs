@@ -10,8 +10,8 @@ namespace Ordo.Server.Runtime;
 /// </summary>
 /// <remarks>
 /// Listeners can read the values on any thread, without waiting for the event loop. The names are a public contract,
-/// which docs/reference/metrics.md describes. The Prometheus exporter adds the unit and type, so <c>ordo.flush</c>
-/// becomes <c>ordo_flush_seconds_total</c>.
+/// which <c>docs/reference/metrics.md</c> describes. The Prometheus exporter adds the unit and type, so
+/// <c>ordo.flush</c> becomes <c>ordo_flush_seconds_total</c>.
 /// </remarks>
 internal sealed class MemberMetrics : IDisposable
 {

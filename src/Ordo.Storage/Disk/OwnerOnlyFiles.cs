@@ -11,7 +11,8 @@ public static class OwnerOnlyFiles
     private const UnixFileMode OwnerReadWriteExecuteMode = OwnerReadWriteMode | UnixFileMode.UserExecute;
 
     /// <summary>
-    /// The name patterns of the files that a member creates in its data directory. See docs/internals/formats.md.
+    /// The name patterns of the files that a member creates in its data directory. See
+    /// <c>docs/internals/formats.md</c>.
     /// </summary>
     private static readonly string[] DataFilePatterns =
     [

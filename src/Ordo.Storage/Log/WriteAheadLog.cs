@@ -4,7 +4,7 @@ namespace Ordo.Storage;
 
 /// <summary>
 /// A member's write-ahead log. Each record holds opaque bytes and is made durable by one flush. See
-/// docs/internals/formats.md for the file format.
+/// <c>docs/internals/formats.md</c> for the file format.
 /// </summary>
 /// <remarks>
 /// <para>

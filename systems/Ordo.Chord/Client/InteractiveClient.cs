@@ -10,8 +10,8 @@ namespace Ordo.Chord.Client;
 /// classic protocol, which is the gRPC API of non-Ordo Chord nodes.
 /// </summary>
 /// <remarks>
-/// Invalid commands, unreachable addresses and malformed responses do not end the session. Chord's docs/PROTOCOL.md
-/// lists the commands and their output.
+/// Invalid commands, unreachable addresses and malformed responses do not end the session. Chord's
+/// <c>docs/PROTOCOL.md</c> lists the commands and their output.
 /// </remarks>
 internal sealed class InteractiveClient(TextReader input, TextWriter output) : IDisposable
 {

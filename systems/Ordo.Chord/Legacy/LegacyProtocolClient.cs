@@ -6,7 +6,7 @@ namespace Ordo.Chord.Legacy;
 
 /// <summary>
 /// A client for any registry or node that uses the classic protocol (the gRPC API of non-Ordo Chord nodes, described in
-/// Chord's docs/PROTOCOL.md).
+/// Chord's <c>docs/PROTOCOL.md</c>).
 /// </summary>
 /// <remarks>Every call throws <see cref="RpcException"/> if it fails.</remarks>
 internal sealed class LegacyProtocolClient : IDisposable

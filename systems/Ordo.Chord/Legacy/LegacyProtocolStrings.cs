@@ -2,7 +2,7 @@ namespace Ordo.Chord.Legacy;
 
 /// <summary>
 /// The fixed strings of the classic protocol (the gRPC API of non-Ordo Chord nodes, described in Chord's
-/// docs/PROTOCOL.md). Existing programs compare and print them, so even their grammar must not change.
+/// <c>docs/PROTOCOL.md</c>). Existing programs compare and print them, so even their grammar must not change.
 /// </summary>
 internal static class LegacyProtocolStrings
 {

@@ -8,7 +8,9 @@ using OutcomeKind = Ordo.Chord.Core.Messages.OutcomeKind;
 
 namespace Ordo.Chord.Services;
 
-/// <summary>Implements <c>ordo.chord.v1.Chord</c>, the client API in ordo/chord/v1/chord.proto.</summary>
+/// <summary>
+/// Implements <c>ordo.chord.v1.Chord</c>, the client API in the file <c>ordo/chord/v1/chord.proto</c>.
+/// </summary>
 internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBase
 {
     /// <summary>Describes a node's current state, or returns null if this host has no node with the ID.</summary>

@@ -7,7 +7,7 @@ using Ordo.Chord.Node;
 
 namespace Ordo.Chord.Services;
 
-/// <summary>Implements the node methods of <c>ChordServices</c>. See Chord's docs/PROTOCOL.md.</summary>
+/// <summary>Implements the node methods of <c>ChordServices</c>. See Chord's <c>docs/PROTOCOL.md</c>.</summary>
 /// <param name="hostReady">Completes when the host has joined its ring. Calls wait for it.</param>
 /// <param name="refreshTable">
 /// Fetches the registry's table again. It is called when another node requests a key handover, and receives the first

@@ -11,7 +11,7 @@ using Wire = Ordo.Chord.V1;
 namespace Ordo.Chord.Transport;
 
 /// <summary>
-/// Encodes and decodes the messages that nodes exchange. ordo/chord/v1/ring.proto defines the format.
+/// Encodes and decodes the messages that nodes exchange. The file <c>ordo/chord/v1/ring.proto</c> defines the format.
 /// </summary>
 internal static class RingMessageCodec
 {

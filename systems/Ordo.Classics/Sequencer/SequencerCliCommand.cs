@@ -21,7 +21,8 @@ internal static class SequencerCliCommand
     private const int MaxQueuedConsoleLines = 100_000;
 
     /// <summary>
-    /// The highest value of <c>--continue-after</c>. A counter that starts here cannot overflow in practice.
+    /// The highest ID after which the user can tell the sequencer to continue. A counter that starts here cannot
+    /// overflow in practice.
     /// </summary>
     private const long MaxContinueAfterId = 1_000_000_000_000_000_000;
 

@@ -116,8 +116,9 @@ internal sealed class SequencerDataDirectory
         IEnumerable<int> ports
     )
     {
-        // Reject a --continue-after below the saved counter, so that the user removes the option. If it stayed in a
-        // start script and the counter were lost later, the sequencer would silently repeat IDs.
+        // The user states the last issued ID with --continue-after. Reject a value below the saved counter, so that the
+        // user removes the option. If it stayed in a start script and the counter were lost later, the sequencer would
+        // silently repeat IDs.
         if (lastId < saved.LastIssuedId)
         {
             throw new CommandException(

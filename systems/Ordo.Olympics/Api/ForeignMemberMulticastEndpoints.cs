@@ -8,7 +8,7 @@ namespace Ordo.Olympics.Api;
 
 /// <summary>
 /// The multicast endpoints for a foreign front end, which is another implementation that uses only HTTP calls. See "A
-/// foreign front end in the multicast" in this project's docs/GUIDE.md.
+/// foreign front end in the multicast" in this project's <c>docs/GUIDE.md</c>.
 /// </summary>
 /// <remarks>
 /// These endpoints accept a multicast call only if it names the group's current foreign front end as its sender. Ordo's

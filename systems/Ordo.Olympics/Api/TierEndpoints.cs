@@ -7,7 +7,7 @@ namespace Ordo.Olympics.Api;
 
 /// <summary>
 /// Creates the HTTP handlers of the front ends, the database and the dispatcher. See "Wire protocol" in this project's
-/// docs/GUIDE.md.
+/// <c>docs/GUIDE.md</c>.
 /// </summary>
 internal static class TierEndpoints
 {

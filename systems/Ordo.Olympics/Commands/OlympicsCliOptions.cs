@@ -180,7 +180,9 @@ internal sealed class OlympicsCliOptions
 
     public bool UsesFileStore(ParseResult parseResult) => parseResult.GetValue(_scoreStoreOption) == "files";
 
-    /// <summary>Returns the directory that holds the scores when <c>--store files</c> is used.</summary>
+    /// <summary>
+    /// Returns the directory that holds the scores when they are stored in files instead of the cluster.
+    /// </summary>
     public string GetScoreDirectory(ParseResult parseResult) =>
         parseResult.GetValue(ScoreFilesDirectoryOption)
         ?? Path.Combine(parseResult.GetRequiredValue(ClusterOptions.DataDirectoryOption), "scores");

@@ -5,7 +5,10 @@ using Ordo.Olympics.Core;
 
 namespace Ordo.Olympics.Commands;
 
-/// <summary>Ensures that the front ends and the database all run with the same <c>--store</c> value.</summary>
+/// <summary>
+/// Ensures that the front ends and the database all keep the scores in the same store. The <c>--store</c> option
+/// selects either files or the cluster's replicated state.
+/// </summary>
 /// <remarks>
 /// The file store and the replicated store are independent. A server that used the wrong store would acknowledge
 /// updates that the other servers never see. The cluster therefore records the store in use and the directory of the
@@ -21,7 +24,8 @@ internal sealed class ScoreStoreSelectionGuard(ServerRegistry registry, string s
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// Records this server's <c>--store</c> value in the cluster. Call this method before the server opens its port.
+    /// Records in the cluster whether this server keeps the scores in files or in replicated state. Call this method
+    /// before the server opens its port.
     /// </summary>
     /// <exception cref="CommandException">The system uses the other store, and switching is not safe.</exception>
     public async Task RegisterOrSwitchStoreAsync(ServerTier tier, CancellationToken stop)

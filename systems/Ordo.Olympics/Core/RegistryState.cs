@@ -104,8 +104,8 @@ internal class RegistryState
     public bool IsElecting { get; set; }
 
     /// <summary>
-    /// The value of <c>--store</c> that the front ends and the database use. It is null until one of these servers has
-    /// started.
+    /// Where the front ends and the database keep the scores: "files" or "replicated". It is null until one of these
+    /// servers has started.
     /// </summary>
     public string? Store { get; set; }
 

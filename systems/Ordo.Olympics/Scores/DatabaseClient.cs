@@ -6,7 +6,8 @@ using Ordo.Olympics.Core;
 namespace Ordo.Olympics.Scores;
 
 /// <summary>
-/// Forwards every read and write of scores to the database server. Front ends use this class with <c>--store files</c>.
+/// Forwards every read and write of scores to the database server. Front ends use this class when the scores are stored
+/// in the database server's files.
 /// </summary>
 /// <param name="database">The address of the database server.</param>
 /// <param name="secret">

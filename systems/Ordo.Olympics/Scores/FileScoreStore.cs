@@ -5,8 +5,7 @@ using Ordo.Olympics.Core;
 namespace Ordo.Olympics.Scores;
 
 /// <summary>
-/// Stores the database server's scores when <c>--store files</c> is used. Each sport event and each team has its own
-/// JSON file and its own lock.
+/// Stores the database server's scores in files. Each sport event and each team has its own JSON file and its own lock.
 /// </summary>
 /// <remarks>
 /// Reads come from memory and never wait for a write. A write replaces the file durably before it updates the memory,

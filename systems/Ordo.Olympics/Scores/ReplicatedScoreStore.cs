@@ -3,7 +3,7 @@ using Ordo.Client;
 namespace Ordo.Olympics.Scores;
 
 /// <summary>
-/// Stores the scores when <c>--store replicated</c> is used. Every server applies the cluster's log to its own copy of
+/// Stores the scores as replicated state in an Ordo cluster. Every server applies the cluster's log to its own copy of
 /// the scores.
 /// </summary>
 /// <param name="pullInterval">How long reads are served from a cache, or null to disable the cache.</param>

@@ -6,7 +6,7 @@ namespace Ordo.Olympics.Scores;
 
 /// <summary>
 /// The directory of the score files. A lock ensures that only one database server uses the directory at a time,
-/// regardless of the <c>--store</c> option.
+/// even if the files are only a copy of the scores in the cluster.
 /// </summary>
 internal sealed class ScoreDirectory(IDisk disk) : IDisposable
 {

@@ -6,10 +6,10 @@ namespace Ordo.Olympics.Scores;
 /// <summary>Keeps a copy of the replicated scores in JSON files, and imports changed files.</summary>
 /// <remarks>
 /// A file can differ from the replicated scores for two reasons. The cluster may have accepted updates while the
-/// database was down. Or the file may have changed, through a manual edit or a run with <c>--store files</c>.
-/// Timestamps do not show which side is newer, because the clocks start at random offsets. Both sides are therefore
-/// compared with an <see cref="ExportCheckpoint"/>, which holds the last content on which they agreed. If only one side
-/// has changed, that side wins. If both have changed, neither is overwritten.
+/// database was down. Or the file may have changed, through a manual edit or a run that stored the scores only in
+/// files. Timestamps do not show which side is newer, because the clocks start at random offsets. Both sides are
+/// therefore compared with an <see cref="ExportCheckpoint"/>, which holds the last content on which they agreed. If
+/// only one side has changed, that side wins. If both have changed, neither is overwritten.
 /// </remarks>
 internal sealed class ScoreFileSynchronizer
 {

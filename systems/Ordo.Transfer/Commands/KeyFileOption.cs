@@ -2,7 +2,9 @@ using System.CommandLine;
 
 namespace Ordo.Transfer.Commands;
 
-/// <summary>The <c>--key-file</c> option of the send and receive commands.</summary>
+/// <summary>
+/// The <c>--key-file</c> option of the send and receive commands. It names the file that holds the encryption key.
+/// </summary>
 internal static class KeyFileOption
 {
     public static Option<string?> Create() =>

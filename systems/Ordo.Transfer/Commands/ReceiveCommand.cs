@@ -18,14 +18,14 @@ internal static class ReceiveCommand
     private const string DefaultHost = "127.0.0.1";
 
     /// <summary>
-    /// The highest value that <c>--max-sessions</c> accepts. Each stop-and-wait session keeps a file open, and a
-    /// process is often limited to a few thousand open files.
+    /// The highest limit on concurrent senders that the user can set. Each stop-and-wait session keeps a file open, and
+    /// a process is often limited to a few thousand open files.
     /// </summary>
     private const int MaxSessionsUpperBound = 4096;
 
     /// <summary>
-    /// The printer settings for <c>--json</c>. A program that reads the output needs every line, so the queue of lines
-    /// is large and is given time to drain during shutdown.
+    /// How output lines are queued when the command prints JSON. A program that reads the output needs every line, so
+    /// the queue of lines is large and is given time to drain during shutdown.
     /// </summary>
     private static readonly LinePrinterOptions JsonPrinterOptions = new()
     {

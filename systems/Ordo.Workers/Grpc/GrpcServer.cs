@@ -4,7 +4,7 @@ using Ordo.Systems.Hosting;
 
 namespace Ordo.Workers.Grpc;
 
-/// <summary>Hosts the gRPC services on one port. This project's docs/TEXT.md describes the protocol.</summary>
+/// <summary>Hosts the gRPC services on one port. This project's <c>docs/TEXT.md</c> describes the protocol.</summary>
 internal sealed class GrpcServer : IAsyncDisposable
 {
     /// <summary>How long shutdown waits by default for clients to read their pending responses.</summary>

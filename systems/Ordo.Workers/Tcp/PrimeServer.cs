@@ -9,8 +9,8 @@ namespace Ordo.Workers.Tcp;
 /// <summary>A TCP server that tests numbers for primality.</summary>
 /// <remarks>
 /// One thread accepts connections and queues them. Each worker thread serves one connection at a time. The server
-/// reimplements a course assignment about this threading model (see this project's docs/PRIMES.md), so it uses blocking
-/// sockets instead of Kestrel.
+/// reimplements a course assignment about this threading model (see this project's <c>docs/PRIMES.md</c>), so it uses
+/// blocking sockets instead of Kestrel.
 /// </remarks>
 internal sealed class PrimeServer : IDisposable
 {

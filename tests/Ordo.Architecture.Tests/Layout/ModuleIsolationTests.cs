@@ -11,7 +11,7 @@ public sealed partial class ModuleIsolationTests
 {
     private static readonly Type[] StateMachineTypes = ProjectAssembly.Load("Ordo.StateMachine").GetTypes();
 
-    /// <summary>The names of the top-level types in src/Ordo.StateMachine/Modules.</summary>
+    /// <summary>The names of the top-level types in the directory <c>src/Ordo.StateMachine/Modules</c>.</summary>
     private static readonly HashSet<string> FeatureTypeNames =
     [
         .. Directory

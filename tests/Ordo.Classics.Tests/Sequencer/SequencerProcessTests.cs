@@ -50,7 +50,7 @@ public sealed partial class SequencerProcessTests : IDisposable
     public Task Forty_eight_servers_serve_three_clients() => Run48ServerScenarioAsync();
 
     /// <summary>
-    /// This test runs only with ./test --all, because 48 processes occupy all cores for several seconds.
+    /// This test runs only in the full suite (./test --all), because 48 processes occupy all cores for several seconds.
     /// </summary>
     [Fact]
     [Tier(TestTier.All)]

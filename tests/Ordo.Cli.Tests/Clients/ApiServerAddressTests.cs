@@ -2,7 +2,7 @@ using Ordo.Cli.Clients;
 
 namespace Ordo.Cli.Tests.Clients;
 
-/// <summary>Tests the parsing of <c>--server</c>.</summary>
+/// <summary>Tests the parsing of the member addresses that a user passes to <c>--server</c>.</summary>
 public sealed class ApiServerAddressTests
 {
     [Theory]

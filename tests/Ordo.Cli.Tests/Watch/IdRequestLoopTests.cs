@@ -5,7 +5,8 @@ using Ordo.Client;
 namespace Ordo.Cli.Tests.Watch;
 
 /// <summary>
-/// Tests that <c>ordo next --watch</c> includes the request in flight in its statistics when the command is stopped.
+/// <c>ordo next --watch</c> requests IDs until it is stopped. These tests check that its final statistics include the
+/// request that was still in flight.
 /// </summary>
 public sealed class IdRequestLoopTests : IDisposable
 {
@@ -60,8 +61,7 @@ public sealed class IdRequestLoopTests : IDisposable
     }
 
     /// <summary>
-    /// Starts the loop of <c>ordo next --watch</c>, lets it receive ID 7, and cancels the loop during the wait for the
-    /// next ID.
+    /// Starts the loop that requests IDs, lets it receive ID 7, and cancels the loop during the wait for the next ID.
     /// </summary>
     private async Task<Task> StartAndCancelWatchAsync(IdRequestStatistics statistics)
     {

@@ -4,7 +4,9 @@ using Ordo.Client;
 
 namespace Ordo.Cli.Tests.Watch;
 
-/// <summary>Tests how <c>ordo next --watch</c> collects and formats its statistics.</summary>
+/// <summary>
+/// Tests how <c>ordo next --watch</c> collects and formats its statistics. The command requests IDs continuously.
+/// </summary>
 public sealed class IdRequestStatisticsTests
 {
     private readonly FakeTimeProvider _clock = new();

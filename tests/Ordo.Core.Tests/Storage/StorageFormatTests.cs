@@ -4,7 +4,7 @@ using Ordo.Primitives;
 namespace Ordo.Storage.Tests;
 
 /// <summary>
-/// Tests the byte layouts in docs/internals/formats.md. Changing a layout requires a new format version.
+/// Tests the byte layouts in <c>docs/internals/formats.md</c>. Changing a layout requires a new format version.
 /// </summary>
 public sealed class StorageFormatTests
 {

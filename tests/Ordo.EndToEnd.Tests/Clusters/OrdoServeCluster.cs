@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 namespace Ordo.EndToEnd.Tests.Clusters;
 
 /// <summary>
-/// A cluster whose members are separate <c>ordo serve --bootstrap</c> processes that share an <c>ordo.json</c>.
+/// A cluster whose members are separate <c>ordo serve</c> processes that share an <c>ordo.json</c>.
 /// </summary>
 internal sealed class OrdoServeCluster : IAsyncDisposable
 {

@@ -1,7 +1,8 @@
 namespace Ordo.EndToEnd.Tests.Docs;
 
 /// <summary>
-/// Builds each program of docs/guides/clients.md once, in its own directory and with the documented commands.
+/// Builds each example program from the page <c>docs/guides/clients.md</c> once, in its own directory and with the
+/// documented commands.
 /// </summary>
 public sealed class ClientProgramsFixture : IDisposable
 {

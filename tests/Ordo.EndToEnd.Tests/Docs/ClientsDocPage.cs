@@ -3,7 +3,8 @@ using System.Text.RegularExpressions;
 namespace Ordo.EndToEnd.Tests.Docs;
 
 /// <summary>
-/// Parses docs/guides/clients.md. Each language's section contains a program, the commands that run it, and its output.
+/// Parses <c>docs/guides/clients.md</c>. Each language's section contains a program, the commands that run it, and its
+/// output.
 /// </summary>
 internal static partial class ClientsDocPage
 {

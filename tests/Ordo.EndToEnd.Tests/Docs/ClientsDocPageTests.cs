@@ -8,7 +8,8 @@ using Ordo.EndToEnd.Tests.Clusters;
 namespace Ordo.EndToEnd.Tests.Docs;
 
 /// <summary>
-/// Runs the programs of docs/guides/clients.md with the documented commands, including during member failures.
+/// Runs the example programs from the page <c>docs/guides/clients.md</c> with the documented commands, including during
+/// member failures.
 /// </summary>
 public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClassFixture<ClientProgramsFixture>
 {

@@ -3,7 +3,9 @@ using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests.Docs;
 
-/// <summary>Runs the configurations of docs/guides/proxies.md, changing only addresses and file names.</summary>
+/// <summary>
+/// Runs the proxy configurations from the page <c>docs/guides/proxies.md</c>, changing only addresses and file names.
+/// </summary>
 public sealed class ProxiesDocPageTests
 {
     [Theory]

@@ -2,7 +2,9 @@ using Ordo.Server.Options;
 
 namespace Ordo.Server.Tests.Options;
 
-/// <summary>docs/reference/configuration.md lists every setting with its default and limits.</summary>
+/// <summary>
+/// Tests that the page <c>docs/reference/configuration.md</c> lists every setting with its default and limits.
+/// </summary>
 public sealed class SettingsDocumentationTests
 {
     public static TheoryData<string> Keys => [.. Settings.In(SettingScope.Standalone).Select(setting => setting.Key)];

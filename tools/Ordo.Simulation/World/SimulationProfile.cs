@@ -22,8 +22,8 @@ internal sealed record SimulationProfile
     public required int MemberCount { get; init; }
 
     /// <summary>
-    /// Whether the members form the cluster by contacting each other, as with <c>serve --bootstrap</c>. Otherwise they
-    /// start with data directories that the simulator has prepared.
+    /// Whether the members form the cluster by contacting each other, as real members do on their first start.
+    /// Otherwise they start with data directories that the simulator has prepared.
     /// </summary>
     public required bool BootstrapsByHandshake { get; init; }
 
@@ -118,7 +118,10 @@ internal sealed record SimulationProfile
     /// </summary>
     private static readonly TimeSpan MaxNetworkDelayWithoutConflictHints = TimeSpan.FromMilliseconds(2);
 
-    /// <summary>Creates a random profile. The fault theme is random too unless it is specified.</summary>
+    /// <summary>
+    /// Creates a random profile. <paramref name="themeName"/> names a set of fault kinds to inject more often than
+    /// others. If it is null, the set is chosen at random.
+    /// </summary>
     public static SimulationProfile CreateRandom(SeededRandom random, string? themeName)
     {
         var theme = themeName is null ? FaultTheme.PickRandom(random) : FaultTheme.FromName(themeName);

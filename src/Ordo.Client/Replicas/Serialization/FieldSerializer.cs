@@ -3,7 +3,9 @@ using System.Reflection.Metadata;
 
 namespace Ordo.Client;
 
-/// <summary>Saves an object graph as JSON, field by field. docs/internals/formats.md describes the format.</summary>
+/// <summary>
+/// Saves an object graph as JSON, field by field. The page <c>docs/internals/formats.md</c> describes the format.
+/// </summary>
 /// <remarks>
 /// <c>JsonSerializer</c> maps the public contract of a type, so it drops private fields, comparers, derived types and
 /// shared references without an error. This serializer either preserves a value or throws. A checkpoint can name only

@@ -3,7 +3,8 @@ using Ordo.Primitives;
 namespace Ordo.Server.Backends.Etcd;
 
 /// <summary>
-/// Encodes a batch of commands and its timestamp as an etcd value. See "Keys in etcd" in docs/internals/formats.md.
+/// Encodes a batch of commands and its timestamp as an etcd value. See "Keys in etcd" in
+/// <c>docs/internals/formats.md</c>.
 /// </summary>
 /// <remarks>
 /// Consecutive commands often differ in only a few bytes, so they are delta-encoded. Small values matter because etcd

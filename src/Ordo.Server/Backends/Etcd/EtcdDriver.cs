@@ -8,7 +8,7 @@ namespace Ordo.Server.Backends.Etcd;
 /// <summary>
 /// Performs the I/O of the etcd backend. It stores batches, follows the log and confirms read barriers.
 /// </summary>
-/// <remarks>docs/internals/formats.md describes the keys below the prefix.</remarks>
+/// <remarks>The page <c>docs/internals/formats.md</c> describes the keys below the prefix.</remarks>
 internal sealed class EtcdDriver : ILogBackendDriver
 {
     private const int MaxBatchesPerAppend = 16;

@@ -279,7 +279,8 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
             );
         }
 
-        // etcd may still hold registrations of members that are no longer in the settings.
+        // etcd may still hold registrations of members that are no longer in the member list of this member's startup
+        // options.
         var listed = others.FindAll(other => FindPeerAddress(other) is not null);
         if (
             (listed.Count > 0 ? listed : others).Find(other => FindPeerAddress(other) != other.PeerAddress) is

@@ -6,12 +6,12 @@ using Ordo.Replication;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// The outbound connections to the peers in the newest cluster configuration. Before bootstrap, the peers come from the
-/// member's settings.
+/// The outbound connections to the peers in the newest cluster configuration. Before bootstrap, the peers come from
+/// <paramref name="configured"/>.
 /// </summary>
 /// <remarks>
 /// A link tries the address from the peer's last handshake first, then the one in the cluster configuration, and then
-/// the one in the settings.
+/// the one in <paramref name="configured"/>.
 /// </remarks>
 /// <param name="configured">All configured members, this one included.</param>
 /// <param name="dial">Creates a link to a member, given its possible addresses.</param>

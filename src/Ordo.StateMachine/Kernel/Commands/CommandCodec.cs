@@ -4,7 +4,9 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>Encodes and decodes commands for log entries and peer messages. See docs/internals/formats.md.</summary>
+/// <summary>
+/// Encodes and decodes commands for log entries and peer messages. See <c>docs/internals/formats.md</c>.
+/// </summary>
 public static class CommandCodec
 {
     /// <summary>

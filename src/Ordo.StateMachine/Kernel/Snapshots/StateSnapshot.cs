@@ -6,7 +6,7 @@ namespace Ordo.StateMachine;
 /// <summary>A point-in-time copy of the whole state. Only one thread at a time may use it.</summary>
 /// <remarks>
 /// Capturing copies small rows and shares what is immutable, so another thread can write the snapshot while the state
-/// applies more commands. The format is described in docs/internals/formats.md.
+/// applies more commands. The format is described in <c>docs/internals/formats.md</c>.
 /// </remarks>
 public sealed class StateSnapshot
 {

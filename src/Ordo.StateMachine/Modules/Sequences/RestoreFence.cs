@@ -84,7 +84,10 @@ public readonly record struct RestoreFence(
         return fence;
     }
 
-    /// <summary>Compares fences by sequence name and then by period. Snapshots store fences in this order.</summary>
+    /// <summary>
+    /// Compares fences, the blocks that a restore puts on sequences. It compares the sequence names first, and then the
+    /// periods. Snapshots store fences in this order.
+    /// </summary>
     internal static int Compare(RestoreFence x, RestoreFence y)
     {
         var byName = string.CompareOrdinal(x.SequenceName, y.SequenceName);

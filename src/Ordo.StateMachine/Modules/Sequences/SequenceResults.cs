@@ -38,7 +38,10 @@ public sealed record IssuedIds(
         );
 }
 
-/// <summary>The settings of a sequence that a command has created, changed or found to exist already.</summary>
+/// <summary>
+/// The start, step and idempotency key retention of a sequence that a command has created, changed or found to exist
+/// already.
+/// </summary>
 /// <param name="LastId">The last issued ID. If no ID has been issued yet, this is the start ID minus the step.</param>
 /// <param name="NextIdBeforeRemoval">
 /// The ID that a removed sequence with the same name would have issued next, or 0 if there was no such sequence.

@@ -1,8 +1,8 @@
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// Validates the settings of sequences and the requests for IDs. Each check returns an error message, or null if the
-/// value is valid.
+/// Validates requests for IDs, and sequence properties such as the start and step. Each check returns an error message,
+/// or null if the value is valid.
 /// </summary>
 public static class SequenceRules
 {

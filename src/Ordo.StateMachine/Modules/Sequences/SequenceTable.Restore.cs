@@ -10,7 +10,8 @@ namespace Ordo.StateMachine;
 internal sealed partial class SequenceTable
 {
     /// <summary>
-    /// The result that rejects a command to unblock a sequence when <see cref="RestoreFences"/> is full.
+    /// The result that rejects a command to unblock a sequence when <see cref="RestoreFences"/> is full. That table
+    /// records which sequences are blocked after a restore.
     /// </summary>
     internal static CommandResult FenceTableFull =>
         new ExceededQuota(QuotaResource.Sequences, QuotaScope.Cluster).ToResult();
@@ -91,9 +92,10 @@ internal sealed partial class SequenceTable
     /// Returns true if <see cref="RestoreFences"/> is full and unblocking this sequence name would add an entry to it.
     /// </summary>
     /// <remarks>
-    /// After a restore, a default fence blocks all names that are missing from the backup. Unblocking one of these
-    /// names adds an entry that overrides the default. The entry remains until an operator allows all new names, even
-    /// if the sequence is removed. To bound this growth, the table is limited to twice the maximum number of sequences.
+    /// After a restore, a default entry in that table blocks all names that are missing from the backup. Unblocking one
+    /// of these names adds an entry that overrides the default. The entry remains until an operator allows all new
+    /// names, even if the sequence is removed. To bound this growth, the table is limited to twice the maximum number
+    /// of sequences.
     /// </remarks>
     internal bool IsRestoreFenceTableFullFor(string name) =>
         RestoreFences.FindEffectiveFence(name).IsActive

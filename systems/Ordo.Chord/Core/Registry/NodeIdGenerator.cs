@@ -3,7 +3,7 @@ namespace Ordo.Chord.Core.Registry;
 /// <summary>Generates uniformly distributed node IDs from 0 to 2^m − 1, in the same order in every registry.</summary>
 /// <remarks>
 /// IDs can repeat, so the caller must skip those in use. Like CPython's <c>randint</c>, the generator draws m + 1 bits
-/// until the value is in range. See "Node IDs" in Chord's docs/PROTOCOL.md.
+/// until the value is in range. See "Node IDs" in Chord's <c>docs/PROTOCOL.md</c>.
 /// </remarks>
 internal sealed class NodeIdGenerator
 {

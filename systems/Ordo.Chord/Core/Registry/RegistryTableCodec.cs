@@ -2,7 +2,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Chord.Core.Registry;
 
-/// <summary>Encodes and decodes the registry's table. Chord's docs/REGISTRY.md describes the format.</summary>
+/// <summary>Encodes and decodes the registry's table. Chord's <c>docs/REGISTRY.md</c> describes the format.</summary>
 internal static class RegistryTableCodec
 {
     // The file starts with these eight bytes, which spell "ACHRDREG" in ASCII.

@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace Ordo.Workers.Core.Broker;
 
 /// <summary>
-/// The routing rules of the broker, without I/O. This project's docs/BROKER.md describes the protocol.
+/// The routing rules of the broker, without I/O. This project's <c>docs/BROKER.md</c> describes the protocol.
 /// </summary>
 /// <remarks>
 /// Clients send lines of text, and the broker acknowledges each line immediately. A request, such as "isprime 7", goes

@@ -4,7 +4,7 @@ using Ordo.Workers.Core.Arithmetic;
 
 namespace Ordo.Workers.Core.Framing;
 
-/// <summary>Reads requests as decimal text. This project's docs/PRIMES.md describes the protocol.</summary>
+/// <summary>Reads requests as decimal text. This project's <c>docs/PRIMES.md</c> describes the protocol.</summary>
 /// <remarks>
 /// A request ends at white space, at the end of the stream, or when no data has arrived for
 /// <see cref="EndOfRequestIdleTimeout"/>. The timeout is needed because the clients of the original course project send

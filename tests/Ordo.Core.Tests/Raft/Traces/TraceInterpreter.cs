@@ -9,7 +9,7 @@ namespace Ordo.Raft.Tests.Traces;
 /// <summary>
 /// Runs the commands of a script on real Raft machines, with all checkers enabled. The script triggers every event. For
 /// example, <c>deliver</c> delivers a message, <c>persist</c> completes a flush and <c>tick</c> advances a clock.
-/// Scripts/README.md lists all commands.
+/// The file <c>Scripts/README.md</c> lists all commands.
 /// </summary>
 internal sealed class TraceInterpreter
 {
