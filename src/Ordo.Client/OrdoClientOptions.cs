@@ -56,7 +56,7 @@ public sealed class OrdoClientOptions
     /// <remarks>
     /// The delay starts at 20 ms and doubles with each failure, until the member processes a request again. It is
     /// randomized, so that clients do not all reconnect at once. For the same reason, a client that loses its
-    /// connection waits up to 20 ms before it connects to another member.
+    /// connection waits a random time of up to 20 ms before it connects to another member.
     /// </remarks>
     public TimeSpan MaxBackoff { get; set; } = TimeSpan.FromSeconds(2);
 

@@ -28,9 +28,9 @@ public sealed record RaftOptions
     /// This value is the delay between two voters. Zero or less disables these early elections.
     /// </summary>
     /// <remarks>
-    /// The voters take turns in ID order, starting after the leader's ID. The first voter waits only one eighth of this
-    /// delay. The turns repeat until the minimum election timeout has passed. The default of 30 ms allows for one
-    /// election, including its flushes.
+    /// The voters take turns in ID order, starting after the leader's ID. The first turn begins one eighth of this
+    /// delay after the disconnect. The turns repeat until the minimum election timeout has passed. The default of 30 ms
+    /// allows for one election, including its flushes.
     /// </remarks>
     public TimeSpan LeaderDisconnectElectionStagger { get; init; } = TimeSpan.FromMilliseconds(30);
 

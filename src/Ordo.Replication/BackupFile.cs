@@ -70,7 +70,7 @@ public static class BackupFile
         {
             throw new InvalidDataException(
                 $"The backup has format version {(char)header[Magic.Length - 1]}, but this version of Ordo reads only "
-                    + $"format version {(char)Magic[^1]}. Restore it with the version of Ordo that wrote it."
+                    + $"format version {(char)Magic[^1]}. Restore the backup with the version of Ordo that wrote it."
             );
         }
 

@@ -358,13 +358,13 @@ public sealed class BootstrapMachine
     }
 
     /// <summary>
-    /// Derives the cluster ID and the data directory IDs from the cluster name and the member list, so that a quorum
-    /// can bootstrap without contacting the remaining members.
+    /// Derives a provisional cluster ID and the data directory IDs from the cluster name and the member list, so that a
+    /// quorum can bootstrap without contacting the remaining members.
     /// </summary>
     /// <remarks>
     /// A member whose directory was emptied derives the same directory ID again. Peers still detect the data loss,
-    /// because they remember the member's earlier starts. <see cref="BootstrapPolicy"/> replaces half of the derived
-    /// cluster ID with random bytes, so that every bootstrap has a different cluster ID.
+    /// because they remember the member's earlier starts. <see cref="BootstrapPolicy"/> later replaces half of the
+    /// provisional cluster ID with random bytes, so that every bootstrap has a different cluster ID.
     /// </remarks>
     public static DirectoryIdentity CreateNamedClusterDirectoryIdentity(
         string name,
@@ -693,7 +693,7 @@ public sealed class BootstrapMachine
             return handshake.SenderConfiguration is null
                 ? new HandshakeRejection(
                     $"Member {handshake.From} does not belong to cluster {configuration.ClusterId}. "
-                        + "To add it, run 'ordo cluster add' with its peer address."
+                        + "To add the member, run 'ordo cluster add' with its peer address."
                 )
                 : new HandshakeRejection(
                     $"Member {handshake.From} was removed from cluster {configuration.ClusterId}.",

@@ -15,10 +15,9 @@ namespace Ordo.Replication;
 /// their estimates with that time, so starting with a wrong wall clock has no lasting effect.
 /// </para>
 /// <para>
-/// A new cluster starts at the current Unix time. This is only a convenience that makes expiry times look like real
-/// dates. In a cluster with a configured name, a new member may join long after the bootstrap, when its wall clock no
-/// longer matches the cluster time. Such a member reports no time until a leader has confirmed one. A named cluster
-/// starts from the clock of its first leader.
+/// A new cluster starts at the current Unix time, so that expiry times look like real dates. A cluster with a
+/// configured name reads that time from its first leader's clock. Its other members may join much later, when their
+/// wall clocks no longer match the cluster time. They therefore report no time until a leader has confirmed one.
 /// </para>
 /// </remarks>
 internal sealed class ClusterClock

@@ -88,8 +88,8 @@ public static class ClusterRestore
                 CommandStatus.Ok => null,
                 CommandStatus.UserNotFound => $"The backup has no user '{change.UserName}'. Check the name.",
                 CommandStatus.NoAdminRemaining => "No admin would be left after dropping the user "
-                    + $"'{change.UserName}'. Keep that user, or use --drop-all-users, which removes every user and "
-                    + "creates a new admin.",
+                    + $"'{change.UserName}'. Run the restore again without --drop-user for that user, or with "
+                    + "--drop-all-users, which removes every user and creates a new admin.",
                 var status => $"The user '{change.UserName}' cannot be changed ({status}).",
             };
             if (error is not null)

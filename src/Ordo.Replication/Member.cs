@@ -572,8 +572,8 @@ public sealed class Member
     /// <remarks>
     /// A snapshot writes the whole state. It is due when the log written since the previous snapshot is as large as the
     /// state, so the cost per command stays constant as the state grows. A snapshot is also saved as soon as the
-    /// feature level (the version of the command set) rises. An older version of Ordo then fails on that snapshot at
-    /// startup, before it has written anything.
+    /// feature level (the version of the command set) rises. An older version of Ordo cannot load that snapshot, so an
+    /// unsafe downgrade stops at startup, before it writes anything.
     /// </remarks>
     private void SaveSnapshotIfDue()
     {
@@ -689,7 +689,8 @@ public sealed class Member
         {
             var cause = isSeen
                 ? $"member {outdated} does not support that level. Upgrade member {outdated}."
-                : $"member {outdated} has not connected since this member started, so its level is unknown. Start "
+                : $"member {outdated} has not connected since this member started, so the feature level of "
+                    + $"member {outdated} is unknown. Start "
                     + $"member {outdated}.";
             return new Failure(
                 FailureKind.Unavailable,

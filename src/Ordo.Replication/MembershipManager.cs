@@ -40,7 +40,8 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
     private static readonly TimeSpan LivenessTimeout = TimeSpan.FromSeconds(2);
 
     private const string ChangeInProgressMessage =
-        "Another membership change is in progress. Check 'ordo cluster status', and retry when it has finished.";
+        "Another membership change is in progress. Check 'ordo cluster status', and retry when that change has "
+        + "finished.";
     private const string LeaderChangedMessage =
         "The leader changed, so the outcome of the membership change is unknown. Check 'ordo cluster status'.";
 
@@ -320,7 +321,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
             _ when entry.Id == self || IsMemberAlive(entry.Id, now) => (
                 null,
                 $"Member {number} is running with its data directory, so there is nothing to replace. "
-                    + $"To remove it from the cluster, run 'ordo cluster remove {number}'."
+                    + $"To remove the member from the cluster, run 'ordo cluster remove {number}'."
             ),
             _ when entry.IsVoter && Configuration.Membership.Voters.Count == 1 => (
                 null,
@@ -354,9 +355,9 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
                 null,
                 other.ClusterId == Configuration.ClusterId
                     ? $"Member {number} was removed from this cluster, and its data directory cannot be reused. "
-                        + "Start it with an empty directory, and add it again."
+                        + "Start the member with an empty directory, and add it again."
                     : $"Member {number} at {newMember.PeerAddress} belongs to another cluster, {other.ClusterId}. "
-                        + "Start it with an empty directory, and add it again."
+                        + "Start the member with an empty directory, and add it again."
             );
         }
 

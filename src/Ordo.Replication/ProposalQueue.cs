@@ -6,9 +6,9 @@ namespace Ordo.Replication;
 /// <summary>Holds the commands that were submitted to this member until it has applied them.</summary>
 /// <remarks>
 /// The member numbers its commands consecutively. A command gets its number when it is first sent to the log. If the
-/// command fails before that, it had no effect, and the caller gets "unavailable". If it fails later, it may still be
-/// committed, so the caller gets "outcome unknown". Even after such a failure, the command is resent until it is
-/// applied, because the state machine accepts no gaps in a member's command numbers.
+/// member stops waiting before that, the command had no effect, and the caller gets "unavailable". If it stops waiting
+/// later, the caller gets "outcome unknown". In that case, the command is resent until it is applied, because the state
+/// machine accepts no gaps in a member's command numbers.
 /// </remarks>
 public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOptions options)
 {

@@ -7,8 +7,8 @@ namespace Ordo.Server;
 /// <summary>Limits the memory used by large request bodies, gRPC messages and responses that are in progress.</summary>
 /// <remarks>
 /// Quotas limit only the replicated state. Buffers need their own limit, because a slow client can keep a request or
-/// response in memory for a long time. Each user gets a share of this limit. For example, a user who may fill 25% of
-/// each quota may also reserve 25% of this memory.
+/// response in memory for a long time. A user who is limited to a percentage of each quota may reserve the same
+/// percentage of this memory.
 /// </remarks>
 internal sealed class RequestMemoryLimiter(long maxBytes)
 {

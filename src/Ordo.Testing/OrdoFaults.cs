@@ -65,8 +65,8 @@ public sealed class OrdoFaults
     /// </summary>
     /// <remarks>
     /// Canceling a paused <c>NextAsync</c> or <c>PublishAsync</c> call throws
-    /// <see cref="Client.OrdoCanceledException"/>. The client sends other writes, such as <c>CreateAsync</c>, one at a
-    /// time. Pausing such a write therefore also delays the writes that are queued behind it.
+    /// <see cref="Client.OrdoCanceledException"/>. The client sends every other kind of write one at a time. Pausing
+    /// <c>CreateAsync</c>, for example, therefore also delays the writes that are queued behind it.
     /// </remarks>
     /// <returns>The handle that resumes the call.</returns>
     public PausedCall PauseNextCall()

@@ -169,8 +169,8 @@ internal sealed class BrowserPolicy
     private BrowserRequestRejection CreateCrossOriginRejection(string cause) =>
         new(
             "cross-origin",
-            $"{cause}. Cross-origin requests are rejected. To let a page call this server with fetch(), add its "
-                + $"origin to {_originsSettingName}."
+            $"{cause}. Cross-origin requests are rejected. To let a page call this server with fetch(), add the "
+                + $"page's origin to {_originsSettingName}."
         );
 
     private bool IsAllowedHost(ReadOnlySpan<char> name)

@@ -209,7 +209,10 @@ public sealed class BadInputTests
         );
         (await cluster.RunOrdoAsync("next", "tickets")).AssertFailedWithOneErrorLine(1, "was removed", "start 130");
         Assert.Equal(
-            ["created tickets; an earlier sequence with this name was removed, and its next ID would have been 130"],
+            [
+                "created tickets; an earlier sequence with this name was removed, and the removed sequence's "
+                    + "next ID would have been 130",
+            ],
             await cluster.RunOrdoAndGetOutputAsync("seq", "create", "tickets")
         );
     }

@@ -9,9 +9,9 @@ namespace Ordo.Classics.Simulator;
 /// </summary>
 /// <remarks>
 /// Some runs forge messages with a very high ID or view number. A view is like a Raft term. Servers must ignore a
-/// message with the maximum value. They accept a moderately high value, and their own numbers jump ahead. A server that
-/// was down or lost its disk must then catch up, although <see cref="CounterJumpFilter"/> limits how fast its numbers
-/// can rise.
+/// message with the maximum value. They cannot tell a moderately high value from a real one, so their own numbers jump
+/// ahead. A server that was down or lost its disk must then catch up, although <see cref="CounterJumpFilter"/> limits
+/// how fast its numbers can rise.
 /// </remarks>
 internal sealed class PrimaryBackupScenario
 {

@@ -119,7 +119,7 @@ internal static class CertsCommand
                 return;
             }
 
-            Console.Out.WriteLine("to use the certificate for a member, add this to its ordo.json:");
+            Console.Out.WriteLine("to use the certificate for a member, add this to the member's ordo.json:");
             Console.Out.WriteLine(
                 $$"""  "tls": { "certificate": "{{certificate}}.pem", "key": "{{certificate}}.key","""
                     + $$""" "ca": "{{Path.Combine(outputDirectory, "ca.pem")}}" }"""

@@ -94,7 +94,7 @@ internal static class MembershipCommands
     {
         await client.Admin.RemoveMemberAsync(id);
         Console.Out.WriteLine(
-            $"member {id} was removed. Its data directory was kept, but the cluster no longer needs it."
+            $"member {id} was removed. Its data directory was kept, but the cluster no longer needs that directory."
         );
     }
 
@@ -132,7 +132,7 @@ internal static class MembershipCommands
                     return;
                 case "unreachable" when Stopwatch.GetElapsedTime(lastReachableAt) > UnreachableTimeout:
                     throw new CommandException(
-                        $"Member {id} belongs to the cluster, but cannot be reached. Check its log. "
+                        $"Member {id} belongs to the cluster, but cannot be reached. Check that member's log output. "
                             + "The member catches up automatically once it is reachable."
                     );
                 case not ("awaited" or "joining" or "unreachable"):

@@ -44,8 +44,9 @@ internal static class RestoreCommand
         var directory = new Argument<string>("directory")
         {
             Description =
-                "The data directory of the surviving member, which must be stopped. This command keeps the member's "
-                + "data, but updates metadata in the directory.",
+                "The data directory of the surviving member, which must be stopped. The command copies the "
+                + "member's data to the --data directory. It also needs write access to the old directory, to "
+                + "update metadata.",
             HelpName = "DIR",
         };
         return AddRestoreOptionsAndAction(
@@ -68,9 +69,10 @@ internal static class RestoreCommand
         var data = new Option<string>("--data")
         {
             Description =
-                "An empty directory for the restored data. By default, it receives the data of all members, and "
-                + "you start them with 'ordo up'. With --config, it receives the data of one member. Choose that "
-                + "member with --member.",
+                "An empty directory for the restored data. By default, the directory receives the data of all "
+                + "members, and "
+                + "you start the members with 'ordo up'. With --config, it receives the data of one member. "
+                + "Choose that member with --member.",
             HelpName = "DIR",
             Required = true,
         };
@@ -216,9 +218,9 @@ internal static class RestoreCommand
             foreach (var name in unknownUsers)
             {
                 Console.Out.WriteLine(
-                    $"The backup has no user '{name}'. Check the spelling in --drop-user. Existing client "
-                        + $"certificates for '{name}' are revoked anyway, and stay invalid if you create that user "
-                        + "later."
+                    $"The backup has no user '{name}'. If that user was created after the backup, no action is "
+                        + "needed: --drop-user has revoked the user's certificates. If you misspelled the name, "
+                        + "run the restore again with the correct name and an empty --data directory."
                 );
             }
 

@@ -12,36 +12,39 @@ internal static class RestoreFenceReleaseError
         result switch
         {
             { Status: CommandStatus.SequenceNotFound } =>
-                $"The backup has no sequence '{release.SequenceName}'. Run the restore again without the "
-                    + "options that name this sequence. Then create the sequence with its previous settings, "
-                    + "and specify its last number with 'ordo seq release'.",
+                $"The backup has no sequence '{release.SequenceName}'. Run the restore again without the options "
+                    + "that name this sequence. Then start the cluster, recreate the sequence with 'ordo seq "
+                    + "create', and pass its last number to 'ordo seq release --above'.",
             { Status: CommandStatus.LastNumberRequired } =>
-                $"The last number of '{release.SequenceName}' is unknown. An earlier restore blocked this sequence "
-                    + "to prevent duplicates. It was still blocked when this backup was taken. Specify its last "
-                    + $"number with --above {release.SequenceName}=NUMBER, or use --never-used "
-                    + $"{release.SequenceName} if it never issued a number.",
+                $"The last number of '{release.SequenceName}' is unknown. The backup was taken while an earlier "
+                    + "restore still blocked this sequence. Run the restore again with --above "
+                    + $"{release.SequenceName}=NUMBER, or use --never-used {release.SequenceName} if the "
+                    + "sequence never issued a number.",
             { Status: CommandStatus.SequenceAlreadyUsed } =>
                 $"The backup shows that '{release.SequenceName}' has issued numbers, so it cannot be treated as "
-                    + $"never used. Specify its last number with --above {release.SequenceName}=NUMBER.",
+                    + "never used. Run the restore again, and replace --never-used with --above "
+                    + $"{release.SequenceName}=NUMBER, where NUMBER is the last issued number.",
             { Status: CommandStatus.RegisterNotFound } => $"'{release.SequenceName}' has no format in the backup. "
-                + "Specify its last ID as a plain integer, such as 17.",
+                + "Run the restore again, and pass its last ID to --above as a plain integer. Omit "
+                + "--allow-new-periods for this sequence.",
             { Status: CommandStatus.FormattedNumberRequired } =>
                 $"A number in --above does not match the format that '{release.SequenceName}' has in the backup. "
-                    + "Specify the last number in its full format, such as INV-2026-00017. If the format changed "
-                    + "after the backup, run the restore again without this --above value. Then set the new format "
-                    + "with 'ordo seq set', and pass the number to 'ordo seq release --above'.",
+                    + "Run the restore again with the number in its full format, such as INV-2026-00017. If the "
+                    + "format changed after the backup, restore without this number instead. Then start the "
+                    + "cluster, set the new format with 'ordo seq set', and pass the number to 'ordo seq release "
+                    + "--above'.",
             { Payload: ExceededQuota { Resource: QuotaResource.Registers } } =>
                 $"The restore cannot record the numbers that '{release.SequenceName}' issued after the backup. They "
-                    + "would exceed the register quota, which limits how many numbers the cluster stores. Check "
-                    + "the number that you passed to --above. If it is correct, run the restore again without that "
-                    + "option, free space with 'ordo seq register --archive', and then pass the number to 'ordo "
-                    + "seq release'.",
+                    + "would exceed the register quota, which limits how many numbers the cluster stores. Run the "
+                    + "restore again without this sequence's --above value, and start the cluster. Check the value "
+                    + "for typos, and pass it to 'ordo seq release --above'. If it still exceeds the quota, free "
+                    + "space with 'ordo seq register NAME --archive FILE' and retry.",
             { Status: CommandStatus.QuotaExceeded } =>
                 $"Adding the sequence '{release.SequenceName}' would exceed the cluster's quota. Run the restore "
                     + "again without the options that name this sequence. Then start the cluster, remove an unused "
                     + "sequence with 'ordo seq rm', and pass the omitted options to 'ordo seq release'.",
             _ => (release.SequenceName.Length == 0 ? "A sequence" : $"'{release.SequenceName}'")
-                + $" would exceed {long.MaxValue}, the largest possible ID. "
-                + "Pass a smaller number to --above or --advance.",
+                + $" would exceed {long.MaxValue}, the largest possible ID. Run the restore again with a smaller "
+                + "number for --above or --advance.",
         };
 }

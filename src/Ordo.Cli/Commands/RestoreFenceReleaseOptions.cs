@@ -51,10 +51,9 @@ internal sealed class RestoreFenceReleaseOptions
     private readonly Option<string[]> _allowNewPeriodsOption = new("--allow-new-periods")
     {
         Description =
-            "Let this sequence issue numbers for periods (years, months or days) that are not in the backup. A "
-            + "restore blocks these periods to prevent duplicates. For example, a backup from 2026 lacks the "
-            + "numbers issued for 2027. In that case, first pass the last number of 2027 to --above. Can be "
-            + "repeated.",
+            "Let this sequence issue numbers for periods (years, months or days) that are not in the backup. If "
+            + "the sequence already used such periods, also pass the last number of each to --above. Otherwise the "
+            + "sequence issues those periods' numbers again. Can be repeated.",
         HelpName = "NAME",
         AllowMultipleArgumentsPerToken = false,
     };
@@ -62,8 +61,7 @@ internal sealed class RestoreFenceReleaseOptions
     private readonly Option<string[]> _neverUsedSequencesOption = new("--never-used")
     {
         Description =
-            "Confirm that this sequence has never issued a number. A restore blocks sequences to prevent "
-            + "duplicates, and this confirmation unblocks the sequence. Can be repeated.",
+            "Unblock a sequence that has never issued a number, either before or after the backup. Can be repeated.",
         HelpName = "NAME",
         AllowMultipleArgumentsPerToken = false,
     };
@@ -146,7 +144,8 @@ internal sealed class RestoreFenceReleaseOptions
         {
             { LastUsedId: > 0 } when !exists =>
                 $"{release.SequenceName} stays removed, because it was deleted before the backup was taken. To "
-                    + "use it again, run 'ordo seq create' and then pass its last ID to 'ordo seq release --above'",
+                    + "use the sequence again, run 'ordo seq create' and then pass its last ID to 'ordo seq "
+                    + "release --above'",
             { LastUsedId: > 0 } when !existed =>
                 $"{release.SequenceName} did not exist and was created with start 1, step 1 and no format; its next "
                     + $"ID is {release.LastUsedId + 1}. If you need other settings, remove the sequence with 'ordo "
@@ -162,12 +161,13 @@ internal sealed class RestoreFenceReleaseOptions
                     + "To unblock future periods, use --allow-new-periods.",
             { SequenceName.Length: > 0 } => $"{release.SequenceName} is released",
             { SkipIdCount: > 0 } =>
-                "the sequences in the backup can issue IDs again, with two exceptions. A sequence stays blocked if "
-                    + "it has a format, or if an earlier restore had already blocked it. To unblock such a "
-                    + "sequence, pass its last number to --above. To use sequences that are not in the backup, "
-                    + "pass --allow-new-names.",
+                "the sequences in the backup can issue IDs again, unless they have a format or were still blocked "
+                    + "by an earlier restore. To unblock those, run 'ordo seq release --above NAME=NUMBER' with "
+                    + "the last issued number. Do the same for sequences created after the backup. Then allow new "
+                    + "sequences with 'ordo seq release --allow-new-names'.",
             _ => "all sequences can issue IDs again, except those that were still blocked by an earlier restore "
-                + "when the backup was taken. To unblock such a sequence, pass its last ID to --above.",
+                + "when the backup was taken. To unblock such a sequence, pass its last ID to 'ordo seq release "
+                + "--above'.",
         };
 
     private static string EnsureValidName(string name) =>

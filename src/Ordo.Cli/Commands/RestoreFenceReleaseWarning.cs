@@ -41,10 +41,11 @@ internal static partial class RestoreFenceReleaseWarning
         foreach (var number in tooLow)
         {
             StandardError.WriteLine(
-                $"Warning: '{release.SequenceName}' is already past {number}, the number that you passed to --above. "
-                    + "The value may be outdated or mistyped. Before you request another number, look up the "
-                    + $"highest number that your application has used. If it is above {number}, pass it to 'ordo seq "
-                    + "release --above'."
+                $"Warning: '{release.SequenceName}' is already past {number}, the number that you passed to "
+                    + "--above. The sequence was not moved back. Before you request another number, look up the "
+                    + "highest number that your application has used. If your highest number is above "
+                    + $"{number}, pass it to 'ordo "
+                    + "seq release --above'. Otherwise no action is needed."
             );
         }
     }

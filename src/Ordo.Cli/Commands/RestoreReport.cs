@@ -45,9 +45,10 @@ internal static class RestoreReport
         }
 
         output.WriteLine(
-            "The restored cluster does not know which users were revoked after the backup. If you "
-                + "create a user with the name of a revoked user, the revoked user's certificates work again. To "
-                + "prevent that, restore with --drop-user NAME or --drop-all-users."
+            "The restored cluster does not know which users were revoked after the backup. If you create a user "
+                + "with the name of a revoked user, the revoked user's certificates work again. To prevent that, "
+                + "run the restore again with an empty directory and --drop-user NAME. If no user was revoked "
+                + "after the backup, no action is needed."
         );
         if (users.Count == 0)
         {
@@ -99,8 +100,9 @@ internal static class RestoreReport
         }
 
         output.WriteLine(
-            "To unblock a sequence, specify the last number that it issued with 'ordo seq release --above "
-                + "NAME=NUMBER'. See 'ordo seq release --help' for the other options."
+            "You do not need to repeat the restore. Start the cluster, and run 'ordo seq release --above "
+                + "NAME=NUMBER' with the last issued number of each sequence. See 'ordo seq release --help' for "
+                + "the other options."
         );
     }
 

@@ -361,10 +361,10 @@ internal static partial class SeqCommand
         {
             { AlreadyExisted: true } => $"exists {sequence.Name}",
             { RemovedSequenceNextId: null } => $"created {sequence.Name}",
-            { Register: null } => $"created {sequence.Name}; an earlier sequence with this name was removed, and its "
-                + $"next ID would have been {sequence.RemovedSequenceNextId}",
+            { Register: null } => $"created {sequence.Name}; an earlier sequence with this name was removed, and the "
+                + $"removed sequence's next ID would have been {sequence.RemovedSequenceNextId}",
             _ => $"created {sequence.Name}; an earlier sequence with this name was removed. The new sequence may "
-                + "repeat the old numbers, unless its --start value is higher than all of them.",
+                + "repeat the old numbers, unless its --start value is higher than all the old numbers.",
         };
 
     private static IEnumerable<string> Describe(SequenceInfo sequence)

@@ -28,7 +28,7 @@ internal static class ServeCommand
         {
             Description =
                 "Create a new cluster. Pass this option only the first time that you start the member, and "
-                + "then remove it.",
+                + "then remove the option.",
         };
         var insecure = new Option<bool>("--insecure")
         {

@@ -9,8 +9,8 @@ namespace Ordo.Cli.Local;
 /// five seconds to become ready.
 /// </summary>
 /// <remarks>
-/// A member is ready only after a quorum has confirmed a read, so one ready member proves that a quorum exists. Waiting
-/// for a majority of the members would be wrong. Learners do not vote, and with the etcd backend no member votes.
+/// A member is ready only after a quorum has confirmed a read, so one ready member proves that a quorum exists.
+/// Counting running members would not prove it, because learners and members that use the etcd backend do not vote.
 /// </remarks>
 internal sealed class ClusterStartupMonitor(
     IReadOnlyList<ClusterFileMember> members,

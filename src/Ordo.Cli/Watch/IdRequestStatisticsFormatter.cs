@@ -38,7 +38,7 @@ internal static class IdRequestStatisticsFormatter
         AppendProblemCounts(parts, statistics, reconnects);
         if (statistics.UnknownOutcomeCount > 0)
         {
-            parts.Add("some IDs may have been issued but not printed");
+            parts.Add("requests with an unknown outcome may have used up IDs that were not printed");
         }
 
         return string.Join("; ", parts);

@@ -26,9 +26,8 @@ internal sealed partial class Replica<TState>(
     private const string CommandContentTypePrefix = "application/json; id=";
 
     /// <summary>
-    /// The prefix of the message's content type for a command with an idempotency key. The key's hash follows the
-    /// prefix. The content type must not identify the replica, because another replica may retry the command. The
-    /// cluster rejects a retry that differs from the original message.
+    /// A command with an idempotency key is published with this content type, followed by the key's hash. Replicas read
+    /// the hash to cache the command's result for retries.
     /// </summary>
     private const string KeyedCommandContentTypePrefix = "application/json; key=";
 
@@ -331,7 +330,7 @@ internal sealed partial class Replica<TState>(
             $"The command with the key '{idempotencyKey}' was published and has offset {offset}. Its result is not "
                 + "stored. The command was applied, unless an admin skipped it with 'ordo topic skip'. Do not "
                 + "submit the command with another key, because it could be applied twice. Read the replica's state "
-                + "to see its effect."
+                + "to see the command's effect."
         );
     }
 

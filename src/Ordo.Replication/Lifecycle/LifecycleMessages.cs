@@ -31,7 +31,7 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
             ).TrimStart(),
             BootstrapState.Removed =>
                 "This member was removed from the cluster, or another server replaced it. To let this member join "
-                    + $"again, turn {BootstrapSetting} off and start it with an empty directory.",
+                    + $"again, turn {BootstrapSetting} off and start the member with an empty directory.",
             BootstrapState.DuplicateCluster => DescribeDuplicateCluster(bootstrap),
             _ => throw new MemberInvariantException($"Unknown bootstrap state {bootstrap.State}."),
         };
@@ -44,7 +44,8 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
                 when bootstrap.DiscoveredClusterId != Guid.Empty && options.AllowsBootstrap => new(
                 LifecycleEvent.BootstrapSkipped,
                 $"Found the existing cluster {bootstrap.DiscoveredClusterId}, so this member does not bootstrap a "
-                    + "new one. It waits until that cluster admits it (run 'ordo cluster add' or 'ordo cluster "
+                    + "new one. The member waits to be admitted to the existing cluster (run 'ordo cluster add' "
+                    + "or 'ordo cluster "
                     + $"replace'). Turn {BootstrapSetting} off. To create a new cluster on purpose, stop all "
                     + "members of the existing one and empty this data directory."
             ),

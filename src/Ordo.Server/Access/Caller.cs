@@ -12,9 +12,9 @@ namespace Ordo.Server.Access;
 /// no token.
 /// </summary>
 /// <remarks>
-/// Every check uses the member's current user list, so a revocation also affects requests that are in progress. That
-/// list can lag behind the cluster, so a second check is needed. A command carries a <see cref="Principal"/>, which the
-/// state machine authorizes when it applies the command. Other operations get their second check from
+/// Permissions are checked twice. The first check uses this member's copy of the user list, which may lack a recent
+/// revocation. The second check uses an up-to-date list. For a command, the state machine makes that check when it
+/// applies the command, using the command's <see cref="Principal"/>. Other operations get their second check from
 /// <see cref="OperationCall.ReadAsync"/> or <see cref="CatchUpAndCheckPermissionAsync"/>.
 /// </remarks>
 internal sealed class Caller

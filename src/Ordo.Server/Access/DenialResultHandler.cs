@@ -18,7 +18,7 @@ internal sealed class DenialResultHandler : IAuthorizationMiddlewareResultHandle
         new(
             OrdoErrorCode.Forbidden,
             "No client may call this endpoint, because the server's code does not specify which permission "
-                + "it requires."
+                + "the endpoint requires."
         );
 
     public Task HandleAsync(

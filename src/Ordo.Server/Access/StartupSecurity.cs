@@ -46,7 +46,7 @@ internal static partial class StartupSecurity
             throw new ServerStartException(
                 $"{warning} To secure the new cluster, set {SettingKeys.TlsCertificate}, "
                     + $"{SettingKeys.TlsKey}, {SettingKeys.TlsCa} and {SettingKeys.AdminToken} (see "
-                    + "docs/guides/security.md). To create it without security, start this member with "
+                    + "docs/guides/security.md). To create the cluster without security, start this member with "
                     + "--insecure."
             );
         }

@@ -5,9 +5,9 @@ namespace Ordo.Server.Embedded;
 /// </summary>
 /// <remarks>
 /// There is one writer and one reader. A write completes only when the reader asks for the next request or has
-/// finished. The writer can then reuse its request object. Continuations run inline, so a waiting reader processes the
-/// request on the writer's thread. The exception is a thread with a synchronization context, where .NET does not run
-/// continuations inline. The reader therefore never captures an application's synchronization context.
+/// finished. The writer can then reuse its request object. A waiting reader normally resumes on the writer's thread. If
+/// that thread has a synchronization context, the reader resumes on the thread pool, so it never captures the
+/// application's context.
 /// </remarks>
 internal sealed class RequestHandoff<T>
     where T : class

@@ -57,7 +57,7 @@ internal static class AccessEndpoints
 
 [Description(
     "The permissions of a user. Each permission lists prefixes, and applies to the sequences and topics "
-        + "whose names start with one of them. An empty prefix matches all names."
+        + "whose names start with one of those prefixes. An empty prefix matches all names."
 )]
 internal sealed record GrantBody(
     [property: Description("The SHA-256 hash of the user's token, as 64 hexadecimal digits.")]
@@ -96,7 +96,7 @@ internal sealed record GrantBody(
 
 [Description(
     "A user and its permissions. Each permission lists prefixes, and applies to the sequences and topics "
-        + "whose names start with one of them."
+        + "whose names start with one of those prefixes."
 )]
 internal sealed record UserResponse(
     string Name,

@@ -97,8 +97,8 @@ internal static class BackupEndpoints
 }
 
 [Description(
-    "Unblocks sequences after a restore. The backup may lack the most recent IDs, so Ordo blocks every "
-        + "sequence to prevent duplicates. Set one field to tell Ordo where numbering continues. If Ordo issued no "
+    "Unblocks sequences after a restore. The backup may lack the most recent IDs, so Ordo blocks every sequence to "
+        + "prevent duplicates. Set `above` to continue after an ID, or `advance` to skip IDs. If Ordo issued no "
         + "IDs after the backup, send an empty object."
 )]
 internal sealed record ReleaseBody(
@@ -117,10 +117,10 @@ internal sealed record ReleaseBody(
     ]
         long Advance = 0,
     [property: Description(
-        "Set this field to true to allow new sequences or periods after a restore. Ordo blocks them because "
-            + "it cannot tell a new one from one that the restore lost. First use `above` to report the last number "
-            + "of each lost sequence or period. Then send this field to /v1/cluster/release to allow new sequences, "
-            + "or to /v1/sequences/NAME/release to allow new periods."
+        "Set this field to true to allow new sequences or periods after a restore. To avoid duplicates, first use "
+            + "`above` to report the last number of each sequence or period that was first used after the backup. "
+            + "Then send this field to /v1/cluster/release to allow new sequences, or to "
+            + "/v1/sequences/NAME/release to allow new periods."
     )]
         bool? AllowNew = null,
     [property: Description(
@@ -173,7 +173,7 @@ internal sealed record FenceListResponse(IEnumerable<FenceResponse> Fences, Fenc
 }
 
 [Description(
-    "A fence blocks a sequence, or one of its periods, after a restore. It prevents duplicates, because the "
+    "A fence blocks a sequence, or one of its periods, after a restore. The fence prevents duplicates, because the "
         + "backup may lack the most recent numbers. An admin removes the fence by telling Ordo where numbering "
         + "continues."
 )]

@@ -186,7 +186,7 @@ internal static class TopicEndpoints
 }
 
 [Description(
-    "The retention limits of a topic. When the topic exceeds a limit, Ordo removes its oldest messages. A "
+    "The retention limits of a topic. When the topic exceeds a limit, Ordo removes the topic's oldest messages. A "
         + "limit of 0 means no limit."
 )]
 internal sealed record RetentionBody(
@@ -194,7 +194,7 @@ internal sealed record RetentionBody(
     [property: IntegerRange(0)] long? MaxBytes = null,
     [property: IntegerRange(0)] long? MaxAgeMs = null,
     [property: Description(
-        "If true, Ordo keeps each message until a checkpoint includes its effect, even if the topic exceeds "
+        "If true, Ordo keeps each message until a checkpoint includes the message's effect, even if the topic exceeds "
             + "its retention limits."
     )]
         bool? OnlyCovered = null
@@ -246,7 +246,7 @@ internal sealed record TopicResponse(
     string Name,
     [property: Description("The ID of the topic. It changes when the topic is recreated or restored.")] ulong Id,
     [property: Description(
-        "The offset of the oldest message that the topic still stores. If the topic is empty, it is `last` + 1."
+        "The offset of the oldest message that the topic still stores. If the topic is empty, the value is `last` + 1."
     )]
         long First,
     long Last,
@@ -281,7 +281,7 @@ internal sealed record TopicResponse(
 }
 
 [Description(
-    "The retention limits of a topic. When the topic exceeds a limit, Ordo removes its oldest messages. A "
+    "The retention limits of a topic. When the topic exceeds a limit, Ordo removes the topic's oldest messages. A "
         + "limit of 0 means no limit."
 )]
 internal sealed record RetentionResponse(long MaxMessages, long MaxBytes, long MaxAgeMs, bool OnlyCovered);

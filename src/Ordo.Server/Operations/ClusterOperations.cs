@@ -177,9 +177,9 @@ internal static class ClusterOperations
     )
     {
         // Adding a member opens a connection to an address that the client chose. A revoked admin must not be able to
-        // trigger that connection. So catch up with the leader first, and then check the permission. Skip this step if
-        // this member knows no user accounts. The membership change then gives a more precise error if there is no
-        // quorum. The leader always checks the permission again.
+        // trigger that connection. So catch up with the leader first, and then check the permission. Without user
+        // accounts, there is no admin to revoke, so skip this step. In both cases, the leader checks the permission
+        // before it changes the members.
         var caller = call.Caller;
         if (
             caller.User is not null

@@ -141,7 +141,7 @@ internal static class CommandErrors
             CommandStatus.ResponseDiscarded => new(
                 OrdoErrorCode.ResponseDiscarded,
                 "The response to this request is no longer stored. The client has already acknowledged "
-                    + "receiving it, so the cluster discarded it. Do not send this request number again."
+                    + "receiving the response, so the cluster discarded it. Do not send this request number again."
             ),
             CommandStatus.RequestNumberReused => new(
                 OrdoErrorCode.RequestNumberReused,
@@ -159,8 +159,7 @@ internal static class CommandErrors
                 OrdoErrorCode.SequenceNotFound,
                 $"There is no sequence '{name}'. The cluster was restored from a backup, so any sequence that was "
                     + "created after the backup is missing. Run 'ordo seq create' with the original settings. Then "
-                    + "pass the last issued number to 'ordo seq release', so that the sequence continues after "
-                    + "that number."
+                    + "pass the last issued number to 'ordo seq release --above'."
             ),
             CommandStatus.SequenceNotFound => SequenceNotFound(name),
             CommandStatus.SequenceRemoved => SequenceRemoved(name, result.GetPayload<RemovedSequence>().NextId),
@@ -171,11 +170,11 @@ internal static class CommandErrors
             ),
             CommandStatus.LastNumberRequired => new(
                 OrdoErrorCode.FencedAfterRestore,
-                $"'{name}' may have issued numbers that are not in the restored backup. To prevent duplicates, "
-                    + $"the sequence stays blocked until you give its last issued number. Run {FormatRelease(name)} "
-                    + "with that number. For a period without any numbers, use the ID 0. For example, "
-                    + "INV-2026-00000 means that the sequence issued nothing for 2026. If the sequence never issued "
-                    + $"any numbers, use --never-used {name}."
+                $"'{name}' may have issued numbers that are not in the restored backup. To prevent duplicates, the "
+                    + $"sequence stays blocked until you give its last issued number. Run {FormatRelease(name)} "
+                    + "with that number. If a year, month or day has no numbers yet, write its number with the "
+                    + "counter set to zero, as in INV-2026-00000. If the sequence never issued any numbers, use "
+                    + $"--never-used {name}."
             ),
             CommandStatus.SequenceAlreadyUsed => new(
                 OrdoErrorCode.ConfigurationMismatch,
@@ -209,10 +208,11 @@ internal static class CommandErrors
             CommandStatus.NumberVoided => NumbersVoided(IssuedRange.From(result)),
             CommandStatus.FormattedNumberRequired => new(
                 OrdoErrorCode.NumberRequired,
-                $"'{name}' issues formatted numbers, and the restored backup may lack the latest ones. To "
-                    + "unblock the sequence, give the last issued number of each period in use. Write each number "
-                    + "in full, such as INV-2026-00017. The numbers must match the sequence's format. If you "
-                    + "changed the format after the backup, repeat that change first."
+                $"'{name}' issues formatted numbers, and the restored backup may lack the latest ones. To unblock "
+                    + $"the sequence, run {FormatRelease(name)} with the last issued number of each year, month or "
+                    + "day in use. Write each number in full, such as INV-2026-00017. The numbers must match the "
+                    + "sequence's format. If you changed the format after the backup, first repeat that change "
+                    + "with 'ordo seq set'."
             ),
             CommandStatus.NumberNotFound => new(
                 OrdoErrorCode.NumberNotFound,
@@ -263,8 +263,8 @@ internal static class CommandErrors
             CommandStatus.TopicNotFound => TopicNotFound(name),
             CommandStatus.TopicReplaced => new(
                 OrdoErrorCode.TopicNotFound,
-                $"The topic '{name}' was removed, recreated or restored after you received this cursor. "
-                    + "Read the topic again to get a current cursor."
+                $"The topic '{name}' was removed, recreated or restored after you received this cursor. Read the "
+                    + "topic again without the cursor to get a current cursor."
             ),
             CommandStatus.MessageNotFound => new(
                 OrdoErrorCode.MessageNotFound,
@@ -370,7 +370,7 @@ internal static class CommandErrors
         var hint =
             nextId == long.MaxValue
                 ? ""
-                : $" To continue where it stopped, create it with --start {nextId} and its original --step.";
+                : $" To continue the old numbering, create the sequence with --start {nextId} and its original --step.";
         return new(OrdoErrorCode.SequenceRemoved, $"The sequence '{name}' was removed. Create it again.{hint}");
     }
 
@@ -414,9 +414,10 @@ internal static class CommandErrors
         var period = result.Payload as FencedPeriod;
         var backupTime = UnixTime.ToUtc(period?.BackupTimeMs ?? result.GetPayload<FencedSequence>().BackupTimeMs);
         var cause =
-            $"The cluster was restored from a backup of {backupTime:yyyy-MM-dd HH:mm:ss} UTC. It does not know "
+            $"The cluster was restored from a backup of {backupTime:yyyy-MM-dd HH:mm:ss} UTC. The cluster does "
+            + "not know "
             + $"which numbers of '{name}' were issued after that time, or which idempotency keys were used. To "
-            + "prevent duplicates, it has blocked new numbers.";
+            + "prevent duplicates, the cluster has blocked new numbers.";
         if (period is { Template: var template })
         {
             return $"{cause} In your own records, find the last number in use for the period that contains "
@@ -427,8 +428,9 @@ internal static class CommandErrors
         }
 
         return command is IssueNumbersCommand
-            ? $"{cause} Create the sequence again with its original format. Then find the last issued number of "
-                + $"each period in your own records. Run {release} with each of those numbers."
+            ? $"{cause} Create the sequence again with its original format, using 'ordo seq create --format'. Then "
+                + $"find the last issued number of each period in your own records. Run {release} with each of "
+                + "those numbers."
             : $"{cause} Find the last ID in use, and run 'ordo seq release --above {name}=ID'. If the sequence "
                 + $"never issued an ID, use '--never-used {name}' instead of --above. New sequences are blocked too. "
                 + "To allow them, first use --above for every sequence created since the backup. Then use "

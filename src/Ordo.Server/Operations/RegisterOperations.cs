@@ -132,7 +132,7 @@ internal static class RegisterOperations
         Validate = request =>
             request.Position == 0
                 ? "The 'position' field is missing from the archive request. First read the register, "
-                    + "and then send the position that was returned with it."
+                    + "and then send the position from that read's response."
                 : null,
         ToCommand = request => new ArchiveNumbersCommand(request.Name, request.Period, request.Position),
         Session = request => request.Session,

@@ -127,9 +127,9 @@ public sealed record OrdoMemberOptions : MemberSettings
     /// commas. <c>*.example.com</c> allows all subdomains, and <c>*</c> allows every name. The default is empty.
     /// </summary>
     /// <remarks>
-    /// Other names are rejected with status 403, which prevents DNS rebinding. IP addresses, <c>localhost</c>, the name
-    /// of the machine and the addresses in <see cref="Members"/> are always allowed. The check does not apply to gRPC
-    /// calls or to a port with TLS.
+    /// IP addresses, <c>localhost</c>, the name of the machine and the addresses in <see cref="Members"/> are always
+    /// allowed. Any other name must match this option, or the request gets status 403. This prevents DNS rebinding. The
+    /// check does not apply to gRPC calls or to a port with TLS.
     /// </remarks>
     [Setting(SettingKeys.AllowedHosts), HostList]
     public string AllowedHosts { get; set; } = "";

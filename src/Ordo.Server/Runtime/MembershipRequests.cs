@@ -88,7 +88,8 @@ internal sealed class MembershipRequests(
 
         return new Failure(
             FailureKind.OutcomeUnknown,
-            "The change was not applied before the deadline, but it may still take effect. See 'ordo cluster status'."
+            "The membership change was not applied before the deadline, but it may still take effect. See 'ordo "
+                + "cluster status'."
         );
     }
 }

@@ -11,21 +11,22 @@ internal static class QuotaAdvice
     public static string GetAdviceText(QuotaResource resource) =>
         resource switch
         {
-            QuotaResource.Sequences => "Remove sequences that are no longer needed.",
+            QuotaResource.Sequences => "Remove sequences that are no longer needed. Use 'ordo seq rm NAME'.",
             QuotaResource.Keys =>
                 "Wait for idempotency keys to expire. To keep keys for a shorter time, such as one day, "
                     + "run 'ordo seq set NAME --key-retention 1d'.",
             QuotaResource.Registers => "Archive a large register with 'ordo seq register NAME --archive FILE'.",
             QuotaResource.Sessions => "Close sessions, or wait for idle ones to expire.",
             QuotaResource.Responses =>
-                "Client sessions store responses until the client confirms that it has received them. Over "
-                    + "HTTP, confirm them with the Ordo-Lowest-Awaited header. For example, the value 8 confirms "
-                    + "the responses to requests 1 to 7.",
-            QuotaResource.Topics => "Remove topics that are no longer needed.",
+                "The cluster stores each response until the client confirms it. Over HTTP, set the "
+                    + "Ordo-Lowest-Awaited header to the lowest request number that still awaits a response. The "
+                    + "cluster then deletes the session's earlier responses.",
+            QuotaResource.Topics => "Remove topics that are no longer needed. Use 'ordo topic rm NAME'.",
             QuotaResource.Consumers => "Remove consumers that are no longer needed.",
             QuotaResource.Messages =>
-                "Set a retention limit on a topic, or remove a topic. To raise the quota instead, increase "
-                    + "both the topics:maxBytes setting and the available memory on all members.",
+                "Set a retention limit on a topic with 'ordo topic set', or remove a topic with 'ordo topic rm'. "
+                    + "To raise the quota instead, increase both the topics:maxBytes setting and the available "
+                    + "memory on all members.",
             _ => throw new UnreachableException(),
         };
 }

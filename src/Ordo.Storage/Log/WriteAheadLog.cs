@@ -158,8 +158,8 @@ public sealed partial class WriteAheadLog : IDisposable
     /// the last record is already empty or the segment is full.
     /// </summary>
     /// <remarks>
-    /// Recovery can detect corruption of a record only if another record follows it. Call this when the log has been
-    /// idle for a while, and before a graceful shutdown.
+    /// Recovery discards a damaged last record as an interrupted write. It reports corruption only if another record
+    /// follows. Call this when the log has been idle for a while, and before a graceful shutdown.
     /// </remarks>
     public void AppendAndFlushEmptyTailRecord()
     {

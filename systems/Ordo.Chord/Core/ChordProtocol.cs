@@ -522,8 +522,8 @@ internal sealed class ChordProtocol(
     /// </summary>
     /// <remarks>
     /// This procedure is not part of the published Chord protocol. It merges the separate rings that a network
-    /// partition leaves behind. It also starts a lookup at this node's own address. That lookup lets a virtual node
-    /// whose neighbors have all failed reconnect through another virtual node of the same process.
+    /// partition leaves behind. It also queries the other virtual nodes of this process, so that a node can reconnect
+    /// after all its neighbors have failed.
     /// </remarks>
     public void MergeRings()
     {

@@ -48,7 +48,7 @@ internal static class NodeDirectory
             journal.Dispose();
             throw new CommandException(
                 $"The data directory {directory} seems to belong to another system, because this server "
-                    + "does not recognize the format of its data. Choose a different directory with --data."
+                    + "does not recognize the format of the files there. Choose a different directory with --data."
             );
         }
         catch

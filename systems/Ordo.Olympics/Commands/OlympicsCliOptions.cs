@@ -215,8 +215,8 @@ internal sealed class OlympicsCliOptions
         {
             throw new CommandException(
                 $"With these options, clocks would be synchronized every {period} seconds, which is outside "
-                    + "the allowed range. The interval is delta / (2 * rho). Change --delta or --rho so that it "
-                    + $"is between {MinPeriodSeconds} and {MaxPeriodSeconds} seconds.",
+                    + "the allowed range. The interval is delta / (2 * rho). Change --delta or --rho so that the "
+                    + $"interval is between {MinPeriodSeconds} and {MaxPeriodSeconds} seconds.",
                 CommandException.UsageExitCode
             );
         }

@@ -45,7 +45,8 @@ public sealed class IdRequestStatisticsTests
         AdvanceClockAndRecordResponse(statistics, 1, 1, 50);
         statistics.RecordUnknownOutcome();
         Assert.Equal(
-            "1 IDs in 0.1 s (20.0/s); 50 ms each, 50 ms at most; 1 unknown; some IDs may have been issued but not printed",
+            "1 IDs in 0.1 s (20.0/s); 50 ms each, 50 ms at most; 1 unknown; "
+                + "requests with an unknown outcome may have used up IDs that were not printed",
             IdRequestStatisticsFormatter.FormatSummary(statistics, reconnects: 0)
         );
         Assert.EndsWith(

@@ -58,8 +58,8 @@ public sealed class OlderFormatTests
         "ORDOBAK1"u8.CopyTo(backup);
 
         Assert.Equal(
-            "The backup has format version 1, but this version of Ordo reads only format version 2. Restore it with "
-                + "the version of Ordo that wrote it.",
+            "The backup has format version 1, but this version of Ordo reads only format version 2. Restore the "
+                + "backup with the version of Ordo that wrote it.",
             Assert.Throws<InvalidDataException>(() => BackupFile.Read(new MemoryStream(backup))).Message
         );
     }

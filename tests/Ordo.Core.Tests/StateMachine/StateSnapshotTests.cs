@@ -156,7 +156,7 @@ public sealed class StateSnapshotTests
         snapshot[0] = StateSnapshot.FormatVersion + 1;
         var exception = Assert.Throws<SnapshotFormatException>(() => SnapshotHelpers.LoadStateFromSnapshot(snapshot));
         Assert.Equal(
-            $"The snapshot has format version {StateSnapshot.FormatVersion + 1}, but this version of Ordo reads only format version {StateSnapshot.FormatVersion}. Use the version of Ordo that wrote it.",
+            $"The snapshot has format version {StateSnapshot.FormatVersion + 1}, but this version of Ordo reads only format version {StateSnapshot.FormatVersion}. Use the version of Ordo that wrote the snapshot.",
             exception.Message
         );
     }

@@ -164,7 +164,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
         var rejected = await _api.PostAsync("/v1/sequences/gone/next");
         Assert.Equal((HttpStatusCode.Conflict, "sequence-removed"), (rejected.Status, rejected.ErrorCode));
         Assert.Equal(
-            "The sequence 'gone' was removed. Create it again. To continue where it stopped, create it with "
+            "The sequence 'gone' was removed. Create it again. To continue the old numbering, create the sequence with "
                 + "--start 6 and its original --step.",
             (string?)rejected.BodyJson["detail"]
         );

@@ -3,8 +3,8 @@ namespace Ordo.Simulation;
 /// <summary>
 /// Checks that commands and reads are linearizable (Herlihy and Wing, 1990). If command A was acknowledged before
 /// command B was sent, B must take effect after A. A read must see all commands that were acknowledged before the read
-/// began. The checker compares positions. For example, the fifth executed command has position 5, and so does a read
-/// that sees exactly five commands.
+/// began. The checker compares positions. The n-th executed command has position n. A read has the position of the last
+/// command that it sees.
 /// </summary>
 internal sealed class LinearizabilityChecker
 {

@@ -259,9 +259,9 @@ internal sealed partial class SimulationWorld
     /// Waits until every replaced member has caught up and become a voter. Clients keep sending requests meanwhile.
     /// </summary>
     /// <remarks>
-    /// The wait may time out without a violation if each message carries one entry and the network reorders messages. A
-    /// follower then rejects most pipelined messages, and may gain entries more slowly than the clients add them. That
-    /// follower must still catch up after the clients have stopped, which <see cref="WaitForConvergence"/> checks.
+    /// A timeout is not an error if each message carries one entry and the network reorders messages. A follower then
+    /// rejects most pipelined messages, and may gain entries more slowly than the clients add them. That follower must
+    /// still catch up after the clients have stopped, which <see cref="WaitForConvergence"/> checks.
     /// </remarks>
     /// <returns>Whether all members are voters.</returns>
     private bool WaitUntilReplacedMembersAreVoters()

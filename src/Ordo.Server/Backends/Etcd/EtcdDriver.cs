@@ -15,7 +15,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
     private const string EtcdStorageQuotaExceededMessage =
         "etcd has used up its storage quota (--quota-backend-bytes) and raised the NOSPACE alarm. Run "
         + "'etcdctl compact', 'etcdctl defrag' and 'etcdctl alarm disarm', in that order. To keep etcd from "
-        + "filling up again, enable automatic compaction by starting it with --auto-compaction-retention=5m.";
+        + "filling up again, enable automatic compaction by starting etcd with --auto-compaction-retention=5m.";
 
     internal static readonly TimeSpan MaintenanceInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan WatchRetryDelay = TimeSpan.FromMilliseconds(100);

@@ -9,7 +9,8 @@ namespace Ordo.Server.Backends.Etcd;
 /// <remarks>
 /// This class runs in the member's event loop and performs no I/O. There is no leader among the members, and every
 /// entry that arrives is already committed and durable. The class sends <see cref="EtcdRequest"/> messages to its
-/// <see cref="EtcdSequencer"/> and receives <see cref="EtcdInput"/> messages. No message is lost or reordered.
+/// <see cref="EtcdSequencer"/> and receives <see cref="EtcdInput"/> messages. These messages stay within the process,
+/// so none is lost or reordered.
 /// </remarks>
 internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
 {
@@ -17,7 +18,7 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
 
     private const string StaticMembershipMessage =
         "The members of a cluster on etcd cannot be changed with this command. "
-        + "Edit the member list in the ordo.json of every member, and restart them.";
+        + "Edit the member list in the ordo.json of every member, and restart the members.";
 
     private readonly ProposalQueue _proposals = setup.Proposals;
     private readonly LinearizableReadQueue _reads = setup.Reads;

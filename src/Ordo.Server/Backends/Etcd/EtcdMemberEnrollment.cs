@@ -55,7 +55,7 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
             if (lastBatch is not null)
             {
                 throw new MemberInvariantException(
-                    "This member has run before, but etcd has no record of it under the key prefix "
+                    "This member has run before, but etcd has no record of the member under the key prefix "
                         + $"'{keys.KeyPrefix}'. Check that etcd:servers and etcd:prefix have not changed."
                 );
             }
@@ -125,7 +125,7 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
             throw new MemberInvariantException(
                 $"This is an older copy of the directory of member {_ownHandshake.From}. According to etcd, the "
                     + "member has been started again since this copy was made. Put the newest directory back. If "
-                    + "it is lost, use an empty directory and a member ID that has never been used."
+                    + "that directory is lost, use an empty directory and a member ID that has never been used."
             );
         }
 

@@ -38,7 +38,7 @@ internal static class EtcdPeerProbe
             ) => $"member {peer.Id} already belongs to a cluster. "
                 + "Give both members the same etcd:servers and etcd:prefix.",
             (null, var error, IsReachable: true) => $"member {peer.Id} may belong to a cluster. "
-                + $"It accepts connections at {MemberAddress.Format(peer.PeerEndPoint)}, "
+                + $"That member accepts connections at {MemberAddress.Format(peer.PeerEndPoint)}, "
                 + $"but the handshake failed: {error} Check that member, its address and the TLS settings.",
             _ => null,
         };

@@ -48,8 +48,8 @@ internal sealed class PrefixedEtcdStore(EtcdConnection etcd, string prefix)
     /// <summary>Reads the log in pages, in key order. Revision 0 selects the current revision.</summary>
     /// <remarks>
     /// The caller must sort and filter by create revision. If etcd did that, it would load the whole log for each page.
-    /// Values are always fetched, because etcd loads them even for a keys-only request. The size of each page
-    /// determines how many keys are requested for the next page.
+    /// Values are always fetched, because etcd loads them even for a keys-only request. The number of keys per page
+    /// adapts, so that a page holds about <see cref="TargetPageBytes"/> bytes.
     /// </remarks>
     public async IAsyncEnumerable<List<EtcdKeyValue>> ReadLogPagesAsync(long revision)
     {

@@ -249,7 +249,7 @@ internal sealed class RestCall(HttpContext context, RestRoute route, OperationCa
         if (!route.Operations.Contains(operation))
         {
             throw new UnreachableException(
-                $"The handler of {Request.Path} called the operation {operation.Path}, which its route does "
+                $"The handler of {Request.Path} called the operation {operation.Path}, which the handler's route does "
                     + "not declare. Add the operation to Calls(...) where the route is mapped."
             );
         }

@@ -60,7 +60,7 @@ internal abstract class StateModule
     /// <remarks>
     /// This method runs on the event loop and must be quick. Another thread writes the parts while further commands are
     /// applied. A part must therefore copy mutable data, and may share only immutable data. A module without records
-    /// gets no snapshot section. As long as a new module is unused, older builds can still load the snapshots.
+    /// gets no snapshot section, so builds that lack the module can still load the snapshot.
     /// </remarks>
     public abstract void CaptureSnapshot(ICollection<ISnapshotPart> parts);
 

@@ -74,7 +74,7 @@ public sealed class StateSnapshotLoader
         {
             throw new SnapshotFormatException(
                 $"The snapshot has format version {version}, but this version of Ordo reads only format version "
-                    + $"{StateSnapshot.FormatVersion}. Use the version of Ordo that wrote it."
+                    + $"{StateSnapshot.FormatVersion}. Use the version of Ordo that wrote the snapshot."
             );
         }
     }
@@ -158,7 +158,7 @@ public sealed class StateSnapshotLoader
         {
             throw new SnapshotFormatException(
                 $"The snapshot has version {version} of the section '{name}', but this version of Ordo supports "
-                    + $"version {module.SectionVersion}. Use the version of Ordo that wrote it."
+                    + $"version {module.SectionVersion}. Use the version of Ordo that wrote the snapshot."
             );
         }
 

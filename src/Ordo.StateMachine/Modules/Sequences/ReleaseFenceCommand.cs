@@ -68,8 +68,8 @@ public sealed record ReleaseFenceCommand(string SequenceName, long LastUsedId = 
                 || SkipIdCount != 0
                 || LastUsedNumbers.Count > 0
             )
-                ? "The field 'neverUsed' confirms that one sequence has never issued a number. "
-                    + "It requires a sequence name, and cannot be combined with any other field."
+                ? "The field 'neverUsed' applies to one sequence. Over HTTP, send it to /v1/sequences/NAME/release "
+                    + "as the only field in the body."
                 : null
         )
         ?? (
@@ -79,8 +79,8 @@ public sealed record ReleaseFenceCommand(string SequenceName, long LastUsedId = 
         )
         ?? (
             LastUsedId > 0 && (SkipIdCount > 0 || SequenceName.Length == 0)
-                ? "The field 'above' gives the last used ID of one sequence. It requires a sequence name, and "
-                    + "cannot be combined with 'advance'."
+                ? "The field 'above' gives the last used ID of one sequence. It cannot be combined with 'advance'. "
+                    + "Over HTTP, send it to /v1/sequences/NAME/release."
                 : null
         )
         ?? (
@@ -94,9 +94,9 @@ public sealed record ReleaseFenceCommand(string SequenceName, long LastUsedId = 
                     number is not { Length: > 0 and <= 2 * NumberFormat.MaxPatternLength }
                 )
             )
-                ? "Cannot accept the document numbers in 'above'. The request must name one sequence, and must "
-                    + $"set no other field. Specify at most {MaxLastUsedNumberCount} numbers of 1 to "
-                    + $"{2 * NumberFormat.MaxPatternLength} characters."
+                ? "Cannot accept the document numbers in 'above'. Over HTTP, send 'above' to "
+                    + "/v1/sequences/NAME/release as the only field in the body. Specify at most "
+                    + $"{MaxLastUsedNumberCount} numbers of 1 to {2 * NumberFormat.MaxPatternLength} characters."
                 : null
         );
 

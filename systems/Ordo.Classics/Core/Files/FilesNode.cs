@@ -70,9 +70,9 @@ internal sealed class FilesNode : INode<Message>
 
     /// <summary>Whether this server may import a history file, which lists committed transactions as text.</summary>
     /// <remarks>
-    /// A history file does not record which epochs a server has accepted or which proposals it has acknowledged. Only a
-    /// server that has never accepted an epoch may therefore import one. The import does not make the server count
-    /// toward the quorum of an existing cluster.
+    /// A history file does not record which epochs a server has accepted or which proposals it has acknowledged. An
+    /// import could therefore undo those promises, so it is allowed only on a server that has never accepted an epoch.
+    /// The import does not make the server count toward the quorum of an existing cluster.
     /// </remarks>
     public bool CanImportHistory => _history.AcceptedEpoch == 0;
 

@@ -204,7 +204,8 @@ internal sealed class ZabLeader
         if (!_context.EpochJumpLimiter.TryRaiseToAllow(info.AcceptedEpoch, _ownHistory.HighestEpoch, _context.Now))
         {
             _context.Print(
-                $"LEADER: Ignoring server {server} for now, because its epoch (Zab's term number) is implausibly far "
+                $"LEADER: Ignoring server {server} for now, because that server's epoch (Zab's term number) is "
+                    + "implausibly far "
                     + "ahead of this server's epoch. This server gradually allows a larger difference, so a later "
                     + "attempt to connect can succeed"
             );

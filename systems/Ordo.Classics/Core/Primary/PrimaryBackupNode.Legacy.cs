@@ -113,10 +113,9 @@ internal sealed partial class PrimaryBackupNode
     {
         var request = update.RequestingServerNumber == OwnServerNumber ? _pendingRequests.All.FirstOrDefault() : null;
 
-        // Ignore a single update that skips IDs. For example, ignore ID 90 after ID 5, but accept 91 if it comes next.
-        // If this server accepted a stray 90, it would reject the real IDs 6 to 90 as duplicates. The original course
-        // project's primary never skips ahead to match a backup. The ignored update may have been real, so forward the
-        // waiting request again.
+        // Ignore an update that skips IDs, unless it directly follows the previous update. For example, ignore ID 90
+        // after ID 5, but accept 91 if it comes next. Accepting a stray 90 would make this server reject the real IDs 6
+        // to 90 as duplicates. The ignored update may have been real, so forward the waiting request again.
         var isUnconfirmedJump = update.Id > _lastIssuedId + 1 && update.Id != _lastIdFromLegacyPrimary + 1;
         _lastIdFromLegacyPrimary = update.Id;
         if (isUnconfirmedJump)
@@ -136,9 +135,10 @@ internal sealed partial class PrimaryBackupNode
                 ? new IdIssuedResponse(update.Id)
                 : new UnavailableResponse(
                     $"The primary issued ID {update.Id}, but server {OwnServerNumber} has already seen IDs up to "
-                        + $"{_lastIssuedId}, so it rejected the ID as a duplicate. The primary may have restarted "
+                        + $"{_lastIssuedId}, and therefore rejected the ID as a duplicate. The primary may have "
+                        + "restarted "
                         + $"and lost its counter. If duplicate IDs are acceptable, stop server {OwnServerNumber}, "
-                        + "delete its data directory, and start it again."
+                        + "delete its data directory, and start that server again."
                 );
         RaiseLastIssuedId(update.Id, effects);
         if (request is not null)

@@ -309,7 +309,7 @@ internal sealed class FastReceiver : IDisposable
                 "The sender at "
                     + $"{session.Parameters.SenderEndPoint.FormatAddress()}:{session.Parameters.SenderEndPoint.Port} "
                     + "stopped responding, and its session timed out. The sender can resume files of 1 MiB or more, "
-                    + "because the receiver keeps their partial data."
+                    + "because the receiver keeps the partial files."
             );
         }
 
