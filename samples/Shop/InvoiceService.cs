@@ -5,7 +5,7 @@ namespace Shop;
 
 /// <summary>Issues invoices with gap-free numbers that restart at 1 each year.</summary>
 /// <remarks>
-/// The number is requested inside the database transaction, with the order ID as the idempotency key. If the
+/// This service requests the number inside the database transaction, with the order ID as the idempotency key. If the
 /// transaction rolls back, a retry gets the same number.
 /// </remarks>
 internal sealed class InvoiceService(ShopDatabase database, IOrdoClient ordo, TimeProvider clock)

@@ -51,11 +51,12 @@ public sealed class OrdoClientOptions
     public TimeSpan StallTimeout { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// The maximum delay before a failed member is tried again, from 10 ms to 10 minutes. The default is 2 seconds.
+    /// The maximum delay before the client tries a failed member again, from 10 ms to 10 minutes. The default is 2
+    /// seconds.
     /// </summary>
     /// <remarks>
-    /// The delay starts at 20 ms and doubles with each failure, until the member processes a request again. It is
-    /// randomized, so that clients do not all reconnect at once. For the same reason, a client that loses its
+    /// The delay starts at 20 ms and doubles with each failure, until the member processes a request again. The client
+    /// randomizes the delay, so that clients do not all reconnect at once. For the same reason, a client that loses its
     /// connection waits a random time of up to 20 ms before it connects to another member.
     /// </remarks>
     public TimeSpan MaxBackoff { get; set; } = TimeSpan.FromSeconds(2);

@@ -6,7 +6,9 @@ using Ordo.Primitives;
 namespace Ordo.Raft;
 
 /// <summary>The voters and learners of a cluster. Learners replicate the log but do not vote (thesis §4.2.1).</summary>
-/// <remarks>A membership takes effect as soon as its entry is appended, before it is committed (thesis §4.1).</remarks>
+/// <remarks>
+/// A member uses a new membership as soon as it appends the entry, without waiting for the commit (thesis §4.1).
+/// </remarks>
 public sealed class Membership
 {
     public Membership(IEnumerable<MemberId> voters, IEnumerable<MemberId>? learners = null)

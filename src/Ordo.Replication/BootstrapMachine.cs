@@ -158,9 +158,9 @@ public enum BootstrapState
 /// configuration in the handshake. <see cref="BootstrapPolicy"/> decides which member creates the first one.
 /// </para>
 /// <para>
-/// A rolled-back directory, which was overwritten with an older copy of itself, still has the right ID. The rollback is
-/// detected because a peer remembers a process start or a log record that the directory lacks. This follows the crash
-/// vectors of Michael et al., "Recovering Shared Objects Without Stable Storage", DISC 2017.
+/// A rolled-back directory, which was overwritten with an older copy of itself, still has the right ID. A peer reveals
+/// the rollback, because the peer remembers a process start or a log record that the directory lacks. This follows the
+/// crash vectors of Michael et al., "Recovering Shared Objects Without Stable Storage", DISC 2017.
 /// </para>
 /// </remarks>
 public sealed class BootstrapMachine

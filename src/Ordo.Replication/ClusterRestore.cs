@@ -15,7 +15,7 @@ public static class ClusterRestore
     /// Prepares the state for a new cluster, and returns that cluster's configuration. With Raft, all members except
     /// the first are waiting to join.
     /// </summary>
-    /// <param name="state">The state of the backup. It is modified in place.</param>
+    /// <param name="state">The state of the backup. This method modifies it in place.</param>
     /// <param name="firstMember">The member that starts with the restored data.</param>
     /// <param name="otherMembers">The member numbers of the other members, such as 2 and 3.</param>
     /// <param name="isSecure">
@@ -74,7 +74,9 @@ public static class ClusterRestore
     /// <see cref="ResetStateAndCreateConfiguration"/>.
     /// </summary>
     /// <param name="state">The state of the backup.</param>
-    /// <param name="changes">The changes. They are applied in order, and validated as in a running cluster.</param>
+    /// <param name="changes">
+    /// The changes. This method applies them in order, with the same checks as a running cluster.
+    /// </param>
     /// <param name="now">
     /// The time to record for revocations. A revoked user's earlier certificates stay invalid.
     /// </param>
@@ -90,7 +92,8 @@ public static class ClusterRestore
                 CommandStatus.NoAdminRemaining => "No admin would be left after dropping the user "
                     + $"'{change.UserName}'. Run the restore again without --drop-user for that user, or with "
                     + "--drop-all-users, which removes every user and creates a new admin.",
-                var status => $"The user '{change.UserName}' cannot be changed ({status}).",
+                var status => $"The restore cannot change the user '{change.UserName}'. The state machine rejected "
+                    + $"the change with status {status}.",
             };
             if (error is not null)
             {

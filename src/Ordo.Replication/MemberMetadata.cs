@@ -105,7 +105,11 @@ public sealed record MemberMetadata(
             }
             : this;
 
-    /// <summary>Returns the last flushed record that a peer has reported, or the default value.</summary>
+    /// <summary>
+    /// Returns how far the peer <paramref name="member"/> has flushed its own write-ahead log, as the peer reported it.
+    /// The result holds the ID of the peer's process start and the number of its last flushed log record. Both are 0 if
+    /// this metadata has no report from the peer.
+    /// </summary>
     public IncarnationRecord GetPeerIncarnationRecord(MemberId member) =>
         PeerIncarnationRecords.GetValueOrDefault(member.WithoutGeneration);
 

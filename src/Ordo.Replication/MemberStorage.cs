@@ -176,8 +176,8 @@ public sealed class MemberStorage : IDisposable
 
     /// <summary>Recycles or deletes the log segments whose entries are all included in a durable snapshot.</summary>
     /// <remarks>
-    /// If the segment being written is corrupt, it is removed too. The term and the vote are first flushed to a new
-    /// segment, so that they are not lost.
+    /// If the segment being written is corrupt, this method removes it too. The method first flushes the term and the
+    /// vote to a new segment, so that they are not lost.
     /// </remarks>
     public void ReleaseSegmentsUpTo(LogIndex snapshotIndex)
     {

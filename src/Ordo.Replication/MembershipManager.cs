@@ -314,7 +314,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
             ),
             MembershipChange.RemoveMember when entry.IsVoter && Configuration.Membership.Voters.Count == 1 => (
                 null,
-                $"Member {number} is the only voter. Add another member first."
+                $"Cannot remove member {number}, because it is the only voter. Add another member first."
             ),
             MembershipChange.RemoveMember => (Configuration.WithoutMember(number), null),
             _ when entry.IsWaitingToJoin => (null, null),

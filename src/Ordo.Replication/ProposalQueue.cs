@@ -5,10 +5,10 @@ namespace Ordo.Replication;
 
 /// <summary>Holds the commands that were submitted to this member until it has applied them.</summary>
 /// <remarks>
-/// The member numbers its commands consecutively. A command gets its number when it is first sent to the log. If the
-/// member stops waiting before that, the command had no effect, and the caller gets "unavailable". If it stops waiting
-/// later, the caller gets "outcome unknown". In that case, the command is resent until it is applied, because the state
-/// machine accepts no gaps in a member's command numbers.
+/// The member numbers its commands consecutively. It assigns the number when it first sends the command to the log. If
+/// the member stops waiting before that, the command had no effect, and the caller gets "unavailable". If it stops
+/// waiting later, the caller gets "outcome unknown". In that case, the member keeps resending the command until it has
+/// applied it, because the state machine accepts no gaps in a member's command numbers.
 /// </remarks>
 public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOptions options)
 {
@@ -268,8 +268,8 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
 
     /// <summary>Resends commands that have made no progress, and fails those whose deadline has passed.</summary>
     /// <remarks>
-    /// <paramref name="outage"/> says why the log backend is unavailable, or is null. It is added to the error for
-    /// commands that were never sent.
+    /// <paramref name="outage"/> says why the log backend is unavailable, or is null. This method adds that text to the
+    /// error for commands that were never sent.
     /// </remarks>
     public void HandleResendAndDeadlineTimeouts(Instant now, string? outage, MemberEffects effects)
     {

@@ -130,7 +130,7 @@ public sealed class OrdoTestMember : IAsyncDisposable
     }
 }
 
-/// <summary>A wall clock that moves only when it is advanced.</summary>
+/// <summary>A wall clock that moves only when the test advances it.</summary>
 internal sealed class ManualWallClock(DateTimeOffset start) : TimeProvider
 {
     private long _advancedTicks;

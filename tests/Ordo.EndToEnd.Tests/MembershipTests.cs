@@ -234,7 +234,7 @@ public sealed class MembershipTests
         await using var cluster = await OrdoServeCluster.StartAsync(1);
         (await RunClusterCommandAsync(cluster, "remove", "1")).AssertFailedWithOneErrorLine(
             1,
-            "Member 1 is the only voter. Add another member first."
+            "Cannot remove member 1, because it is the only voter. Add another member first."
         );
         Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
     }

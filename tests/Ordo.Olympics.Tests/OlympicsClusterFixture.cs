@@ -12,8 +12,8 @@ public class OlympicsClusterFixture : IAsyncLifetime
     public const int ReservedPortCount = 240;
 
     /// <summary>
-    /// The database listens on the base port plus this offset. As in the default setup, it has the highest port of all
-    /// servers. It therefore loses tied elections, which go to the lowest address.
+    /// The database server listens on the base port plus this offset. As in the default setup, it has the highest port
+    /// of all servers. It therefore loses tied elections, which go to the lowest address.
     /// </summary>
     private const int DatabasePortOffset = 30;
 

@@ -53,7 +53,7 @@ public sealed class ScoreFileSynchronizerTests : IAsyncLifetime
     {
         await AddGoldToFileStoreAsync(4);
         await ImportAndExportScoreFilesAsync(_memoryDisk);
-        await AddGoldToClusterAsync(1); // The front ends continue while the database is down.
+        await AddGoldToClusterAsync(1); // The front ends continue while the database server is down.
 
         await ImportAndExportScoreFilesAsync(_memoryDisk);
 

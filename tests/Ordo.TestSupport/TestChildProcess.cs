@@ -6,7 +6,10 @@ using System.Runtime.InteropServices;
 
 namespace Ordo.TestSupport;
 
-/// <summary>A child process with captured output. It is killed on disposal or when the test process exits.</summary>
+/// <summary>
+/// A child process with captured output. The child ends when the test disposes this object or when the test process
+/// exits.
+/// </summary>
 public sealed class TestChildProcess : IAsyncDisposable
 {
     private const int MaxOutputLinesInFailureMessage = 20;

@@ -17,7 +17,9 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
     /// <summary>The Ethernet MTU minus the IPv4 and UDP headers.</summary>
     private const int EthernetDatagramSize = 1_472;
 
-    /// <summary>Stop-and-wait needs one round trip per kilobyte, so it is measured with a smaller file.</summary>
+    /// <summary>
+    /// Stop-and-wait needs one round trip per kilobyte, so the benchmark measures it with a smaller file.
+    /// </summary>
     private const int StopAndWaitFileSize = 20_000_000;
 
     /// <summary>

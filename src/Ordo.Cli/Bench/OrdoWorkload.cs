@@ -199,8 +199,8 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
         ValidateRangeAndGetFirstId(await request, count);
 
     /// <summary>
-    /// Downloads a member's Prometheus metrics. They are served only over HTTP and not over gRPC, so this method cannot
-    /// use the client library.
+    /// Downloads a member's Prometheus metrics. The member serves them only over HTTP and not over gRPC, so this method
+    /// cannot use the client library.
     /// </summary>
     private static string ScrapeMetrics(ApiServerAddress server)
     {

@@ -133,7 +133,10 @@ internal static partial class ClusterCommand
         }
         catch (OperationCanceledException failure)
         {
-            throw new OrdoUnavailableException($"{server} did not answer in time.", failure);
+            throw new OrdoUnavailableException(
+                $"Cannot get the cluster's status, because {server} did not answer in time.",
+                failure
+            );
         }
     }
 

@@ -28,17 +28,13 @@ internal static class RestoreFenceReleaseError
                 + "Run the restore again, and pass its last ID to --above as a plain integer. Omit "
                 + "--allow-new-periods for this sequence.",
             { Status: CommandStatus.FormattedNumberRequired } =>
-                $"A number in --above does not match the format that '{release.SequenceName}' has in the backup. "
-                    + "Run the restore again with the number in its full format, such as INV-2026-00017. If the "
-                    + "format changed after the backup, restore without this number instead. Then start the "
-                    + "cluster, set the new format with 'ordo seq set', and pass the number to 'ordo seq release "
-                    + "--above'.",
+                $"A number in --above does not match the format that '{release.SequenceName}' has in the "
+                    + "backup. Run the restore again with the number in its full format, such as INV-2026-00017. If "
+                    + "the format changed after the backup, see docs/guides/runbooks/back-up-and-restore.md.",
             { Payload: ExceededQuota { Resource: QuotaResource.Registers } } =>
-                $"The restore cannot record the numbers that '{release.SequenceName}' issued after the backup. They "
-                    + "would exceed the register quota, which limits how many numbers the cluster stores. Run the "
-                    + "restore again without this sequence's --above value, and start the cluster. Check the value "
-                    + "for typos, and pass it to 'ordo seq release --above'. If it still exceeds the quota, free "
-                    + "space with 'ordo seq register NAME --archive FILE' and retry.",
+                $"The restore cannot record the numbers that '{release.SequenceName}' issued after the backup, "
+                    + "because they would exceed the register quota. Run the restore again without this sequence's "
+                    + "--above value. You can unblock the sequence later with 'ordo seq release --above'.",
             { Status: CommandStatus.QuotaExceeded } =>
                 $"Adding the sequence '{release.SequenceName}' would exceed the cluster's quota. Run the restore "
                     + "again without the options that name this sequence. Then start the cluster, remove an unused "

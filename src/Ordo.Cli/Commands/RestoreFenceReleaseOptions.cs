@@ -147,10 +147,9 @@ internal sealed class RestoreFenceReleaseOptions
                     + "use the sequence again, run 'ordo seq create' and then pass its last ID to 'ordo seq "
                     + "release --above'",
             { LastUsedId: > 0 } when !existed =>
-                $"{release.SequenceName} did not exist and was created with start 1, step 1 and no format; its next "
-                    + $"ID is {release.LastUsedId + 1}. If you need other settings, remove the sequence with 'ordo "
-                    + $"seq rm {release.SequenceName}' and recreate it with 'ordo seq create'. Then pass its last "
-                    + "ID to 'ordo seq release --above'.",
+                $"{release.SequenceName} did not exist and was created with start 1, step 1 and no format; its "
+                    + $"next ID is {release.LastUsedId + 1}. If you need other settings, see "
+                    + "docs/guides/runbooks/back-up-and-restore.md.",
             { AllowNewNamesOrPeriods: true, SequenceName: "" } => "sequences that are not in the backup can now be "
                 + "created and issue IDs",
             { AllowNewNamesOrPeriods: true } => $"{release.SequenceName} can now issue numbers for periods (years, "

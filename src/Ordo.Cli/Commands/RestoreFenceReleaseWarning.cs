@@ -42,10 +42,9 @@ internal static partial class RestoreFenceReleaseWarning
         {
             StandardError.WriteLine(
                 $"Warning: '{release.SequenceName}' is already past {number}, the number that you passed to "
-                    + "--above. The sequence was not moved back. Before you request another number, look up the "
-                    + "highest number that your application has used. If your highest number is above "
-                    + $"{number}, pass it to 'ordo "
-                    + "seq release --above'. Otherwise no action is needed."
+                    + "--above. The sequence was not moved back. If your application has used numbers above "
+                    + $"{number}, pass the highest one to 'ordo seq release --above' before you request another "
+                    + "number."
             );
         }
     }

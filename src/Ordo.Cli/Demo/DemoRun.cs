@@ -40,7 +40,10 @@ internal sealed class DemoRun(
     private volatile ClusterInfo? _clusterInfo;
     private volatile ClusterFileMember? _killedMember;
 
-    /// <summary>Runs the demo with its data in a directory. If it is canceled, it returns the results so far.</summary>
+    /// <summary>
+    /// Runs the demo with its data in a directory. If the caller cancels the demo, this method returns the results so
+    /// far.
+    /// </summary>
     public static async Task<DemoResult> RunAsync(
         DemoPlan plan,
         string directory,

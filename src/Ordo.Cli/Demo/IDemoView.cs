@@ -5,7 +5,7 @@ internal interface IDemoView : IAsyncDisposable
 {
     void WriteEvent(TimeSpan elapsed, string message);
 
-    /// <summary>Shows the current status. It is called several times per second.</summary>
+    /// <summary>Shows the current status. The demo calls this method several times per second.</summary>
     void Render(DemoStatistics statistics, double rate, IReadOnlyList<DemoMember> members);
 }
 

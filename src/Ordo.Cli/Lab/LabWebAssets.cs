@@ -69,7 +69,7 @@ internal sealed class LabWebAssets : IDisposable
     /// Builds a variant of the lab that contains a deliberate bug. The build starts when the browser first requests the
     /// variant, and takes half a minute. A release includes some prebuilt variants.
     /// </summary>
-    /// <param name="path">The request path. It is ignored unless it names such a variant.</param>
+    /// <param name="path">The request path. This method does nothing unless the path names such a variant.</param>
     public async Task BuildInjectedBugOnDemandAsync(string path, CancellationToken stop)
     {
         const string Prefix = "/_framework/dotnet.",

@@ -6,7 +6,7 @@ using Ordo.Server.Options;
 namespace Ordo.Cli.Local;
 
 /// <summary>
-/// Runs the members of a local cluster until it is stopped, and optionally restarts members that exit.
+/// Runs the members of a local cluster until the caller stops the cluster, and optionally restarts members that exit.
 /// </summary>
 internal sealed class LocalCluster(
     IReadOnlyList<ClusterFileMember> members,

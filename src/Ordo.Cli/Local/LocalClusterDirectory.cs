@@ -147,10 +147,9 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             )
             {
                 throw new CommandException(
-                    $"'{path}' describes a cluster whose etcd key prefix differs from --etcd-prefix. If that "
-                        + "cluster failed to start for the first time because its prefix is taken, set etcd:prefix "
-                        + $"to '{etcdPrefix}' in that file. Otherwise, omit --etcd-prefix, or pass another "
-                        + "directory to --data to create a new cluster.",
+                    $"--etcd-prefix cannot change the key prefix that is already saved in '{path}'. Omit the "
+                        + "option to use the saved prefix. Only if this cluster has never started successfully, set "
+                        + $"etcd:prefix to '{etcdPrefix}' in that file.",
                     CommandException.UsageExitCode
                 );
             }

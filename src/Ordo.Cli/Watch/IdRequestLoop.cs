@@ -29,7 +29,9 @@ internal sealed class IdRequestLoop(
     private readonly bool _isTerminal = !Console.IsOutputRedirected && !Console.IsErrorRedirected;
     private long _lastRequestStartedAt;
 
-    /// <summary>Runs until it is canceled. Only a failure of the first request ends the loop early.</summary>
+    /// <summary>
+    /// Requests IDs until the caller cancels the loop. Only a failure of the first request ends the loop early.
+    /// </summary>
     public async Task RunAsync(CancellationToken stop)
     {
         using var status = new ProgressLine();

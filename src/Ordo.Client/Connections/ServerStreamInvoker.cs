@@ -123,7 +123,7 @@ internal sealed class ServerStreamInvoker(
             cancellationToken.ThrowIfCancellationRequested();
             if (timeout.IsCancellationRequested)
             {
-                var message = $"The member sent nothing for {maxWait.TotalSeconds:0.###} s.";
+                var message = $"The stream timed out. The member sent nothing for {maxWait.TotalSeconds:0.###} s.";
                 throw new MemberCallException(StatusCode.DeadlineExceeded, message, failure);
             }
 

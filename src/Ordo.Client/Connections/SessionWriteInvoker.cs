@@ -5,7 +5,7 @@ namespace Ordo.Client.Connections;
 
 /// <summary>
 /// Sends infrequent writes, such as creating a sequence, one at a time in a dedicated client session. The session
-/// ensures that each write takes effect at most once, however often it is retried.
+/// ensures that each write takes effect at most once, however often the client retries it.
 /// </summary>
 /// <param name="sessionless">
 /// Null if the client uses sessions. Otherwise, this class forwards all writes to the given invoker.

@@ -21,7 +21,9 @@ namespace Ordo.Client;
 /// </example>
 public interface IReplicatedState<in TCommand, out TResult>
 {
-    /// <summary>Applies a command. It is called once for each command, in order, and never during a read.</summary>
+    /// <summary>
+    /// Applies a command. The replica calls this method once for each command, in order, and never during a read.
+    /// </summary>
     /// <param name="command">A deserialized copy of the submitted command.</param>
     /// <returns>The result for the submitter.</returns>
     TResult Apply(TCommand command);
@@ -150,7 +152,7 @@ public static class ReplicaExtensions
     /// With dependency injection, use <c>AddReplica</c> instead. It starts the replica when the host starts.
     /// </remarks>
     /// <typeparam name="TState">The type of the replicated state.</typeparam>
-    /// <param name="topic">The topic of the state. It is created if it does not exist.</param>
+    /// <param name="topic">The topic of the state. Ordo creates the topic if it does not exist.</param>
     /// <param name="options">The options, or null for the defaults.</param>
     /// <param name="cancellationToken">Ends the wait for the current state.</param>
     /// <returns>The replica, which keeps up with the topic until it is disposed.</returns>
@@ -172,7 +174,7 @@ public static class ReplicaExtensions
     /// up.
     /// </summary>
     /// <typeparam name="TState">The type of the replicated state.</typeparam>
-    /// <param name="topic">The topic of the state. It is created if it does not exist.</param>
+    /// <param name="topic">The topic of the state. Ordo creates the topic if it does not exist.</param>
     /// <param name="serializer">Converts the state to and from the bytes of a checkpoint.</param>
     /// <param name="options">The options, or null for the defaults.</param>
     /// <param name="cancellationToken">Ends the wait for the current state.</param>

@@ -11,7 +11,9 @@ namespace Ordo.Client;
 public interface IReplicaSerializer<TState>
     where TState : class
 {
-    /// <summary>Serializes the state. It is called between two commands, possibly while reads are running.</summary>
+    /// <summary>
+    /// Serializes the state. The replica calls this method between two commands, possibly while reads are running.
+    /// </summary>
     /// <param name="state">The state, which this method must not change.</param>
     /// <returns>The bytes to store. A checkpoint is limited to 64 MiB.</returns>
     byte[] Serialize(TState state);

@@ -94,7 +94,10 @@ internal sealed partial class SessionStream
 
         if (connection is not null)
         {
-            _connectionManager.ReportFailureAndDisconnect(connection, "The client failed to send a request.");
+            _connectionManager.ReportFailureAndDisconnect(
+                connection,
+                "The client failed to send a request for IDs because of a bug in Ordo.Client."
+            );
         }
     }
 

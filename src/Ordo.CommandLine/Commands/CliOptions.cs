@@ -10,7 +10,7 @@ public static class CliOptions
     public static Option<bool> JsonOption() =>
         new("--json") { Description = "Print JSON, and nothing else, on standard output." };
 
-    /// <summary>Creates an integer option, whose value is null if it is omitted.</summary>
+    /// <summary>Creates an integer option, whose value is null if the user omits the option.</summary>
     /// <param name="description">The help text, including any default. This method appends the allowed range.</param>
     public static Option<long?> IntegerOption(string name, string description, long min, long max) =>
         new(name)
@@ -42,7 +42,7 @@ public static class CliOptions
             CustomParser = result => ParseAddress(result, result.Tokens[0].Value, $"the {name}"),
         };
 
-    /// <summary>Creates a <c>HOST:PORT</c> option, whose value is null if it is omitted.</summary>
+    /// <summary>Creates a <c>HOST:PORT</c> option, whose value is null if the user omits the option.</summary>
     public static Option<HostAndPort?> AddressOption(string name, string description) =>
         new(name)
         {
@@ -51,7 +51,9 @@ public static class CliOptions
             CustomParser = result => ParseAddress(result, result.Tokens[0].Value, name),
         };
 
-    /// <summary>Creates an option for a number of seconds, such as 0.5. Its value is null if it is omitted.</summary>
+    /// <summary>
+    /// Creates an option for a number of seconds, such as 0.5. Its value is null if the user omits the option.
+    /// </summary>
     public static Option<TimeSpan?> SecondsOption(string name, string description, double min, double max) =>
         new(name)
         {

@@ -47,7 +47,7 @@ public sealed record HostAndPort(string Host, int Port)
         address = new HostAndPort(host.TrimStart('[').TrimEnd(']'), number);
         error = Uri.TryCreate($"http://{address}", UriKind.Absolute, out _)
             ? null
-            : "The host and port do not form a valid address.";
+            : $"The host '{host}' is not a valid host name or IP address.";
         return error is null;
     }
 

@@ -43,11 +43,9 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
             BootstrapState.NotBootstrapped
                 when bootstrap.DiscoveredClusterId != Guid.Empty && options.AllowsBootstrap => new(
                 LifecycleEvent.BootstrapSkipped,
-                $"Found the existing cluster {bootstrap.DiscoveredClusterId}, so this member does not bootstrap a "
-                    + "new one. The member waits to be admitted to the existing cluster (run 'ordo cluster add' "
-                    + "or 'ordo cluster "
-                    + $"replace'). Turn {BootstrapSetting} off. To create a new cluster on purpose, stop all "
-                    + "members of the existing one and empty this data directory."
+                $"Found the existing cluster {bootstrap.DiscoveredClusterId}, so this member does not bootstrap "
+                    + $"a new one. Turn {BootstrapSetting} off. The member waits to be admitted with 'ordo cluster "
+                    + "add' or 'ordo cluster replace'. See docs/guides/operations.md."
             ),
             BootstrapState.NotBootstrapped => new(
                 LifecycleEvent.NotBootstrapped,

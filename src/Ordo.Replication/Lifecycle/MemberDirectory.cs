@@ -5,7 +5,10 @@ using Ordo.Storage;
 
 namespace Ordo.Replication;
 
-/// <summary>The data directory of a member. It is locked while open, and it holds the member's identity.</summary>
+/// <summary>
+/// The data directory of a member. The directory holds the member's identity. The member keeps it locked while it is
+/// open.
+/// </summary>
 public sealed class MemberDirectory : IDisposable
 {
     private const string IdentityFileName = "member";

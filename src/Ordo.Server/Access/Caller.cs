@@ -8,11 +8,11 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Access;
 
 /// <summary>
-/// The client that sent a request or opened a stream. It is identified by its token, or by its certificate if it sent
-/// no token.
+/// The client that sent a request or opened a stream. The member identifies the client by its token, or by its
+/// certificate if it sent no token.
 /// </summary>
 /// <remarks>
-/// Permissions are checked twice. The first check uses this member's copy of the user list, which may lack a recent
+/// Ordo checks permissions twice. The first check uses this member's copy of the user list, which may lack a recent
 /// revocation. The second check uses an up-to-date list. For a command, the state machine makes that check when it
 /// applies the command, using the command's <see cref="Principal"/>. Other operations get their second check from
 /// <see cref="OperationCall.ReadAsync"/> or <see cref="CatchUpAndCheckPermissionAsync"/>.

@@ -19,7 +19,7 @@ internal static class EmbeddedOptionsLoader
         StringComparer.OrdinalIgnoreCase
     );
 
-    /// <summary>Binds the section. The application can change the result before it is validated.</summary>
+    /// <summary>Binds the section. The application can change the result before Ordo validates it.</summary>
     /// <exception cref="ConfigurationException">A key is unknown, or a value is not allowed.</exception>
     public static OrdoMemberOptions Read(IConfiguration section)
     {

@@ -152,7 +152,7 @@ internal sealed record ReleaseBody(
     }
 
     /// <summary>
-    /// Returns true if the flag is true, and false if it is omitted. Throws if the flag is false. Otherwise
+    /// Returns true if the flag is true, and false if the request omits it. Throws if the flag is false. Otherwise
     /// <c>{"neverUsed": false}</c> would act like <c>{}</c>, and could unblock a restored sequence by accident.
     /// </summary>
     private static bool RequireTrueOrAbsent(string name, bool? flag) =>

@@ -170,11 +170,10 @@ internal static class CommandErrors
             ),
             CommandStatus.LastNumberRequired => new(
                 OrdoErrorCode.FencedAfterRestore,
-                $"'{name}' may have issued numbers that are not in the restored backup. To prevent duplicates, the "
-                    + $"sequence stays blocked until you give its last issued number. Run {FormatRelease(name)} "
-                    + "with that number. If a year, month or day has no numbers yet, write its number with the "
-                    + "counter set to zero, as in INV-2026-00000. If the sequence never issued any numbers, use "
-                    + $"--never-used {name}."
+                $"'{name}' may have issued numbers that are not in the restored backup. To prevent duplicates, "
+                    + $"the sequence stays blocked until you give its last issued number. Run {FormatRelease(name)} "
+                    + "with that number. If there is no such number, see "
+                    + "docs/guides/runbooks/back-up-and-restore.md."
             ),
             CommandStatus.SequenceAlreadyUsed => new(
                 OrdoErrorCode.ConfigurationMismatch,
@@ -208,11 +207,9 @@ internal static class CommandErrors
             CommandStatus.NumberVoided => NumbersVoided(IssuedRange.From(result)),
             CommandStatus.FormattedNumberRequired => new(
                 OrdoErrorCode.NumberRequired,
-                $"'{name}' issues formatted numbers, and the restored backup may lack the latest ones. To unblock "
-                    + $"the sequence, run {FormatRelease(name)} with the last issued number of each year, month or "
-                    + "day in use. Write each number in full, such as INV-2026-00017. The numbers must match the "
-                    + "sequence's format. If you changed the format after the backup, first repeat that change "
-                    + "with 'ordo seq set'."
+                $"Cannot unblock '{name}' without numbers that match its format, such as INV-2026-00017. Run "
+                    + $"{FormatRelease(name)} with the last issued number of each year, month or day in use. If the "
+                    + "format changed after the backup, see docs/guides/runbooks/back-up-and-restore.md."
             ),
             CommandStatus.NumberNotFound => new(
                 OrdoErrorCode.NumberNotFound,
@@ -431,10 +428,9 @@ internal static class CommandErrors
             ? $"{cause} Create the sequence again with its original format, using 'ordo seq create --format'. Then "
                 + $"find the last issued number of each period in your own records. Run {release} with each of "
                 + "those numbers."
-            : $"{cause} Find the last ID in use, and run 'ordo seq release --above {name}=ID'. If the sequence "
-                + $"never issued an ID, use '--never-used {name}' instead of --above. New sequences are blocked too. "
-                + "To allow them, first use --above for every sequence created since the backup. Then use "
-                + "--allow-new-names.";
+            : $"{cause} Find the last ID in use, and run 'ordo seq release --above {name}=ID'. For a sequence "
+                + "that has never issued an ID, see --never-used and --allow-new-names in "
+                + "docs/guides/runbooks/back-up-and-restore.md.";
     }
 
     private static string FormatRelease(string name) => $"'ordo seq release --above {name}=NUMBER'";

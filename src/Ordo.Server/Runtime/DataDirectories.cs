@@ -13,7 +13,7 @@ internal static class DataDirectories
     public static MemberEnvironment SystemEnvironment { get; } =
         new(Guid.NewGuid, () => (ulong)Random.Shared.NextInt64(), TimeProvider.System.GetUtcNow);
 
-    /// <summary>Locks and opens the directory of a member. It is created if it does not exist.</summary>
+    /// <summary>Locks and opens the directory of a member. Creates the directory if it does not exist.</summary>
     public static MemberDirectory Open(string path, MemberId member) =>
         Open(PosixDisk.CreateDirectory(path), path, member);
 

@@ -73,7 +73,7 @@ public record MemberSettings
 
     /// <summary>
     /// The limit on the total size of requests in progress, in bytes. It is only a small fraction of the member's
-    /// memory, because each request is copied several times while it is processed.
+    /// memory, because the member copies each request several times while processing it.
     /// </summary>
     public long MaxRequestBytes => Math.Max(EffectiveMemoryBytes / 32, 4 * 1024 * 1024);
 

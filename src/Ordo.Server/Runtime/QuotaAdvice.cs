@@ -18,9 +18,9 @@ internal static class QuotaAdvice
             QuotaResource.Registers => "Archive a large register with 'ordo seq register NAME --archive FILE'.",
             QuotaResource.Sessions => "Close sessions, or wait for idle ones to expire.",
             QuotaResource.Responses =>
-                "The cluster stores each response until the client confirms it. Over HTTP, set the "
-                    + "Ordo-Lowest-Awaited header to the lowest request number that still awaits a response. The "
-                    + "cluster then deletes the session's earlier responses.",
+                "The cluster stores each response until the client confirms receiving it. HTTP clients confirm "
+                    + "responses with the Ordo-Lowest-Awaited header. For example, send 'Ordo-Lowest-Awaited: 8' to "
+                    + "confirm the responses to requests 1 to 7.",
             QuotaResource.Topics => "Remove topics that are no longer needed. Use 'ordo topic rm NAME'.",
             QuotaResource.Consumers => "Remove consumers that are no longer needed.",
             QuotaResource.Messages =>

@@ -52,7 +52,7 @@ internal sealed class RequestGateway(MemberSupervisor supervisor, MemberMetrics 
         request.Reject(new Failure(FailureKind.Unavailable, rejection));
     }
 
-    /// <summary>Queues an input that expects no answer. It is dropped if the member is not running.</summary>
+    /// <summary>Queues an input that expects no answer. Drops the input if the member is not running.</summary>
     public void Post(MemberInput input) => supervisor.Inbox?.Post(input);
 
     /// <summary>Returns the member's current status, such as its role, or null if the member is not running.</summary>

@@ -13,7 +13,9 @@ internal sealed class StepClock(TimeProvider? customClock)
     /// <summary>The current time on the monotonic clock, which all timeouts use.</summary>
     public static Instant Now => new((long)(Stopwatch.GetTimestamp() * (1_000_000.0 / Stopwatch.Frequency)));
 
-    /// <summary>Returns the delay for a timer. It is rounded up, because timers count whole milliseconds.</summary>
+    /// <summary>
+    /// Returns the delay for a timer. This method rounds the delay up, because timers count whole milliseconds.
+    /// </summary>
     public static TimeSpan GetTimerDelay(Instant now, Instant dueAt) =>
         TimeSpan.FromMilliseconds(Math.Max(0, Math.Ceiling((dueAt - now).TotalMilliseconds)));
 

@@ -87,8 +87,8 @@ internal sealed class SpareSegmentPool : IDisposable
     }
 
     /// <summary>
-    /// Moves an obsolete log segment into the pool. The segment is deleted instead if it is damaged, has the wrong
-    /// size, or the pool is full. The change is durable when this method returns.
+    /// Moves an obsolete log segment into the pool. If the pool is full, or the segment is damaged or has the wrong
+    /// size, this method deletes the segment. The change is durable when this method returns.
     /// </summary>
     public void RecycleOrDeleteSegment(string segment, long segmentBytes, bool isIntact)
     {

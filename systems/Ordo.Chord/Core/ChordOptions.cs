@@ -78,7 +78,7 @@ internal sealed record ChordOptions(IdSpace IdSpace)
     /// </summary>
     public TimeSpan MaxStoreStaleness => TombstoneRetention / 2;
 
-    /// <summary>The capacity of a node's store in bytes. Writes that would exceed it are rejected.</summary>
+    /// <summary>The capacity of a node's store in bytes. The node rejects writes that would exceed it.</summary>
     public long MaxStoreBytes { get; init; } = 1L << 30;
 
     /// <summary>

@@ -94,10 +94,12 @@ internal sealed class NodeHost : IAsyncDisposable
     /// <summary>Completes when the event loop stops, and faults if the loop failed.</summary>
     public Task EventLoopExitTask => _eventLoopExitSource.Task;
 
-    /// <summary>Completes when all nodes have joined. It is canceled if the event loop stops first.</summary>
+    /// <summary>
+    /// Completes when all nodes have joined. The host cancels this task if the event loop stops first.
+    /// </summary>
     public Task AllNodesJoinedTask => _allNodesJoinedSource.Task;
 
-    /// <summary>Completes when all nodes have left. It is canceled if the event loop stops first.</summary>
+    /// <summary>Completes when all nodes have left. The host cancels this task if the event loop stops first.</summary>
     public Task AllNodesLeftTask => _allNodesLeftSource.Task;
 
     public long EventLoopStepCount { get; private set; }
@@ -236,7 +238,9 @@ internal sealed class NodeHost : IAsyncDisposable
 
     /// <summary>Queues a message from another node, waiting while the queue is full.</summary>
     /// <param name="to">The ID of the local node that should receive it.</param>
-    /// <param name="isLarge">Whether to wait until it is processed, so that large messages do not accumulate.</param>
+    /// <param name="isLarge">
+    /// Whether to wait until the event loop has processed the message, so that large messages do not accumulate.
+    /// </param>
     /// <exception cref="RpcException">The host has stopped (UNAVAILABLE).</exception>
     public async ValueTask EnqueueReceivedMessageAsync(
         NodeRef from,

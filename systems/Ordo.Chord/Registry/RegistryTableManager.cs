@@ -8,7 +8,8 @@ namespace Ordo.Chord.Registry;
 /// <remarks>A change is durable before it becomes visible. Readers get the current table without locking.</remarks>
 /// <param name="file">The file to which each change is written first.</param>
 /// <param name="print">
-/// Receives a line for each registration, in order. It is called under the lock and must not block.
+/// Receives a line for each registration, in order. This class holds its lock during the call, so the callback must not
+/// block.
 /// </param>
 internal sealed class RegistryTableManager(RegistryTable table, RegistryTableFile file, Action<string> print)
 {

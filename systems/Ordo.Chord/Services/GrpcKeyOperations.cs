@@ -30,7 +30,7 @@ internal static class GrpcKeyOperations
         {
             OutcomeKind.Unknown => throw CreateRpcException(
                 StatusCode.DeadlineExceeded,
-                outcome.Error ?? "the key's owner did not respond in time"
+                outcome.Error ?? $"the node that owns the key did not answer the {kind} request in time"
             ),
             OutcomeKind.Rejected when ChordOptions.IsKeyOrTextTooLong(key, text) => throw CreateRpcException(
                 StatusCode.InvalidArgument,
@@ -38,7 +38,8 @@ internal static class GrpcKeyOperations
             ),
             OutcomeKind.Rejected => throw CreateRpcException(
                 StatusCode.Unavailable,
-                outcome.Error ?? "the operation was not started. Try again"
+                outcome.Error
+                    ?? $"a node rejected the {kind} request without giving a reason. Nothing changed. Try again"
             ),
             _ => (host, outcome),
         };

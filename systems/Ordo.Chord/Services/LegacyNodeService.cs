@@ -10,8 +10,8 @@ namespace Ordo.Chord.Services;
 /// <summary>Implements the node methods of <c>ChordServices</c>. See Chord's <c>docs/PROTOCOL.md</c>.</summary>
 /// <param name="hostReady">Completes when the host has joined its ring. Calls wait for it.</param>
 /// <param name="refreshTable">
-/// Fetches the registry's table again. It is called when another node requests a key handover, and receives the first
-/// requested key ID.
+/// Fetches the registry's table again. This service calls the function when another node requests a key handover, and
+/// passes the first requested key ID.
 /// </param>
 internal sealed class LegacyNodeService(Task<NodeHost> hostReady, Func<int, CancellationToken, Task> refreshTable)
     : ChordServices.ChordServicesBase

@@ -50,7 +50,8 @@ internal sealed class PeerLink : IAsyncDisposable
 
     /// <summary>Opens the stream in the background.</summary>
     /// <param name="onConnectionLost">
-    /// Called with the status if the stream ends before the link is disposed. It is called at most once, on any thread.
+    /// Called with the status if the stream ends before the link is disposed. The link calls it at most once, on any
+    /// thread.
     /// </param>
     public PeerLink(HostAndPort address, string ringSettings, Action<PeerLink, Status> onConnectionLost)
     {

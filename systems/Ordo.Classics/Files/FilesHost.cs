@@ -38,7 +38,7 @@ internal sealed class FilesHost
         _clientHandler = new ClientConnectionHandler(_loop, print, stop);
     }
 
-    /// <summary>Runs one server until it is stopped.</summary>
+    /// <summary>Runs one server until the caller stops it.</summary>
     /// <exception cref="CommandException">A port, the data directory or the history file cannot be used.</exception>
     public static async Task RunAsync(
         FilesServerConfig self,

@@ -153,7 +153,10 @@ internal static class FilesPeerMessageCodec
         {
             [] => message,
             [var clusterId] => message with { ClusterId = Parse<long>(clusterId) },
-            _ => throw new FormatException("An election message has too many elements."),
+            _ => throw new FormatException(
+                $"Cannot parse the '{fields[0]}' message from another server. It has extra elements after the "
+                    + "cluster ID."
+            ),
         };
     }
 
@@ -186,11 +189,16 @@ internal static class FilesPeerMessageCodec
     private static long ParseEpochOrCounter(string text) =>
         Parse<long>(text) is <= MaxEpochOrCounter and var number
             ? number
-            : throw new FormatException("A number in a message from another server is too large.");
+            : throw new FormatException(
+                $"The epoch or counter {text} in a message from another server exceeds {MaxEpochOrCounter}."
+            );
 
     private static T Parse<T>(string text)
         where T : struct, IBinaryInteger<T> =>
         T.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             ? number
-            : throw new FormatException("An element of a message from another server is not a valid number.");
+            : throw new FormatException(
+                $"Cannot parse a message from another server. The value '{text}' must be a non-negative "
+                    + $"{typeof(T).Name}."
+            );
 }

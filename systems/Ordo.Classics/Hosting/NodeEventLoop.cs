@@ -72,7 +72,7 @@ internal sealed class NodeEventLoop<TMessage>(
     public ValueTask PostDisconnectAsync(Address peer, CancellationToken cancellation) =>
         _inputs.Writer.WriteAsync(now => node.OnDisconnected(peer, now, _effects), cancellation);
 
-    /// <summary>Runs the node until it is canceled.</summary>
+    /// <summary>Runs the node until the caller stops it.</summary>
     /// <exception cref="CommandException">The node's records could not be written.</exception>
     public async Task RunAsync(CancellationToken stop)
     {

@@ -57,7 +57,7 @@ internal sealed class IdServer
         );
     }
 
-    /// <summary>Runs a server until it is canceled.</summary>
+    /// <summary>Runs a server until the caller stops it.</summary>
     /// <exception cref="CommandException">A port or the data directory cannot be used.</exception>
     public static async Task RunAsync(int number, IdServerOptions options, ServerLogger log, CancellationToken stop)
     {

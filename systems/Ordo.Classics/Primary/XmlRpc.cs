@@ -154,7 +154,7 @@ internal static class XmlRpc
     private static long ReadInteger(string text) =>
         long.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out var number)
             ? number
-            : throw new XmlException("An integer is malformed or too large.");
+            : throw new XmlException("An XML-RPC integer element does not contain a valid 64-bit integer.");
 
     private static Dictionary<string, object?> ReadStruct(XElement element)
     {

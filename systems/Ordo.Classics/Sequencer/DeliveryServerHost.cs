@@ -36,7 +36,7 @@ internal sealed class DeliveryServerHost
         _print = print;
     }
 
-    /// <summary>Opens a server's journal and port, and runs the server until it is canceled.</summary>
+    /// <summary>Opens a server's journal and port, and runs the server until the caller stops it.</summary>
     /// <remarks>If the server cannot start, the task has already failed when this method returns.</remarks>
     public static async Task RunAsync(
         IPEndPoint address,

@@ -58,7 +58,7 @@ internal sealed class SocketListener : IDisposable
         CancellationToken cancellation
     );
 
-    /// <summary>Accepts connections until it is canceled.</summary>
+    /// <summary>Accepts connections until the caller cancels <paramref name="stop"/>.</summary>
     /// <param name="handle">Serves each connection.</param>
     /// <param name="stop">Ends the loop and all handlers.</param>
     public async Task RunAsync(ConnectionHandler handle, CancellationToken stop)

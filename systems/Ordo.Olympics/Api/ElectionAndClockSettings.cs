@@ -20,7 +20,7 @@ internal sealed record ElectionAndClockSettings
     /// </summary>
     public TimeSpan ClockSyncPeriod => MaxClockSkew / (2 * MaxDriftRate);
 
-    /// <summary>The clock of the database starts up to this many seconds ahead of the system clock.</summary>
+    /// <summary>The clock of the database server starts up to this many seconds ahead of the system clock.</summary>
     public int MaxDatabaseClockOffsetSeconds => (int)Math.Ceiling(MaxClockSkew.TotalSeconds);
 
     /// <summary>

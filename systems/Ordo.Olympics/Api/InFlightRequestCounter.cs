@@ -1,6 +1,8 @@
 namespace Ordo.Olympics.Api;
 
-/// <summary>Counts the requests in progress. The database reports this count as its load in an election.</summary>
+/// <summary>
+/// Counts the requests in progress. The database server reports this count as its load in an election.
+/// </summary>
 internal sealed class InFlightRequestCounter
 {
     private int _count;

@@ -53,7 +53,7 @@ internal sealed class PushNotifier(
             }
             catch (RequestFailedException)
             {
-                // The database is unavailable, so wait before polling it again.
+                // The database server is unavailable, so wait before polling it again.
                 await Task.Delay(RetryDelay, stop);
             }
         }

@@ -12,7 +12,7 @@ internal sealed class ServerRegistry(IReplica<ReplicatedServerRegistry> replica,
 
     public string SelfAddress => self.Address;
 
-    /// <summary>The live front ends and the database, in ring order.</summary>
+    /// <summary>The live front ends and the database server, in ring order.</summary>
     public IReadOnlyList<ServerEntry> ElectionRingServers => Read(state => state.Ring.ToList());
 
     public IReadOnlyList<ServerEntry> LiveFrontEnds =>

@@ -6,8 +6,8 @@ using Ordo.Olympics.Scores;
 namespace Ordo.Olympics.Api;
 
 /// <summary>
-/// Creates the HTTP handlers of the front ends, the database and the dispatcher. See "Wire protocol" in this project's
-/// <c>docs/GUIDE.md</c>.
+/// Creates the HTTP handlers of the front ends, the database server and the dispatcher. See "Wire protocol" in this
+/// project's <c>docs/GUIDE.md</c>.
 /// </summary>
 internal static class TierEndpoints
 {

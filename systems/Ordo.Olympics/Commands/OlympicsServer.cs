@@ -12,10 +12,10 @@ using Ordo.Systems.Hosting;
 
 namespace Ordo.Olympics.Commands;
 
-/// <summary>The parts that differ between a front end, the database and the dispatcher.</summary>
+/// <summary>The parts that differ between a front end, the database server and the dispatcher.</summary>
 /// <param name="HandleRequest">Handles the server's HTTP requests.</param>
 /// <param name="BackgroundLoops">
-/// The server's background loops. A loop is restarted if it returns, or if it fails with a cluster or I/O error.
+/// The server's background loops. The server restarts any loop that returns, or that fails with a cluster or I/O error.
 /// </param>
 internal sealed record TierHandlerAndLoops(
     RequestDelegate HandleRequest,

@@ -6,7 +6,7 @@ using Ordo.Olympics.Core;
 namespace Ordo.Olympics.Commands;
 
 /// <summary>
-/// Ensures that the front ends and the database all keep the scores in the same store. The <c>--store</c> option
+/// Ensures that the front ends and the database server all keep the scores in the same store. The <c>--store</c> option
 /// selects either files or the cluster's replicated state.
 /// </summary>
 /// <remarks>

@@ -236,8 +236,8 @@ internal static class ServerCliCommands
         );
         var router = new RpcRouter(methods);
 
-        // The page's Kill and Start buttons need the parent process of 'olympics up'. They are enabled only on a
-        // loopback address, so that remote users cannot stop servers.
+        // The page's Kill and Start buttons need the parent process of 'olympics up'. The front end enables them only
+        // on a loopback address, so that remote users cannot stop servers.
         var isLocalChildProcess =
             IPAddress.IsLoopback(options.GetFrontEndAddress(parseResult, frontEndId).Address)
             && parseResult.Tokens.Any(token => token.Value == ParentWatcher.ExitOnStdinCloseArgument);

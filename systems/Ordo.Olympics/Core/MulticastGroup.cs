@@ -13,8 +13,8 @@ internal sealed record GroupView(long Number, IReadOnlyDictionary<int, long> Mem
 /// A front end of another implementation, which supports only <c>multicastMsg</c> and <c>multicastAck</c>.
 /// </summary>
 /// <remarks>
-/// Such a front end does not support the messages that a membership change requires, so it is removed as soon as any
-/// other member joins or fails.
+/// Such a front end does not support the messages that a membership change requires, so the group removes it as soon as
+/// any other member joins or fails.
 /// </remarks>
 internal sealed record ForeignMember(int Pid, long Incarnation, string Address, long View);
 

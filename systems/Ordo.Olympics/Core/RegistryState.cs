@@ -13,7 +13,7 @@ internal enum ServerTier
 /// <summary>The registry's record of one server.</summary>
 /// <param name="Incarnation">Identifies one start of the process. A new value resets the client count.</param>
 /// <param name="ClockOffset">The server's offset from the system clock, in seconds.</param>
-/// <param name="FrontEndId">The front end's ID, or 0 for a dispatcher or the database.</param>
+/// <param name="FrontEndId">The front end's ID, or 0 for a dispatcher or the database server.</param>
 internal sealed record ServerEntry(
     string Address,
     ServerTier Tier,
@@ -77,8 +77,8 @@ internal abstract record RegistryChange
     public sealed record SetScoreStoreKind(string Store, string? Expected) : RegistryChange;
 
     /// <summary>
-    /// Records the directory of the score files when the database starts. The path is null if the database uses no
-    /// score files.
+    /// Records the directory of the score files when the database server starts. The path is null if that server uses
+    /// no score files.
     /// </summary>
     public sealed record SetScoreDirectory(string? Path) : RegistryChange;
 }
@@ -104,8 +104,8 @@ internal class RegistryState
     public bool IsElecting { get; set; }
 
     /// <summary>
-    /// Where the front ends and the database keep the scores: "files" or "replicated". It is null until one of these
-    /// servers has started.
+    /// Where the front ends and the database server keep the scores: "files" or "replicated". It is null until one of
+    /// these servers has started.
     /// </summary>
     public string? Store { get; set; }
 
@@ -117,7 +117,7 @@ internal class RegistryState
     /// <summary>The push subscriptions, by event name and then by client address.</summary>
     public Dictionary<string, Dictionary<string, PushSubscription>> Subscriptions { get; init; } = [];
 
-    /// <summary>The election ring, which has the live front ends in port order and then the database.</summary>
+    /// <summary>The election ring, which has the live front ends in port order and then the database server.</summary>
     public IEnumerable<ServerEntry> Ring =>
         SortInRingOrder(Servers.Values.Where(server => !server.IsUnresponsive && server.Tier != ServerTier.Dispatcher));
 

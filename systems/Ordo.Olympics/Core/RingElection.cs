@@ -3,7 +3,7 @@ namespace Ordo.Olympics.Core;
 /// <summary>A server that takes part in an election.</summary>
 /// <param name="Id">Its address.</param>
 /// <param name="Load">
-/// For a front end, the number of its clients. For the database, the number of requests in progress.
+/// For a front end, the number of its clients. For the database server, the number of requests in progress.
 /// </param>
 internal sealed record ElectionCandidate(string Id, int Load);
 

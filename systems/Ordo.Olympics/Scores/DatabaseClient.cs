@@ -11,7 +11,8 @@ namespace Ordo.Olympics.Scores;
 /// </summary>
 /// <param name="database">The address of the database server.</param>
 /// <param name="secret">
-/// The secret that authorizes score updates. It is sent with each write, because the database checks it too.
+/// The secret that authorizes score updates. This class sends it with each write, because the database server checks it
+/// too.
 /// </param>
 internal sealed class DatabaseClient(string database, string secret) : IScoreStore, IDisposable
 {

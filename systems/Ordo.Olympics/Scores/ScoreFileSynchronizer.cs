@@ -3,13 +3,16 @@ using Ordo.CommandLine;
 
 namespace Ordo.Olympics.Scores;
 
-/// <summary>Keeps a copy of the replicated scores in JSON files, and imports changed files.</summary>
+/// <summary>
+/// Exports the replicated scores to JSON files, and imports changed files. This class runs in the database server,
+/// which is the Olympics process that owns the score files.
+/// </summary>
 /// <remarks>
 /// A file can differ from the replicated scores for two reasons. The cluster may have accepted updates while the
-/// database was down. Or the file may have changed, through a manual edit or a run that stored the scores only in
-/// files. Timestamps do not show which side is newer, because the clocks start at random offsets. Both sides are
-/// therefore compared with an <see cref="ExportCheckpoint"/>, which holds the last content on which they agreed. If
-/// only one side has changed, that side wins. If both have changed, neither is overwritten.
+/// database server was down. Or the file may have changed, through a manual edit or a run that stored the scores only
+/// in files. Timestamps do not show which side is newer, because the clocks start at random offsets. This class
+/// therefore compares both sides with an <see cref="ExportCheckpoint"/>, which holds the last content on which they
+/// agreed. If only one side has changed, that side wins. If both have changed, this class overwrites neither.
 /// </remarks>
 internal sealed class ScoreFileSynchronizer
 {
@@ -149,7 +152,9 @@ internal sealed class ScoreFileSynchronizer
     private void WriteExportCheckpoint(ScoreFile file, ExportCheckpoint record) =>
         _directory.ReplaceFile(GetCheckpointFileName(file), $"{_topicId}\n{record.Content}\n{record.PendingContent}");
 
-    /// <summary>What a file held when it last agreed with the cluster. It is stored beside the file.</summary>
+    /// <summary>
+    /// What a file held when it last agreed with the cluster. The synchronizer stores this record beside the file.
+    /// </summary>
     /// <param name="Content">The content that was last exported or imported. It is empty if there was none.</param>
     /// <param name="PendingContent">The content that is about to replace it. It is empty between exports.</param>
     private sealed record ExportCheckpoint(string Content, string PendingContent = "");

@@ -7,7 +7,9 @@ using Ordo.Olympics.Core;
 
 namespace Ordo.Olympics.Scores;
 
-/// <summary>Validates and authenticates the score and medal requests of a front end or of the database.</summary>
+/// <summary>
+/// Validates and authenticates the score and medal requests of a front end or of the database server.
+/// </summary>
 /// <param name="secret">
 /// The secret that Cacofonix, the client that reports results, must send with every update.
 /// </param>

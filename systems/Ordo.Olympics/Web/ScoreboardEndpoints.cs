@@ -102,7 +102,7 @@ internal sealed class ScoreboardEndpoints(
             if (_statusRefreshedAt == 0 || time.GetElapsedTime(_statusRefreshedAt) >= RefreshInterval)
             {
                 // Refresh the scores in the background without awaiting the result, because the web page must get a
-                // response even while the database hangs.
+                // response even while the database server hangs.
                 if (_scoreboardRefreshTask.IsCompleted)
                 {
                     _scoreboardRefreshTask = RefreshBoardAsync();

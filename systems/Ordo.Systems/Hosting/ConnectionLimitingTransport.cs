@@ -47,7 +47,11 @@ internal sealed class ConnectionLimitingTransport(
         public ValueTask DisposeAsync() => socket.DisposeAsync();
 
         private static void AbortConnection(ConnectionContext connection) =>
-            connection.Abort(new ConnectionAbortedException("The server has too many connections."));
+            connection.Abort(
+                new ConnectionAbortedException(
+                    "The server closed this connection, because it has too many connections."
+                )
+            );
     }
 
     private sealed class TrackedConnection(ConnectionContext accepted, InboundConnectionLimiter.Entry entry)

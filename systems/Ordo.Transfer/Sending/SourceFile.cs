@@ -6,7 +6,7 @@ namespace Ordo.Transfer.Sending;
 /// <summary>An error that affects only one source file. The other files can still be sent.</summary>
 internal sealed class SourceFileException(string message) : CommandException(message);
 
-/// <summary>An open file to send. Its size and modification time are captured when it is opened.</summary>
+/// <summary>An open file to send. This class records the size and modification time when it opens the file.</summary>
 internal sealed class SourceFile : IDisposable
 {
     private readonly SafeFileHandle _handle;

@@ -11,9 +11,9 @@ internal readonly record struct FileWriteResult(long SessionId, string? StoredNa
 /// Writes stop-and-wait files on a separate thread, so that a slow disk does not block the event loop.
 /// </summary>
 /// <remarks>
-/// A single thread must submit the requests and read the results. New files and data are rejected if the queue would
-/// exceed <see cref="MaxQueuedBytes"/>. Requests to finish or discard a file are always accepted. A file is created
-/// only on its first write or when it is finished, so announcing a file causes no disk I/O.
+/// A single thread must submit the requests and read the results. The writer rejects new files and data if the queue
+/// would exceed <see cref="MaxQueuedBytes"/>. It always accepts requests to finish or discard a file. It creates a file
+/// only on the first request to write or finish that file, so announcing a file causes no disk I/O.
 /// </remarks>
 internal sealed class BackgroundFileWriter : IDisposable
 {

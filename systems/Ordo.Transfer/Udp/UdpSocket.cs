@@ -109,6 +109,8 @@ internal abstract class UdpSocket : IDisposable
         GC.SuppressFinalize(this);
     }
 
-    /// <summary>Closes the socket and releases its resources. It is called at most once.</summary>
+    /// <summary>
+    /// Closes the socket and releases its resources. <see cref="Dispose()"/> calls this method at most once.
+    /// </summary>
     protected virtual void Dispose(bool disposing) => Socket.Dispose();
 }

@@ -17,7 +17,9 @@ internal enum ZmqSocketOption
     /// <summary>The longest pause between two attempts to connect, in milliseconds.</summary>
     MaxReconnectInterval = 21,
 
-    /// <summary>The maximum frame size in bytes, as a 64-bit value. A peer that exceeds it is disconnected.</summary>
+    /// <summary>
+    /// The maximum frame size in bytes, as a 64-bit value. ZeroMQ disconnects a peer that sends a larger frame.
+    /// </summary>
     MaxMessageSize = 22,
 
     /// <summary>The capacity of the send queue for each peer, in messages.</summary>

@@ -5,8 +5,8 @@ using Ordo.Client;
 namespace Ordo.Cli.Tests.Watch;
 
 /// <summary>
-/// <c>ordo next --watch</c> requests IDs until it is stopped. These tests check that its final statistics include the
-/// request that was still in flight.
+/// <c>ordo next --watch</c> requests IDs until the user stops it. These tests check that its final statistics include
+/// the request that was still in flight.
 /// </summary>
 public sealed class IdRequestLoopTests : IDisposable
 {

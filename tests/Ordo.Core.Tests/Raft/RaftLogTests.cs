@@ -3,8 +3,8 @@ using System.Text;
 namespace Ordo.Raft.Tests;
 
 /// <summary>
-/// Tests the in-memory log. It must track the last flushed entry correctly, even if it is truncated or compacted during
-/// a flush.
+/// Tests the in-memory log. It must track the last flushed entry correctly, even if Raft truncates or compacts the log
+/// during a flush.
 /// </summary>
 public sealed class RaftLogTests
 {

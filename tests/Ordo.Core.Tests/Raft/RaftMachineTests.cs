@@ -64,7 +64,7 @@ public sealed class RaftMachineTests
         Assert.Equal(StartTime, machine.NextTickAt);
         machine.Tick(StartTime);
         Assert.Equal((RaftRole.Candidate, new Term(4)), (machine.Role, machine.Term));
-        // The candidate's own vote counts only after it is flushed.
+        // The candidate counts its own vote only after it has flushed the vote to disk.
         machine.OnPersisted(machine.EndStepAndCollectEffects(diskIdle: true).BatchToPersist!.PersistId);
         Assert.Equal(RaftRole.Leader, machine.Role);
     }

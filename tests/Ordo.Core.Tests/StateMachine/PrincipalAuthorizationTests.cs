@@ -1,8 +1,8 @@
 namespace Ordo.StateMachine.Tests;
 
 /// <summary>
-/// Tests that a command is authorized when it is applied, using the users and permissions that exist at that point in
-/// the log.
+/// Tests that the state machine authorizes a command while applying it, using the users and permissions that exist at
+/// that point in the log.
 /// </summary>
 public sealed class PrincipalAuthorizationTests
 {

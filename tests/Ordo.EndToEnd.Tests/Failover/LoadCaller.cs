@@ -10,8 +10,8 @@ namespace Ordo.EndToEnd.Tests.Failover;
 internal readonly record struct IdCallRecord(long IssuedId, long StartedAt, long CompletedAt, int RetryCount);
 
 /// <summary>
-/// Requests one ID at a time until it is stopped. <paramref name="requestNextId"/> makes each call. It takes a counter
-/// that increases with every call, and returns the issued ID and the retry count.
+/// Requests one ID at a time until the test stops this caller. <paramref name="requestNextId"/> makes each call. It
+/// takes a counter that increases with every call, and returns the issued ID and the retry count.
 /// </summary>
 internal sealed class LoadCaller(Func<int, Task<(long IssuedId, int Retries)>> requestNextId)
 {

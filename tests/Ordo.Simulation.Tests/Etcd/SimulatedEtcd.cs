@@ -56,7 +56,10 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
     public Action<MemberEffects> StartDriver(MemberProcess process, RecoveredState recovered) =>
         new MemberBackendConnection(this, process, recovered).Execute;
 
-    /// <summary>Sends a request to etcd. It is retried if etcd has no quorum or the response is lost.</summary>
+    /// <summary>
+    /// Simulates a member's request to etcd. This method repeats the request after a random delay if etcd has no quorum
+    /// or the response is lost.
+    /// </summary>
     private void SimulateRequestWithRetries(MemberProcess process, Func<Action> request) =>
         process.ScheduleAction(_world.PickClientNetworkDelay(), () =>
         {

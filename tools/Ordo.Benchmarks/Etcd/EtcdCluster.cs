@@ -8,7 +8,8 @@ using Ordo.Server.Options;
 namespace Ordo.Benchmarks.Etcd;
 
 /// <summary>
-/// A temporary cluster of <c>etcd</c> processes on free ports. They are killed on disposal or when this process exits.
+/// A temporary cluster of <c>etcd</c> processes on free ports. They end when the benchmark disposes the cluster or when
+/// this process exits.
 /// </summary>
 internal sealed class EtcdCluster : IAsyncDisposable
 {

@@ -4,7 +4,7 @@ using Ordo.Primitives;
 namespace Ordo.Chord.Simulator;
 
 /// <summary>
-/// The parameters of one simulation in which nodes join, leave and crash. They are derived from the random seed.
+/// The parameters of one simulation in which nodes join, leave and crash. The random seed determines them.
 /// </summary>
 /// <param name="Mode">The set of possible faults.</param>
 /// <param name="ChordOptions">The options of every node.</param>

@@ -46,9 +46,9 @@ internal sealed class ExactlyOnceChecker
         };
 
     /// <summary>
-    /// Each member process numbers its proposed commands 1, 2, 3 and so on. This method checks that they are applied in
-    /// that order, without gaps. Randomly generated commands get only this check, because they misuse idempotency keys
-    /// and sessions on purpose.
+    /// Each member process numbers its proposed commands 1, 2, 3 and so on. This method checks that the state machine
+    /// applies them in that order, without gaps. Randomly generated commands get only this check, because they misuse
+    /// idempotency keys and sessions on purpose.
     /// </summary>
     public void CheckCommandNumberIsConsecutive(CommandExecution execution)
     {

@@ -60,7 +60,7 @@ internal static class CrashFaults
         return FaultContext.NoOpHealAction;
     }
 
-    /// <summary>Cuts the power after a record is written and before it is flushed.</summary>
+    /// <summary>Cuts the power after a member writes a log record and before the member flushes it.</summary>
     private static Action? LosePowerBeforeFlush(FaultContext context)
     {
         if (context.LeaderOrRandomHost is not { } host)

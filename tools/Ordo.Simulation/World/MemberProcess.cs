@@ -172,8 +172,8 @@ internal sealed class MemberProcess
     public void RemovePendingAttempt(RequestAttempt attempt) => _pendingAttempts.Remove(attempt.AttemptId);
 
     /// <summary>
-    /// Runs an action after a simulated delay. The action is dropped if the process has ended, and deferred while it is
-    /// paused.
+    /// Runs an action after a simulated delay. A process that has ended drops the action. A paused process runs the
+    /// action when it resumes.
     /// </summary>
     public void ScheduleAction(TimeSpan delay, Action action) =>
         _world.EventQueue.ScheduleAfter(delay, () => RunOrDeferWhilePaused(action));

@@ -45,7 +45,8 @@ internal sealed record CollectionShape
     public bool IsImmutable { get; init; }
 
     /// <summary>
-    /// Whether adding an item calls a comparer. If so, the item's fields must be restored before it is added.
+    /// Whether adding an item calls a comparer. If so, the deserializer must restore the item's fields before adding
+    /// the item.
     /// </summary>
     public bool UsesComparer { get; init; }
 
@@ -56,8 +57,8 @@ internal sealed record CollectionShape
     public Func<object, Func<object?, object?>>? CreateItemLookupByKey { get; init; }
 
     /// <summary>
-    /// Checks whether a set or dictionary contains an item. It is used to verify that a restored collection can still
-    /// find all of its items. This property is null for other collections.
+    /// Checks whether a set or dictionary contains an item. The deserializer uses this function to verify that a
+    /// restored collection can still find all of its items. This property is null for other collections.
     /// </summary>
     public Func<object, object?, bool>? ContainsItem { get; init; }
 

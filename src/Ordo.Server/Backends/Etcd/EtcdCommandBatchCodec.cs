@@ -7,8 +7,8 @@ namespace Ordo.Server.Backends.Etcd;
 /// <c>docs/internals/formats.md</c>.
 /// </summary>
 /// <remarks>
-/// Consecutive commands often differ in only a few bytes, so they are delta-encoded. Small values matter because etcd
-/// flushes them faster and keeps every value until it is compacted.
+/// Consecutive commands often differ in only a few bytes, so this codec stores only the differences. Small values
+/// matter because etcd flushes them faster and keeps every value until a compaction.
 /// </remarks>
 internal static class EtcdCommandBatchCodec
 {

@@ -44,8 +44,8 @@ internal sealed class EtcdDriver : ILogBackendDriver
     );
 
     /// <summary>
-    /// Completes when the member has caught up and is watching the log. It is replaced by an incomplete signal when the
-    /// member has to wait for a snapshot.
+    /// Completes when the member has caught up and is watching the log. The driver replaces this signal with an
+    /// incomplete one when the member has to wait for a snapshot.
     /// </summary>
     private volatile TaskCompletionSource _logCaughtUpSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _hasFailed;
@@ -418,8 +418,8 @@ internal sealed class EtcdDriver : ILogBackendDriver
         _presence.PostPeerStatusToMember(result);
         if (await _presence.PublishStatusAndTryClaimClockAsync(result, _sequencer.Query(log => log.LocalStatus)))
         {
-            // Do not advance the cluster time while the database exceeds etcd:maxBytes. Each update adds a revision, so
-            // these updates alone would eventually fill etcd.
+            // Do not advance the cluster time while etcd's database exceeds etcd:maxBytes. Each update adds a revision,
+            // so these updates alone would eventually fill etcd.
             await (freeBytes < 0 ? Task.CompletedTask : AdvanceClusterTimeAsync(clock));
             _serveSnapshotsAndTrimTask = isBackgroundIdle
                 ? FailMemberOnErrorAsync(

@@ -58,8 +58,8 @@ internal sealed partial class EtcdHealthTracker(LogBackendContext context)
             _problems[problem] = reason;
             ReportHealth();
 
-            // Do not log a fatal error here, because it is logged when the member stops. Log an outage only once, even
-            // if its error text changes.
+            // Do not log a fatal error here, because the member logs that error when it stops. Log an outage only once,
+            // even if its error text changes.
             if (problem != EtcdProblem.Fatal && !(isKnown && problem == EtcdProblem.Unreachable))
             {
                 LogProblem(context.Logger, context.LocalHandshake.From.Value, reason);

@@ -8,7 +8,9 @@ public enum PrincipalKind : byte
     /// <summary>A member itself, or the program that embeds it. It needs no permission.</summary>
     System = 0,
 
-    /// <summary>A client without valid credentials. It is accepted only while the cluster has no users.</summary>
+    /// <summary>
+    /// A client without valid credentials. Ordo accepts such a client only while the cluster has no users.
+    /// </summary>
     Anonymous = 1,
 
     /// <summary>A client that sent a token. The principal's ID is an <see cref="AccessUser.TokenId"/>.</summary>
@@ -18,7 +20,10 @@ public enum PrincipalKind : byte
     Certificate = 3,
 }
 
-/// <summary>The sender of a command. It is stored in the log, and authorized when the command is applied.</summary>
+/// <summary>
+/// The sender of a command. The log stores the sender with the command. The state machine checks the sender's
+/// permissions when it applies the command.
+/// </summary>
 /// <remarks>
 /// The member that authenticates a client may have an outdated list of users. To allow a second check when the command
 /// is applied, a principal holds the ID of the credential instead of a user name. These IDs are never reused. A

@@ -23,7 +23,7 @@ public static class CommandCodec
     /// <summary>Appends one encoded command.</summary>
     /// <param name="timeMs">The cluster time, in Unix milliseconds, or 0 to let the leader fill in the time.</param>
     /// <param name="wallClockMs">
-    /// The member's wall clock, in Unix milliseconds. It is clamped to the valid range.
+    /// The member's wall clock, in Unix milliseconds. This method clamps it to the valid range.
     /// </param>
     /// <param name="principal">The sender of the command.</param>
     /// <exception cref="ArgumentException">

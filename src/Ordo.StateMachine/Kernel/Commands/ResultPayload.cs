@@ -9,7 +9,9 @@ public abstract record ResultPayload
 
     internal abstract ResultDefinition GetDefinition();
 
-    /// <summary>Writes the fields. They are hashed, so equal payloads must produce equal bytes.</summary>
+    /// <summary>
+    /// Writes the fields. The state machine hashes these bytes, so equal payloads must produce equal bytes.
+    /// </summary>
     internal abstract void WriteFields(ByteWriter writer);
 }
 

@@ -19,8 +19,8 @@ internal abstract class StateModule
     public virtual byte SectionVersion => 1;
 
     /// <summary>
-    /// Registers the module's commands, result payloads and read-only interface. It is called once, when the state is
-    /// created.
+    /// Registers the module's commands, result payloads and read-only interface. The registry calls this method once,
+    /// when it adds the module.
     /// </summary>
     public abstract void Register(ModuleRegistry registry);
 

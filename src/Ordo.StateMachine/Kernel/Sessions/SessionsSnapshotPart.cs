@@ -4,7 +4,7 @@ namespace Ordo.StateMachine;
 
 /// <summary>
 /// The sessions that were captured for a snapshot, least recently used first. The session records are copies. The
-/// responses are immutable, so they are shared with the live state.
+/// responses are immutable, so the snapshot shares them with the live state.
 /// </summary>
 internal sealed class SessionsSnapshotPart(SessionsSnapshotPart.SessionSnapshotEntry[] rows, StoredResponse[] responses)
     : ISnapshotPart

@@ -104,7 +104,7 @@ public sealed class StateSnapshotLoader
             reader.HasFailed && (lengthPrefix.Length == lengthBytes || !lengthPrefix.IsEmpty && lengthPrefix[^1] < 0x80)
         )
         {
-            throw CreateCorruptException("a record is too long");
+            throw CreateCorruptException($"a record is too long (the limit is {MaxRecordBytes} bytes)");
         }
 
         return !reader.HasFailed && bytes.Length - start >= length;

@@ -167,8 +167,8 @@ internal sealed partial class RegisterTable
     }
 
     /// <summary>
-    /// The registers that were captured for a snapshot. Issued numbers are immutable, so they are shared with the live
-    /// state. The other records are copies.
+    /// The registers that were captured for a snapshot. Issued numbers are immutable, so the snapshot shares them with
+    /// the live state. The other records are copies.
     /// </summary>
     private sealed class RegistersSnapshotPart : ISnapshotPart
     {

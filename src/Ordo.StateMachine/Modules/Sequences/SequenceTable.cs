@@ -25,7 +25,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
 
     /// <summary>
     /// The register module, which executes the commands that unblock registers after a restore. That module sets this
-    /// property when it is created.
+    /// property in its constructor.
     /// </summary>
     internal RegisterTable Registers { get; set; } = null!;
 
@@ -564,7 +564,7 @@ internal sealed class Sequence(SequenceState row)
     public Register? NumberRegister { get; set; }
 
     /// <summary>
-    /// The sequence's state as it is reported to clients. If the sequence has a register, the last ID comes from the
+    /// The sequence's state as Ordo reports it to clients. If the sequence has a register, the last ID comes from the
     /// latest period that has issued a number.
     /// </summary>
     public SequenceState RowWithEffectiveLastId =>

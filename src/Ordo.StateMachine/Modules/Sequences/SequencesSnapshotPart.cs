@@ -4,7 +4,7 @@ namespace Ordo.StateMachine;
 
 /// <summary>
 /// The sequences that were captured for a snapshot. The sequence records are copies. The idempotency keys are
-/// immutable, so they are shared with the live state.
+/// immutable, so the snapshot shares them with the live state.
 /// </summary>
 internal sealed class SequencesSnapshotPart(SequencesSnapshotPart.SequenceSnapshotEntry[] rows) : ISnapshotPart
 {

@@ -24,7 +24,8 @@ public sealed record PublishedOffsets(long FirstOffset, long LastOffset, long Ke
 }
 
 /// <summary>
-/// Tells the client where a topic ends. A command returns this result when it is rejected for a wrong offset.
+/// Tells the client where a topic ends. The state machine returns this result when it rejects a command for a wrong
+/// offset.
 /// </summary>
 /// <param name="NextOffset">The offset that the next message will get. It is 1 if the topic does not exist.</param>
 public sealed record NextTopicOffset(long NextOffset) : ResultPayload

@@ -6,7 +6,7 @@ namespace Ordo.StateMachine;
 
 /// <summary>
 /// The topics that were captured for a snapshot, in name order. The topic records are copies. The data of messages,
-/// idempotency keys and checkpoints is immutable, so it is shared with the live state.
+/// idempotency keys and checkpoints is immutable, so the snapshot shares it with the live state.
 /// </summary>
 internal sealed class TopicsSnapshotPart(List<TopicsSnapshotPart.TopicSnapshotEntry> rows) : ISnapshotPart
 {

@@ -9,8 +9,8 @@ namespace Ordo.Classics.Core.Primary;
 /// <remarks>
 /// This class drops every message that contains a number above the current limit (see
 /// <see cref="RateLimitedCeiling"/>). That is safe, because the primary-backup and multicast protocols both tolerate
-/// lost messages. A server that really is far ahead keeps resending its messages, and the limit rises until they are
-/// accepted. Even a constant flood of forged messages needs 25 years to raise the limit to
+/// lost messages. A server that really is far ahead keeps resending its messages, and the limit rises until this class
+/// accepts them. Even a constant flood of forged messages needs 25 years to raise the limit to
 /// <see cref="MaxCounterValue"/>.
 /// </remarks>
 /// <param name="node">The node to protect.</param>

@@ -23,8 +23,8 @@ internal sealed partial class PrimaryBackupNode
     private long _legacyRequestCount;
 
     /// <summary>
-    /// The last ID received from a primary that runs the original course project's code. It is recorded even if this
-    /// server ignored the update.
+    /// The last ID received from a primary that runs the original course project's code. This server records the ID
+    /// even if it ignored the update.
     /// </summary>
     private long _lastIdFromLegacyPrimary;
 

@@ -539,7 +539,7 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
             view++;
         }
 
-        // The view is stored before it is announced. After a restart, this server therefore chooses a higher one.
+        // This server stores the view number before announcing it, so that it chooses a higher number after a restart.
         JoinView(view, effects);
         EnterRole(Role.Candidate, now);
         SendToPeers(new Prepare(view), effects);
@@ -755,7 +755,7 @@ internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, P
         /// </summary>
         public HashSet<int> AwaitedBackups { get; } = [];
 
-        /// <summary>Whether the requesting server has been asked to store the update before it is committed.</summary>
+        /// <summary>Whether the primary has asked the requesting server to store the uncommitted update.</summary>
         public bool WasSentToRequester { get; set; }
     }
 }

@@ -5,9 +5,10 @@ namespace Ordo.Transfer.Core.StopAndWait;
 /// <summary>The state machine of a stop-and-wait receiver. It keeps one session per client address and port.</summary>
 /// <remarks>
 /// The host calls <see cref="HandleDatagram"/> for each datagram, calls <see cref="Tick"/> at <see cref="NextTickAt"/>,
-/// and reports the result of storing each file. Data is acknowledged once it is queued for writing. The last message of
-/// a file is acknowledged only after the file has its final name. A response is at most one byte longer than its
-/// request, which prevents amplification attacks. See <c>systems/Ordo.Transfer/docs/PROTOCOL.md</c>.
+/// and reports the result of storing each file. The receiver acknowledges data as soon as the data is in the write
+/// queue. It acknowledges the last message of a file only after the file has its final name. A response is at most one
+/// byte longer than its request, which prevents amplification attacks. See
+/// <c>systems/Ordo.Transfer/docs/PROTOCOL.md</c>.
 /// </remarks>
 internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IStopAndWaitReceiverEffects effects)
 {
@@ -38,7 +39,7 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
 
     /// <summary>
     /// The expiry timers of the sessions. A message from a client postpones the session's expiry but does not update
-    /// its timer. If the timer then fires too early, it is rescheduled.
+    /// its timer. If the timer then fires too early, the receiver reschedules it.
     /// </summary>
     private readonly SortedSet<(long DueAt, long Id)> _deadlines = [];
 

@@ -2,7 +2,7 @@ namespace Ordo.Workers.Core.Broker;
 
 /// <summary>
 /// An I/O action that <see cref="Broker"/> asks its caller to perform. The caller must perform the actions in the order
-/// in which they are returned.
+/// in which the broker returns them.
 /// </summary>
 internal abstract record BrokerEffect
 {

@@ -42,9 +42,9 @@ internal sealed class CommitSafetyChecker : IStepObserver
     }
 
     /// <summary>
-    /// Asserts that the member has a committed entry in the two cases where Raft requires it. In the first case, the
-    /// member's commit index has reached the entry. In the second, the member is a leader and the entry was committed
-    /// in an earlier term.
+    /// Asserts that the member's log holds the entry that the cluster committed at <paramref name="index"/>. A member
+    /// may lag behind, so the check applies in only two cases. Either the member's commit index is at least
+    /// <paramref name="index"/>, or the member is the leader and the commit happened in an earlier term.
     /// </summary>
     private void AssertHasCommittedEntry(RaftTestMember member, LogIndex index)
     {

@@ -11,7 +11,7 @@ namespace Ordo.Raft.Tests.Schedules;
 /// </summary>
 internal sealed class RandomRaftSchedule
 {
-    /// <summary>The capacity of the network. The oldest packets are dropped when it is exceeded.</summary>
+    /// <summary>The capacity of the network. A full network drops its oldest packets.</summary>
     private const int MaxInFlightPackets = 300;
 
     private readonly SeededRandom _random;
