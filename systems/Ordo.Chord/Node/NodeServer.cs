@@ -78,7 +78,8 @@ internal sealed class NodeServer : IAsyncDisposable
     /// <param name="output">Receives the console lines of the node.</param>
     /// <exception cref="ListenException">The port cannot be listened on.</exception>
     /// <exception cref="CommandException">
-    /// The seed address is unusable, or its ring is full or incompatible.
+    /// The seed address is unusable, or its ring is full or incompatible, or the node's range is too large to take over
+    /// from a non-Ordo node.
     /// </exception>
     /// <exception cref="RpcException">The registry is unreachable or has no free ID.</exception>
     public static async Task<NodeServer> StartAndJoinRingAsync(
@@ -250,9 +251,12 @@ internal sealed class NodeServer : IAsyncDisposable
             await WaitUntilJoinedAsync(host, cancellation);
             await new LegacyKeyHandover(host, _protocolDetector, _warn).TakeOverKeysFromSuccessorAsync(cancellation);
         }
-        catch (OperationCanceledException)
+        catch (Exception failure) when (failure is OperationCanceledException or CommandException)
         {
-            // Startup was canceled. Deregister, so that the registry frees this node's ID.
+            // Deregister, so that the registry frees this node's ID. Stop polling first, because a poll would register
+            // the node again.
+            await _registryPollCancellation.CancelAsync();
+            await _registryPollTask;
             await registry.DeregisterAsync();
             throw;
         }

@@ -21,6 +21,7 @@ internal sealed class LegacyKeyHandover(NodeHost host, PeerProtocolDetector peer
     private static readonly TimeSpan TablePropagationDelay = TimeSpan.FromSeconds(1.5);
 
     /// <summary>Fetches the keys of this node's range. The node must already be registered.</summary>
+    /// <exception cref="CommandException">The range is too large. No keys were fetched.</exception>
     public async Task TakeOverKeysFromSuccessorAsync(CancellationToken cancellation)
     {
         var (successor, from, to) = await host.InvokeOnEventLoopAsync(
@@ -81,16 +82,25 @@ internal sealed class LegacyKeyHandover(NodeHost host, PeerProtocolDetector peer
         {
             foreach (var entry in entries)
             {
-                await peer.SaveAsync(LegacyRangeCodec.GetLegacyKey(host.Options.IdSpace, entry), entry.Text!);
-                savedCount++;
+                var key = LegacyRangeCodec.GetLegacyKey(host.Options.IdSpace, entry);
+                var saved = await peer.SaveAsync(key, entry.Text!);
+                if (saved.State)
+                {
+                    savedCount++;
+                }
             }
 
-            return null;
+            return savedCount == entries.Count
+                ? null
+                : FormatError("it already has values for the other keys, or for keys with the same IDs");
         }
         catch (RpcException failure)
         {
-            return $"{successor.Address} accepted only {savedCount} of {entries.Count} ({failure.Status.Detail})";
+            return FormatError(failure.Status.Detail);
         }
+
+        string FormatError(string cause) =>
+            $"{successor.Address} accepted only {savedCount} of {entries.Count} ({cause})";
     }
 
     /// <summary>

@@ -2,6 +2,7 @@ using System.Globalization;
 using Ordo.Chord.Core;
 using Ordo.Chord.Core.Keys;
 using Ordo.Chord.Legacy;
+using Ordo.CommandLine;
 
 namespace Ordo.Chord.RegistryMode;
 
@@ -20,16 +21,23 @@ internal static class LegacyRangeCodec
     private const int MaxIdsPerHandover = 1024 * 1024;
 
     /// <summary>Lists the IDs in (from, to], with one batch for each call.</summary>
+    /// <exception cref="CommandException">The range has too many IDs for one handover.</exception>
     public static IEnumerable<int[]> GetIdBatches(IdSpace space, RingId from, RingId to)
     {
         var size = 1L << space.Bits;
         var first = (long)space.IdToNumber(from) + 1;
         var last = (long)space.IdToNumber(to);
         last = last < first ? last + size : last;
-        return Enumerable
-            .Range(0, (int)Math.Min(MaxIdsPerHandover, last - first + 1))
-            .Select(i => (int)((first + i) % size))
-            .Chunk(IdsPerCall);
+        var count = last - first + 1;
+        if (count > MaxIdsPerHandover)
+        {
+            throw new CommandException(
+                $"cannot take over a range of {count} IDs from a non-Ordo node. The limit is {MaxIdsPerHandover} IDs. "
+                    + $"Use a ring whose IDs have at most {int.Log2(MaxIdsPerHandover)} bits."
+            );
+        }
+
+        return Enumerable.Range(0, (int)count).Select(i => (int)((first + i) % size)).Chunk(IdsPerCall);
     }
 
     /// <summary>

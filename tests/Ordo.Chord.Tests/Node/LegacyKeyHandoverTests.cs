@@ -1,0 +1,73 @@
+using Ordo.Chord.Legacy;
+using Ordo.Chord.Node;
+using Ordo.Chord.Tests.Client;
+using Ordo.Chord.Tests.Registry;
+using Ordo.CommandLine;
+
+namespace Ordo.Chord.Tests.Node;
+
+/// <summary>Tests handovers that cannot move every key between an Ordo node and its non-Ordo successor.</summary>
+[Tier(TestTier.Integration)]
+public sealed class LegacyKeyHandoverTests : IDisposable
+{
+    private readonly TemporaryFolder _tempFolder = new();
+
+    private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
+
+    public void Dispose() => _tempFolder.Dispose();
+
+    [Fact]
+    public async Task A_node_does_not_join_if_its_range_is_too_large_to_fetch()
+    {
+        // With 31 bits, the registry assigns IDs that are many millions apart.
+        await using var registry = await RegistryHarness.StartAsync(_tempFolder["data"], bits: 31);
+        await using var successor = await new FakePeer().StartAsync();
+        await registry.Client.RegisterAsync(successor.Address, CancellationToken);
+
+        var failure = await Assert.ThrowsAsync<CommandException>(() =>
+            RingWait.UntilAsync(JoinRequestsKeysAsync, () => "No node detected its successor.")
+        );
+
+        Assert.Contains("at most 20 bits", failure.Message, StringComparison.Ordinal);
+        Assert.Equal($"{successor.Address}", Assert.Single(registry.CurrentRegistryTable.Nodes).Address);
+
+        // On a busy machine, a node may not detect its successor in time and then attempts no handover.
+        async Task<bool> JoinRequestsKeysAsync()
+        {
+            var node = await StartNodeAsync(registry);
+            await node.LeaveRingAndDisposeAsync();
+
+            // The fake peer fails every request for keys, which causes this warning.
+            return node.ErrorLines.Any(line => line.Contains("did not hand over", StringComparison.Ordinal));
+        }
+    }
+
+    [Fact]
+    public async Task A_leaving_node_reports_a_refused_key_and_still_saves_the_others()
+    {
+        await using var registry = await RegistryHarness.StartAsync(_tempFolder["data"]);
+        await using var node = await StartNodeAsync(registry);
+        foreach (var key in new[] { "a", "alpha", "Kazan" })
+        {
+            Assert.True((await node.LegacyClient.SaveAsync(key, "text", CancellationToken)).State);
+        }
+
+        await using var successor = new FakePeer
+        {
+            SaveHandler = save => new save_output { State = save.Key != "alpha" },
+        };
+        await successor.StartAsync();
+        await registry.Client.RegisterAsync(successor.Address, CancellationToken);
+        await RingWait.UntilAsync(
+            async () => (await node.GetVirtualNodeNeighborsAsync())[0].Successor.Address == $"{successor.Address}",
+            () => "The node did not detect its successor."
+        );
+
+        var failure = await Assert.ThrowsAsync<CommandException>(node.Server.LeaveRingAndStopListeningAsync);
+
+        Assert.Contains("accepted only 2 of 3", failure.Message, StringComparison.Ordinal);
+    }
+
+    private static Task<NodeHarness> StartNodeAsync(RegistryHarness registry) =>
+        NodeHarness.StartAsync(address => new NodeServerOptions(address) { RegistryAddress = registry.Address });
+}
