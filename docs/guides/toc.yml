@@ -4,10 +4,14 @@
   href: ../../src/Ordo.Client/README.md
 - name: Document numbers
   href: document-numbers.md
+- name: Locks and leader election
+  href: locks.md
 - name: Embedding a member
   href: embedding.md
 - name: Testing your application
   href: ../../src/Ordo.Testing/README.md
+- name: DistributedLock provider
+  href: ../../integrations/Ordo.DistributedLock/README.md
 - name: Migration
   href: migration/README.md
 - name: Operations

@@ -4,6 +4,8 @@
   href: configuration.md
 - name: HTTP API
   href: http-api.md
+- name: Lock commands
+  href: lock-commands.md
 - name: Error codes
   href: errors.md
 - name: Metrics

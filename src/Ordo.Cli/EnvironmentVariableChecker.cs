@@ -1,3 +1,4 @@
+using Ordo.Cli.Locks;
 using Ordo.Server.Options;
 
 namespace Ordo.Cli;
@@ -18,7 +19,7 @@ internal static class EnvironmentVariableChecker
     private const int MaxEditDistance = 2;
 
     /// <summary>
-    /// The environment variables that configure CLI commands. Variables that configure a member are not listed here.
+    /// The environment variables that CLI commands read or set. Variables that configure a member are not listed here.
     /// </summary>
     private static readonly string[] KnownCliVariableNames =
     [
@@ -28,6 +29,8 @@ internal static class EnvironmentVariableChecker
         "ORDO_CERTIFICATE_KEY",
         "ORDO_CHORD_NODE",
         "ORDO_OLYMPICS_AUTH_ID",
+        LockedCommandRunner.TokenVariable,
+        LockedCommandRunner.FenceVariable,
     ];
 
     /// <summary>Returns one warning for each variable that is probably a mistake.</summary>

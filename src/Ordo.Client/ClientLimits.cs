@@ -16,6 +16,8 @@ internal static class ClientLimits
     private const int MaxMessageBytes = 1_000_000;
     private const int MaxCheckpointBytes = 64 * 1024 * 1024;
     private const int MaxContentTypeLength = 200;
+    private const int MaxLockHolders = 1000;
+    private const int MaxLockValueBytes = 1024;
     private const int MaxNameLength = 200;
     private const int MaxIdempotencyKeyLength = 200;
     private const int MinTokenLength = 20;
@@ -23,6 +25,8 @@ internal static class ClientLimits
     private const long MaxSequenceStep = 1_000_000_000;
     private static readonly DateOnly MinDocumentDate = new(2001, 1, 1);
     private static readonly DateOnly MaxDocumentDate = new(2099, 12, 31);
+    private static readonly TimeSpan MinLeaseTtl = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxLeaseTtl = TimeSpan.FromHours(1);
     private static readonly TimeSpan MinKeyRetention = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxKeyRetention = TimeSpan.FromDays(30);
 
@@ -38,6 +42,33 @@ internal static class ClientLimits
                 $"Invalid {kind} name '{TruncateForErrorMessage(name)}'. "
                     + $"Use 1 to {MaxNameLength} characters: letters, digits, '.', '_', ':' or '-'.",
                 nameof(name)
+            );
+        }
+    }
+
+    public static void CheckLockOptions(LockOptions options)
+    {
+        if (options.Ttl < MinLeaseTtl || options.Ttl > MaxLeaseTtl)
+        {
+            throw new ArgumentOutOfRangeException(
+                nameof(options),
+                $"Invalid TTL of {options.Ttl.TotalSeconds} s. Use 1 second to 1 hour."
+            );
+        }
+
+        if (options.Limit is < 1 or > MaxLockHolders)
+        {
+            throw new ArgumentOutOfRangeException(
+                nameof(options),
+                $"Invalid limit {options.Limit}. Use 1 to {MaxLockHolders} holders."
+            );
+        }
+
+        if (options.Value is null || System.Text.Encoding.UTF8.GetByteCount(options.Value) > MaxLockValueBytes)
+        {
+            throw new ArgumentException(
+                $"The value of a lock must be a text of at most {MaxLockValueBytes} bytes in UTF-8.",
+                nameof(options)
             );
         }
     }

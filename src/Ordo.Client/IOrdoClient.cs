@@ -1,6 +1,6 @@
 namespace Ordo.Client;
 
-/// <summary>Provides access to the sequences and topics of an Ordo cluster.</summary>
+/// <summary>Provides access to the sequences, topics and locks of an Ordo cluster.</summary>
 /// <remarks>
 /// Use one instance for the whole process. It is thread-safe, and concurrent calls share one connection. It caches no
 /// state of the cluster.
@@ -59,6 +59,23 @@ public interface IOrdoClient : IAsyncDisposable
         ReadLevel readLevel = ReadLevel.Linearizable,
         CancellationToken cancellationToken = default
     );
+
+    /// <summary>Returns a handle to a lock, without contacting the cluster or acquiring the lock.</summary>
+    /// <param name="name">1 to 200 characters from <c>A-Z a-z 0-9 . _ : -</c>.</param>
+    /// <param name="options">The TTL, the number of holders and the value, or null for the defaults.</param>
+    /// <returns>A thread-safe handle.</returns>
+    /// <exception cref="ArgumentException">The name or an option is invalid.</exception>
+    ILock Lock(string name, LockOptions? options = null);
+
+    /// <summary>Lists the locks that are in use.</summary>
+    /// <remarks>
+    /// Each result has complete counts, but lists only its first holder and no waiters. Use
+    /// <see cref="ILock.GetAsync"/> for the details of one lock.
+    /// </remarks>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    /// <returns>The locks, sorted by name with an ordinal string comparison.</returns>
+    /// <exception cref="OrdoUnavailableException">No member completed the read before the timeout.</exception>
+    IAsyncEnumerable<LockInfo> ListLocksAsync(CancellationToken cancellationToken = default);
 
     /// <summary>Describes the members and the leader, as the responding member sees them.</summary>
     /// <remarks>

@@ -17,6 +17,16 @@ public partial interface ISequence
     /// <summary>Gets the name of the sequence.</summary>
     string Name { get; }
 
+    /// <summary>Returns a handle for the same sequence whose writes are applied only while a lock is held.</summary>
+    /// <remarks>
+    /// Once the lock is lost, every write fails with <see cref="OrdoErrorCode.StaleFencingToken"/>. A retry with the
+    /// idempotency key of a successful write still gets its result. Reads are not affected.
+    /// </remarks>
+    /// <param name="fence">The lock and token, from <see cref="IHeldLock.Fence"/>. It replaces an earlier one.</param>
+    /// <returns>A new handle. This handle does not change.</returns>
+    /// <exception cref="ArgumentException">The lock's name is invalid, or the token is not positive.</exception>
+    ISequence WithFence(LockFence fence);
+
     /// <summary>Issues the next ID.</summary>
     /// <param name="idempotencyKey">
     /// A key of 1 to 200 visible ASCII characters, such as an order number, or null. A retry with the same key returns

@@ -56,6 +56,8 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         SessionlessInvoker = new SessionlessWriteInvoker(UnaryInvoker, ConnectionManager, settings);
         WriteInvoker = new SessionWriteInvoker(UnaryInvoker, settings.UseSessions ? null : SessionlessInvoker);
         StreamInvoker = new ServerStreamInvoker(UnaryInvoker, ConnectionManager, settings);
+        LongPollInvoker = new LongPollInvoker(UnaryInvoker, settings);
+        Leases = new LeasePool(UnaryInvoker, ConnectionManager, settings, _closingTokenSource.Token);
         Admin = new OrdoAdmin(this);
     }
 
@@ -72,6 +74,10 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
     internal SessionStreamPool StreamPool { get; }
     internal UnaryCallInvoker UnaryInvoker { get; }
     internal SessionWriteInvoker WriteInvoker { get; }
+    internal LongPollInvoker LongPollInvoker { get; }
+
+    internal LeasePool Leases { get; }
+
     internal ReplicaHealthTracker Replicas { get; } = new();
 
     ReplicaHealthTracker IReplicaHealthTrackerProvider.ReplicaHealth => Replicas;
@@ -161,6 +167,40 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
     }
 
     /// <inheritdoc/>
+    public ILock Lock(string name, LockOptions? options = null)
+    {
+        options ??= new LockOptions();
+        ClientLimits.CheckName(name, "lock");
+        ClientLimits.CheckLockOptions(options);
+        return new LockHandle(this, name, options);
+    }
+
+    /// <inheritdoc/>
+    public async IAsyncEnumerable<LockInfo> ListLocksAsync(
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
+    {
+        var request = new ListRequest();
+        ListLocksReply page;
+        do
+        {
+            page = await UnaryInvoker
+                .InvokeReadAsync(
+                    static (member, request, options) => member.LocksClient.ListAsync(request, options),
+                    request,
+                    cancellationToken
+                )
+                .ConfigureAwait(false);
+            foreach (var status in page.Locks)
+            {
+                yield return ProtocolMapper.ToLockInfo(status);
+            }
+
+            request.After = page.Locks.LastOrDefault()?.Name ?? "";
+        } while (page.Locks.Count == ClientLimits.ListPageSize);
+    }
+
+    /// <inheritdoc/>
     public async Task<ClusterInfo> DescribeClusterAsync(CancellationToken cancellationToken = default) =>
         ProtocolMapper.ToClusterInfo(
             await UnaryInvoker
@@ -171,7 +211,8 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
     /// <summary>Closes the client's sessions and its connection.</summary>
     /// <remarks>
     /// Pending calls end with <see cref="OrdoUnavailableException"/> or <see cref="OrdoOutcomeUnknownException"/>.
-    /// Later calls throw <see cref="ObjectDisposedException"/>.
+    /// Later calls throw <see cref="ObjectDisposedException"/>. Locks that are still held are lost. Others can get them
+    /// only after their TTL, so release them first.
     /// </remarks>
     /// <returns>
     /// A task that completes when the client is closed. It waits at most half a second for the cluster.
@@ -184,8 +225,9 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         }
 
         await _closingTokenSource.CancelAsync().ConfigureAwait(false);
+        Leases.MarkAllLost();
         await StreamPool.CloseAsync().ConfigureAwait(false);
-        await CloseSessionsAsync().ConfigureAwait(false);
+        await Task.WhenAll(CloseSessionsAsync(), Leases.CloseUnusedAsync()).ConfigureAwait(false);
         await ConnectionManager.DisposeAsync().ConfigureAwait(false);
         _settings.ClientCertificate?.Dispose();
         _closingTokenSource.Dispose();
@@ -206,6 +248,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         }
 
         _closingTokenSource.Cancel();
+        Leases.MarkAllLost();
         StreamPool.Close();
         ConnectionManager.Close();
         _settings.ClientCertificate?.Dispose();
@@ -230,6 +273,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
             payload: null,
             expectedOffset: null,
             idempotencyKey,
+            sequence.Fence,
             cancellationToken
         );
 
@@ -240,8 +284,24 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         IMessage payload,
         long? expectedOffset,
         string? idempotencyKey,
+        string? fence,
         CancellationToken cancellationToken
-    ) => EnqueueRequest(topic, mustExist, count: 1, payload, expectedOffset, idempotencyKey, cancellationToken);
+    ) => EnqueueRequest(topic, mustExist, count: 1, payload, expectedOffset, idempotencyKey, fence, cancellationToken);
+
+    /// <summary>Acquires or releases a lock. Returns the fencing token, or 0 if the lease does not hold the lock.</summary>
+    internal ValueTask<long> SendLockRequestAsync(string name, IMessage payload, CancellationToken cancellationToken)
+    {
+        var request = EnqueuePayloadRequest(
+            name,
+            mustExist: false,
+            payload,
+            expectedOffset: null,
+            idempotencyKey: null,
+            fence: null,
+            cancellationToken
+        );
+        return new ValueTask<long>(request, request.ValueTaskVersion);
+    }
 
     private PendingRequest EnqueueRequest(
         string name,
@@ -250,6 +310,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         IMessage? payload,
         long? expectedOffset,
         string? idempotencyKey,
+        string? fence,
         CancellationToken cancellationToken
     )
     {
@@ -261,6 +322,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
             payload,
             expectedOffset,
             idempotencyKey,
+            fence,
             mustExist,
             now,
             now + _settings.CallTimeoutInTimestampTicks,

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Ordo.Client.Connections;
 using Ordo.Client.Requests;
 using Ordo.Protocol.V1;
 
@@ -14,6 +15,12 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
     public string Name { get; } = name;
 
     public bool MustExist { get; } = mustExist;
+
+    /// <summary>The condition on every write, as <c>NAME=TOKEN</c>, or null.</summary>
+    public string? Fence { get; private init; }
+
+    public ISequence WithFence(LockFence fence) =>
+        new SequenceHandle(client, Name, MustExist) { Fence = FenceHeader.Format(fence) };
 
     public ValueTask<long> NextAsync(string? idempotencyKey = null, CancellationToken cancellationToken = default)
     {
@@ -55,8 +62,7 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
             Step = step,
             KeyRetentionMs = (long)(keyRetention?.TotalMilliseconds ?? 0),
         };
-        var reply = await client
-            .WriteInvoker.InvokeWriteAsync(
+        var reply = await WriteAsync(
                 static (member, request, options) => member.SequencesClient.CreateAsync(request, options),
                 request,
                 static (request, session) => request.Session = session,
@@ -105,8 +111,7 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
     {
         ArgumentNullException.ThrowIfNull(number);
         ArgumentNullException.ThrowIfNull(reason);
-        var reply = await client
-            .WriteInvoker.InvokeWriteAsync(
+        var reply = await WriteAsync(
                 static (member, request, options) => member.RegistersClient.VoidAsync(request, options),
                 new VoidRequest
                 {
@@ -136,8 +141,7 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
             KeyRetentionMs = (long)(format.KeyRetention?.TotalMilliseconds ?? 0),
             PeriodStartIds = { format.PeriodStartIds.ToDictionary() },
         };
-        var reply = await client
-            .WriteInvoker.InvokeWriteAsync(
+        var reply = await WriteAsync(
                 static (member, request, options) => member.RegistersClient.CreateAsync(request, options),
                 request,
                 static (request, session) => request.Session = session,
@@ -154,8 +158,7 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
     {
         ClientLimits.CheckKeyRetention(keyRetention);
         var request = new SetKeyRetentionRequest { Name = Name, KeyRetentionMs = (long)keyRetention.TotalMilliseconds };
-        var reply = await client
-            .WriteInvoker.InvokeWriteAsync(
+        var reply = await WriteAsync(
                 static (member, request, options) => member.SequencesClient.SetKeyRetentionAsync(request, options),
                 request,
                 static (request, session) => request.Session = session,
@@ -207,8 +210,7 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
     {
         try
         {
-            await client
-                .WriteInvoker.InvokeWriteAsync(
+            await WriteAsync(
                     static (member, request, options) => member.SequencesClient.RemoveAsync(request, options),
                     new RemoveRequest { Name = Name },
                     static (request, session) => request.Session = session,
@@ -226,6 +228,14 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
     private static async ValueTask<long> AwaitFirstIdOfRangeAsync(ValueTask<IdRange> ids) =>
         (await ids.ConfigureAwait(false)).First;
 
+    /// <summary>Sends a unary write with this handle's fence.</summary>
+    private Task<TReply> WriteAsync<TRequest, TReply>(
+        UnaryRpc<TRequest, TReply> method,
+        TRequest request,
+        Action<TRequest, SessionRequest> setSession,
+        CancellationToken cancellationToken
+    ) => client.WriteInvoker.InvokeWriteAsync(FenceHeader.AddTo(method, Fence), request, setSession, cancellationToken);
+
     private ValueTask<IdRange> RequestIdsAsync(int count, string? idempotencyKey, CancellationToken cancellationToken)
     {
         var request = client.EnqueueNextIdRequest(this, count, idempotencyKey, cancellationToken);
@@ -240,6 +250,7 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
             issue,
             expectedOffset: null,
             idempotencyKey,
+            Fence,
             cancellationToken
         );
         return new ValueTask<IdRange>(request, request.ValueTaskVersion);

@@ -45,10 +45,16 @@ public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions optio
             return false;
         }
 
+        AddIgnoringLimit(read);
+        return true;
+    }
+
+    /// <summary>Adds a read that the member makes itself. Clients cannot block it by filling the queue.</summary>
+    internal void AddIgnoringLimit(ReadInput read)
+    {
         Count++;
         _readsAwaitingBarrierRequest.Add(read);
         _nextDeadline = Instant.Min(_nextDeadline, read.Deadline);
-        return true;
     }
 
     /// <summary>

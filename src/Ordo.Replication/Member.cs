@@ -33,6 +33,7 @@ public sealed class Member
     private readonly StateHashChecker _stateHashChecker;
     private readonly MembershipManager _membershipManager;
     private readonly QuotaProposer _quotaProposer;
+    private readonly LeaseExpirer _leaseExpirer;
     private readonly MemberEffects _effects = new();
     private readonly SortedDictionary<MemberId, (MemberStatus Status, Instant ReceivedAt)> _peerStatuses = new(
         Comparer<MemberId>.Create((a, b) => a.Value.CompareTo(b.Value))
@@ -84,6 +85,7 @@ public sealed class Member
         _snapshotFeatureLevel = State.ClusterFeatureLevel;
         _proposals = new ProposalQueue(options.RaftOptions.Self.WithoutGeneration, Incarnation, options);
         _reads = new LinearizableReadQueue(Incarnation, options);
+        _leaseExpirer = new LeaseExpirer(_proposals, _reads);
         LogBackend = options.LogBackend.Create(
             new LogBackendSetup(options, recovered, Configuration, _proposals, _reads, seed, start)
         );
@@ -178,6 +180,8 @@ public sealed class Member
         LogBackend.EndStep(_effects);
         _isInStep = false;
         _reads.ReleaseReadsUpToAppliedIndex(AppliedIndex, _effects);
+        var shouldExpireLeases = LogBackend.ShouldExpireLeases && LogBackend.Health.Problem is null && !_isDraining;
+        _leaseExpirer.EndStep(Now, shouldExpireLeases, State, _effects);
         SaveSnapshotIfDue();
         if (LogBackend.Health is { IsStalled: true, CommandRejection: { } reason })
         {
@@ -195,7 +199,8 @@ public sealed class Member
         }
 
         var nextTimeoutAt = Instant.Min(_proposals.NextTimeoutAt, _reads.NextTimeoutAt);
-        _effects.NextStepAt = Instant.Min(LogBackend.NextStepAt, Instant.Min(nextTimeoutAt, _nextStatusBroadcastAt));
+        var nextTaskAt = Instant.Min(_leaseExpirer.NextStepAt, _nextStatusBroadcastAt);
+        _effects.NextStepAt = Instant.Min(LogBackend.NextStepAt, Instant.Min(nextTimeoutAt, nextTaskAt));
     }
 
     /// <summary>

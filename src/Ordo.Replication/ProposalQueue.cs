@@ -12,6 +12,8 @@ namespace Ordo.Replication;
 /// </remarks>
 public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOptions options)
 {
+    private const double UrgentLimitFactor = 1.125;
+
     private readonly Queue<SubmitCommandInput> _unnumberedCommands = new();
     private readonly List<Proposal> _numberedProposals = [];
     private readonly ByteWriter _commandBuffer = new(4096);
@@ -65,10 +67,11 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
             return new Failure(FailureKind.Unavailable, reason);
         }
 
-        if (
-            Count >= options.MaxPendingCommands
-            || _numberedCommandBytes + _unnumberedCommandBytes > options.MaxPendingCommandBytes
-        )
+        // Urgent commands may exceed the limits a little. Otherwise, a flood of writes would make live leases expire.
+        var scale = input.Command.IsUrgent ? UrgentLimitFactor : 1;
+        var maxCount = options.MaxPendingCommands * scale;
+        var maxBytes = options.MaxPendingCommandBytes * scale;
+        if (Count >= maxCount || _numberedCommandBytes + _unnumberedCommandBytes > maxBytes)
         {
             return new Failure(
                 FailureKind.Unavailable,
@@ -81,7 +84,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
         if (input.Principal.IsUser)
         {
             var (count, bytes) = _queueUsageByUser.GetValueOrDefault(input.Principal);
-            if (count > options.MaxPendingCommands / 2 || bytes > options.MaxPendingCommandBytes / 2)
+            if (count > maxCount / 2 || bytes > maxBytes / 2)
             {
                 return new Failure(
                     FailureKind.Unavailable,

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Ordo.Client;
 using Ordo.Server.Access;
 using Ordo.Server.Operations;
 
@@ -29,6 +30,7 @@ internal static class HttpContextOperationExtensions
             Deadline = deadline ?? DateTime.MaxValue,
             Cancellation = cancellation ?? context.RequestAborted,
             Trace = Activity.Current?.Context ?? default,
+            Fence = FenceParser.Parse(context.Request.Headers[FenceHeader.Name]),
         };
         context.Response.RegisterForDispose(call);
         return call;

@@ -207,4 +207,16 @@ public enum CommandStatus
 
     /// <summary>The uploaded parts exceed the fixed size limit of a checkpoint.</summary>
     CheckpointTooLarge = 89,
+
+    /// <summary>The lease does not exist, has ended, or belongs to another user.</summary>
+    LeaseNotFound = 96,
+
+    /// <summary>Other leases hold the lock.</summary>
+    LockHeld = 97,
+
+    /// <summary>The lease neither holds the lock nor waits for it.</summary>
+    LockNotHeld = 98,
+
+    /// <summary>The token in the command's <see cref="CommandFence"/> does not hold the lock.</summary>
+    StaleFencingToken = 99,
 }

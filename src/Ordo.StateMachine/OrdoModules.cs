@@ -19,6 +19,14 @@ public static class OrdoModules
     private static StateModule[] CreateModules(ModuleServices services)
     {
         var sequences = new SequenceTable(services);
-        return [sequences, new RegisterTable(services, sequences), new TopicTable(services)];
+        var leases = new LeaseTable(services);
+        return
+        [
+            sequences,
+            new RegisterTable(services, sequences),
+            new TopicTable(services),
+            leases,
+            new LockTable(services, leases),
+        ];
     }
 }

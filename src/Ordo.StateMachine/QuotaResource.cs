@@ -28,6 +28,11 @@ public enum QuotaResource
 
     /// <summary>The messages and checkpoints of all topics. Only their bytes are counted.</summary>
     Messages,
+
+    Leases,
+
+    /// <summary>The holders and waiters of all locks.</summary>
+    Locks,
 }
 
 /// <summary>Divides the memory of the state among the resources.</summary>
@@ -40,12 +45,14 @@ internal static class QuotaBudget
         return resource switch
         {
             QuotaResource.Sequences => Share(limits.MaxSequences, percent: 16),
-            QuotaResource.Keys => Share(limits.MaxIdempotencyKeys, percent: 36),
-            QuotaResource.Registers => Share(limits.MaxRetainedRegisterNumbers, percent: 24),
+            QuotaResource.Keys => Share(limits.MaxIdempotencyKeys, percent: 26),
+            QuotaResource.Registers => Share(limits.MaxRetainedRegisterNumbers, percent: 20),
             QuotaResource.Sessions => Share(limits.MaxSessions, percent: 3),
             QuotaResource.Responses => Share(limits.MaxStoredResponses, percent: 14),
             QuotaResource.Topics => Share(limits.MaxTopics, percent: 6),
             QuotaResource.Consumers => Share(limits.MaxTopics, percent: 1),
+            QuotaResource.Leases => Share(limits.MaxLeases, percent: 8),
+            QuotaResource.Locks => Share(limits.MaxLockClaims, percent: 6),
             QuotaResource.Messages => new QuotaUsage(0, quotas.MaxTotalTopicBytes),
             _ => throw new UnreachableException(),
         };

@@ -38,6 +38,11 @@ public sealed record StateLimits
     /// </summary>
     public int MaxTopics { get; init; } = 10_000;
 
+    public int MaxLeases { get; init; } = 150_000;
+
+    /// <summary>The maximum number of holders and waiters of all locks.</summary>
+    public int MaxLockClaims { get; init; } = 50_000;
+
     /// <summary>
     /// The maximum number of expired messages that are trimmed before each command. The limit keeps the cleanup from
     /// delaying the command for long.

@@ -6,6 +6,10 @@ namespace Ordo.Testing;
 /// publishes, or creates, changes or removes something. Reads and checkpoint uploads consume no fault. A fault applies
 /// to the whole call, including the client's retries. The call throws the same exception as in production, but without
 /// waiting for its timeout. This class is thread-safe.
+/// <para>
+/// Acquiring and releasing a lock are writes too, but the client recovers from their lost requests and responses.
+/// Keep-alives and other requests for leases consume no fault.
+/// </para>
 /// </remarks>
 /// <example>
 /// <code>
@@ -18,9 +22,10 @@ public sealed class OrdoFaults
     private readonly Lock _lock = new();
     private readonly Queue<Fault> _pendingFaults = new();
     private readonly List<PausedCall> _pausedCalls = [];
+    private readonly Func<LeaseFaults> _getLeaseFaults;
     private volatile bool _isLeaderLost;
 
-    internal OrdoFaults() { }
+    internal OrdoFaults(Func<LeaseFaults> getLeaseFaults) => _getLeaseFaults = getLeaseFaults;
 
     /// <summary>Gets the number of faults that no call has used yet.</summary>
     public int PendingCount
@@ -89,6 +94,26 @@ public sealed class OrdoFaults
     /// Local reads and the cluster description still work, as in production. Pending faults are not used up.
     /// </remarks>
     public void LoseLeader() => _isLeaderLost = true;
+
+    /// <summary>Takes a lock away from all its current holders, by making their leases expire at once.</summary>
+    /// <param name="name">The name of the lock.</param>
+    /// <returns>A task that completes when each lease has expired, as in <see cref="ExpireLeaseAsync"/>.</returns>
+    /// <exception cref="ArgumentException">The name is invalid.</exception>
+    /// <exception cref="InvalidOperationException">The lock has no holder, or the member is not running.</exception>
+    public Task LoseLockAsync(string name)
+    {
+        Client.ClientLimits.CheckName(name, "lock");
+        return _getLeaseFaults().ExpireHoldersAsync(name);
+    }
+
+    /// <summary>Makes a lease expire at once, as if its keep-alives had been lost for a whole TTL.</summary>
+    /// <param name="leaseId">The ID of the lease, such as <see cref="Client.IHeldLock.LeaseId"/>.</param>
+    /// <returns>
+    /// A task that completes when <see cref="Client.IHeldLock.Lost"/> is canceled and the member has released the lock.
+    /// The callbacks of that token run on the thread pool, and may not have run yet.
+    /// </returns>
+    /// <exception cref="InvalidOperationException">The lease does not exist, or the member is not running.</exception>
+    public Task ExpireLeaseAsync(long leaseId) => _getLeaseFaults().ExpireLeaseAsync((ulong)leaseId);
 
     /// <summary>
     /// Ends a simulated loss of the leader, discards the unused faults, and resumes all paused calls.

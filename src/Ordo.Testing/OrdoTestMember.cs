@@ -29,20 +29,22 @@ public sealed class OrdoTestMember : IAsyncDisposable
     private readonly InProcessTransport _transport = new();
     private readonly TimeSpan _callTimeout;
     private readonly TimeProvider _timeProvider;
+    private readonly OrdoClient _client;
     private volatile MemberHost _host = null!;
 
     private OrdoTestMember(OrdoTestOptions options)
     {
         _timeProvider = options.TimeProvider ?? new ManualWallClock(OrdoTestOptions.DefaultStartTime);
         _callTimeout = options.Timeout;
-        Client = FaultInjectingTransport.CreateClient(_transport, Faults, _callTimeout);
+        Faults = new OrdoFaults(CreateLeaseFaults);
+        _client = FaultInjectingTransport.CreateClient(_transport, Faults, _callTimeout);
     }
 
     /// <summary>Gets the client to pass to the code under test.</summary>
-    public IOrdoClient Client { get; }
+    public IOrdoClient Client => _client;
 
     /// <summary>Gets the faults that apply to the calls of <see cref="Client"/>.</summary>
-    public OrdoFaults Faults { get; } = new();
+    public OrdoFaults Faults { get; }
 
     /// <summary>Starts an empty member, which takes a few milliseconds.</summary>
     /// <param name="options">The options, or null for the defaults.</param>
@@ -56,7 +58,7 @@ public sealed class OrdoTestMember : IAsyncDisposable
     }
 
     /// <summary>Advances the member's clock, so that idempotency keys and messages expire.</summary>
-    /// <remarks>The timeouts of calls use real time and are not affected.</remarks>
+    /// <remarks>The timeouts of calls and the TTLs of leases use real time and are not affected.</remarks>
     /// <param name="delta">The amount of time, which must not be negative.</param>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="delta"/> is negative.</exception>
     /// <exception cref="InvalidOperationException">
@@ -96,7 +98,7 @@ public sealed class OrdoTestMember : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         Faults.Reset();
-        await Client.DisposeAsync();
+        await _client.DisposeAsync();
         await _host.DisposeAsync();
     }
 
@@ -114,6 +116,8 @@ public sealed class OrdoTestMember : IAsyncDisposable
             disk,
             timeProvider
         );
+
+    private LeaseFaults CreateLeaseFaults() => new(_host, _client);
 
     private async Task StartHostAsync()
     {

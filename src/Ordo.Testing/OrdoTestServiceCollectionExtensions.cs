@@ -11,6 +11,9 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Replaces the Ordo member or cluster of an application under test.</summary>
 public static class OrdoTestServiceCollectionExtensions
 {
+    /// <summary>Lets the faults find the client, even if the application decorates <see cref="IOrdoClient"/>.</summary>
+    private static readonly object ClientKey = new();
+
     /// <summary>
     /// Gives the application an in-memory member like <see cref="OrdoTestMember"/>, regardless of its configuration.
     /// </summary>
@@ -45,9 +48,9 @@ public static class OrdoTestServiceCollectionExtensions
                     )
             )
         );
-        services.Replace(ServiceDescriptor.Singleton(new OrdoFaults()));
+        services.Replace(ServiceDescriptor.Singleton(provider => new OrdoFaults(() => CreateLeaseFaults(provider))));
         services.Replace(
-            ServiceDescriptor.Singleton<IOrdoClient>(provider =>
+            ServiceDescriptor.KeyedSingleton(ClientKey, (provider, _) =>
                 FaultInjectingTransport.CreateClient(
                     provider.GetRequiredService<EmbeddedMember>().Transport,
                     provider.GetRequiredService<OrdoFaults>(),
@@ -55,7 +58,19 @@ public static class OrdoTestServiceCollectionExtensions
                 )
             )
         );
+        services.Replace(
+            ServiceDescriptor.Singleton<IOrdoClient>(provider =>
+                provider.GetRequiredKeyedService<OrdoClient>(ClientKey)
+            )
+        );
         return services;
+    }
+
+    private static LeaseFaults CreateLeaseFaults(IServiceProvider provider)
+    {
+        var member = provider.GetRequiredService<EmbeddedMember>().MemberHost
+            ?? throw new InvalidOperationException("The member is not running. Start the host first.");
+        return new LeaseFaults(member, provider.GetRequiredKeyedService<OrdoClient>(ClientKey));
     }
 
     private static void ConfigureSingleMember(OrdoMemberOptions options, TimeSpan timeout)

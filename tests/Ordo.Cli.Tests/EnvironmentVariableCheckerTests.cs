@@ -28,7 +28,16 @@ public sealed class EnvironmentVariableCheckerTests
     [Fact]
     public void Known_and_unrelated_variables_cause_no_warning()
     {
-        string[] names = ["PATH", "ORDO_TOKEN", "ORDO_MEMBER", "ORDO_tls__key", "ORDO_CLUSTER__MEMBERS__0__ADDRESS"];
+        string[] names =
+        [
+            "PATH",
+            "ORDO_FENCE",
+            "ORDO_FENCING_TOKEN",
+            "ORDO_TOKEN",
+            "ORDO_MEMBER",
+            "ORDO_tls__key",
+            "ORDO_CLUSTER__MEMBERS__0__ADDRESS",
+        ];
         Assert.Empty(EnvironmentVariableChecker.GetWarnings(names, runsMembers: true));
     }
 }

@@ -39,6 +39,15 @@ public sealed class BadInputTests
         "long"
     )]
     [InlineData("OFFSET must be 1 or more, not '0'", "topic", "skip", "news", "0")]
+    [InlineData("the command is missing", "lock", "job")]
+    [InlineData("The name of the lock", "lock", "--", "echo", "hello")]
+    [InlineData("Unexpected argument '--nowait'", "lock", "job", "--nowait", "--", "true")]
+    [InlineData("--ttl must be 1 second to 1 hour", "lock", "job", "--ttl", "2h", "--", "true")]
+    [InlineData("--limit must be 1 to 1000", "lock", "job", "--limit", "0", "--", "true")]
+    [InlineData("1 to 200 characters", "locks", "a job")]
+    [InlineData("ID must be 1 or more, not 'job'", "lease", "revoke", "job")]
+    [InlineData("--fence must be NAME=TOKEN", "next", "invoices", "--fence", "")]
+    [InlineData("--fence must be NAME=TOKEN", "topic", "publish", "news", "--fence", "job=0")]
     [InlineData("--step must be 1 to 1000000000", "seq", "create", "invoices", "--step", "-1")]
     [InlineData("--members must be 1 to 9, not '10'", "up", "--members", "10")]
     [InlineData("--host must be a name or an address, without a port, not ''", "certs", "dev", "--host", "")]
@@ -112,6 +121,11 @@ public sealed class BadInputTests
             "topic move",
             "topic skip",
             "topic trim",
+            "lock",
+            "locks",
+            "lease",
+            "lease list",
+            "lease revoke",
             "cluster",
             "cluster status",
             "wal",

@@ -1,4 +1,5 @@
 using Ordo.EndToEnd.Tests.Clusters;
+using Ordo.EndToEnd.Tests.Locks;
 
 namespace Ordo.EndToEnd.Tests;
 
@@ -15,11 +16,18 @@ public sealed class JsonOutputTests
         await cluster.RunOrdoAndGetOutputAsync("seq", "close", "a", "2026");
         await cluster.RunOrdoAndGetOutputAsync("topic", "publish", "news", "text");
         await cluster.RunOrdoAndGetOutputAsync("topic", "move", "news", "mailer", "1");
+        var cli = new LockCli(cluster.WorkingDirectory, cluster.GetMemberClient(1).ApiAddress);
+        await using var first = cli.StartLocked();
+        await using var second = cli.StartLocked();
+        await cli.WaitForStatesAsync("holding", "waiting");
 
         await AssertSameAsync("v1/sequences", "seq", "ls");
         await AssertSameAsync("v1/sequences/a", "seq", "show", "a");
         await AssertSameAsync("v1/sequences/a/register", "seq", "register", "a");
         await AssertSameAsync("v1/topics", "topic", "ls");
+        await AssertSameAsync("v1/locks", "locks");
+        await AssertSameAsync("v1/locks/job", "locks", "job");
+        await AssertSameAsync("v1/leases", "lease", "list");
         await AssertSameAsync("v1/cluster/quotas", "cluster", "quotas");
 
         async Task AssertSameAsync(string path, params string[] command)

@@ -30,6 +30,7 @@ public sealed class ReleaseScriptTests : IDisposable
         await RunProgramAsync("sha256sum", "--check", "--strict", "SHA256SUMS");
         Assert.Contains($"Ordo.Client.{TestReleaseVersion}.nupkg", _folder.FileAndFolderNames);
         Assert.Contains($"Ordo.Server.{TestReleaseVersion}.nupkg", _folder.FileAndFolderNames);
+        Assert.Contains($"Ordo.DistributedLock.{TestReleaseVersion}.nupkg", _folder.FileAndFolderNames);
         await using var lab = await ZipFile.OpenReadAsync(_folder["lab.zip"], TestContext.Current.CancellationToken);
         Assert.NotNull(lab.GetEntry("index.html"));
         Assert.NotNull(lab.GetEntry("_framework/dotnet.acknowledge-before-flush.js"));

@@ -68,13 +68,13 @@ internal static partial class AccessCommand
         );
         var read = CreatePrefixOption(
             "--read",
-            "Let the user read the sequences and topics whose names start with this prefix. The empty prefix '' "
+            "Let the user read the sequences, topics and locks whose names have this prefix. The empty prefix '' "
                 + "matches all names."
         );
         var write = CreatePrefixOption(
             "--write",
-            "Let the user read, request IDs and publish messages. The permission applies to the sequences and "
-                + "topics whose names start with this prefix."
+            "Let the user read, request IDs, publish messages and acquire locks. The permission applies to the "
+                + "sequences, topics and locks whose names start with this prefix."
         );
         var admin = CreatePrefixOption(
             "--admin",

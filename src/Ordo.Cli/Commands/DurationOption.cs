@@ -34,6 +34,9 @@ internal static class DurationOption
     public static Option<long?> ForBackupInterval(string description) =>
         Create("--every", description, "1 second to 30 days", ms => ms is >= 1000 and <= 30 * 86_400_000L);
 
+    public static Option<long?> ForLeaseTtl(string description) =>
+        Create("--ttl", description, "1 second to 1 hour", ms => LeaseRules.ValidateTtl(ms) is null, "30s, 5m");
+
     public static TimeSpan? ToTimeSpan(long? milliseconds) =>
         milliseconds is { } value ? TimeSpan.FromMilliseconds(value) : null;
 
@@ -41,13 +44,14 @@ internal static class DurationOption
         string name,
         string description,
         string allowedRange,
-        Func<long, bool> isAllowed
+        Func<long, bool> isAllowed,
+        string examples = "7d, 12h, 30m"
     ) =>
         new(name)
         {
-            Description = $"{description} [such as 7d, 12h, 30m, or seconds; {allowedRange}]",
+            Description = $"{description} [such as {examples}, or seconds; {allowedRange}]",
             HelpName = "TIME",
-            CustomParser = result => Parse(result, name, allowedRange, isAllowed),
+            CustomParser = result => Parse(result, name, allowedRange, isAllowed, examples),
         };
 
     /// <summary>Formats a duration in the largest unit that needs no fraction, such as <c>36 hours</c>.</summary>
@@ -59,7 +63,13 @@ internal static class DurationOption
         return milliseconds == ms ? $"1 {unitName}" : $"{milliseconds / ms} {unitName}s";
     }
 
-    private static long? Parse(ArgumentResult result, string name, string allowedRange, Func<long, bool> isAllowed)
+    private static long? Parse(
+        ArgumentResult result,
+        string name,
+        string allowedRange,
+        Func<long, bool> isAllowed,
+        string examples
+    )
     {
         var text = result.Tokens[0].Value;
         var unit = Array.Find(Units, unit => text.EndsWith(unit.Suffix));
@@ -72,7 +82,7 @@ internal static class DurationOption
             return count * ms;
         }
 
-        result.AddError($"{name} must be {allowedRange}, such as 7d, 12h, 30m or 90 (seconds), not '{text}'");
+        result.AddError($"{name} must be {allowedRange}, such as {examples} or 90 (seconds), not '{text}'");
         return null;
     }
 }

@@ -4,12 +4,14 @@ using Ordo.StateMachine;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary>The argument that names a sequence, a topic, or a topic's consumer.</summary>
+/// <summary>The argument that names a sequence, a topic, a lock, a user, or a topic's consumer.</summary>
 internal static class NameArgument
 {
     public static Argument<string> ForSequence(string description) => Create("name", "sequence", description);
 
     public static Argument<string> ForTopic(string description) => Create("name", "topic", description);
+
+    public static Argument<string> ForLock(string description) => Create("name", "lock", description);
 
     public static Argument<string> ForUser(string description) => Create("user", "user", description);
 

@@ -53,6 +53,7 @@ internal static class NextIdsCliCommand
             0,
             3600
         );
+        var fence = new FenceOption();
         var servers = new ServerOption();
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
@@ -72,6 +73,7 @@ internal static class NextIdsCliCommand
             date,
             watch,
             interval,
+            fence,
             servers,
             json,
         };
@@ -98,7 +100,7 @@ internal static class NextIdsCliCommand
             {
                 var delay = parsed.GetValue(interval) ?? TimeSpan.FromSeconds(0.2);
                 var options = new IdRequestLoopOptions(sequence, idCount, delay, parsed.GetValue(json));
-                return WatchAsync(servers.GetServers(parsed), options);
+                return WatchAsync(servers.GetServers(parsed), options, parsed.GetValue(fence));
             }
 
             DateOnly? day = parsed.GetValue(date) is { } text
@@ -110,6 +112,7 @@ internal static class NextIdsCliCommand
                 idCount,
                 parsed.GetValue(key),
                 day,
+                parsed.GetValue(fence),
                 parsed.GetValue(json)
             );
         });
@@ -122,6 +125,7 @@ internal static class NextIdsCliCommand
         int count,
         string? userKey,
         DateOnly? date,
+        LockFence? fence,
         bool json
     )
     {
@@ -135,7 +139,7 @@ internal static class NextIdsCliCommand
         // the disposal, because the process is about to exit. Closing an HTTP/2 connection is slow, since .NET captures
         // a stack trace when it does so.
         using var disposal = OperatingSystem.IsWindows() ? client : null;
-        var sequence = client.GetSequence(name);
+        var sequence = GetSequence(client, name, fence);
         var key = userKey ?? ClientErrors.NewIdempotencyKey();
         IdRange? ids = null;
         while (ids is null)
@@ -167,15 +171,22 @@ internal static class NextIdsCliCommand
         }
     }
 
+    private static ISequence GetSequence(OrdoClient client, string name, LockFence? fence) =>
+        fence is null ? client.GetSequence(name) : client.GetSequence(name).WithFence(fence);
+
     private static bool IsInteractive() => !Console.IsInputRedirected && !Console.IsOutputRedirected;
 
-    private static async Task WatchAsync(IReadOnlyList<ApiServerAddress> servers, IdRequestLoopOptions options)
+    private static async Task WatchAsync(
+        IReadOnlyList<ApiServerAddress> servers,
+        IdRequestLoopOptions options,
+        LockFence? fence
+    )
     {
         using var stop = new ShutdownSignals();
         using var connections = new ConnectionMonitor();
         var statistics = new IdRequestStatistics(TimeProvider.System);
         await using var client = ClientFactory.CreateWithSessions(servers);
-        var sequence = client.GetSequence(options.SequenceName);
+        var sequence = GetSequence(client, options.SequenceName, fence);
         var loop = new IdRequestLoop(
             options,
             RequestIdsAsync,

@@ -47,6 +47,7 @@ internal static class TopicPublishCommand
             1,
             long.MaxValue
         );
+        var fence = new FenceOption();
         var servers = new ServerOption();
         var command = new CliCommand(
             "publish",
@@ -64,13 +65,15 @@ internal static class TopicPublishCommand
             key,
             contentType,
             expectOffset,
+            fence,
             servers,
         };
         command.SetAction(async parsed =>
         {
             using var client = await servers.ConnectAsync(parsed);
+            var topic = client.GetTopic(parsed.GetRequiredValue(name));
             var publisher = new Publisher(
-                client.GetTopic(parsed.GetRequiredValue(name)),
+                parsed.GetValue(fence) is { } condition ? topic.WithFence(condition) : topic,
                 parsed.GetValue(contentType) ?? "",
                 parsed.GetValue(expectOffset)
             );

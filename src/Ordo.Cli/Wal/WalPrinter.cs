@@ -74,6 +74,11 @@ internal abstract partial class WalPrinter
     {
         var command = envelope.Command;
         var fields = command.DescribeFields();
+        if (command.Fence is { } fence)
+        {
+            fields = fields.Append(("fence", $"{fence.LockName}={fence.Token}"));
+        }
+
         return command.TargetName.Length == 0 ? fields : fields.Prepend(("name", command.TargetName));
     }
 

@@ -69,7 +69,10 @@ internal sealed class IdRequestLoop(
 
             PrintIds(await request, status);
         }
-        catch (OrdoException failure) when (statistics.IdCount > 0)
+        catch (OrdoException failure)
+            when (statistics.IdCount > 0
+                && failure is not OrdoRejectedException { ErrorCode: OrdoErrorCode.StaleFencingToken }
+            )
         {
             // Earlier requests succeeded, so the failure is probably temporary. Report it and continue the loop.
             RecordFailure(isOutcomeUnknown: failure is OrdoOutcomeUnknownException);

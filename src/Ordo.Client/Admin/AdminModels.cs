@@ -6,12 +6,12 @@ namespace Ordo.Client;
 /// </summary>
 public sealed record UserPermissions
 {
-    /// <summary>The name prefixes of the sequences and topics that the user may read.</summary>
+    /// <summary>The name prefixes of the sequences, topics and locks that the user may read.</summary>
     public IReadOnlyList<string> Read { get; init; } = [];
 
     /// <summary>
-    /// The name prefixes for which the user may request IDs and publish messages. This permission includes
-    /// <see cref="Read"/>.
+    /// The name prefixes for which the user may request IDs, publish messages and acquire locks. This permission
+    /// includes <see cref="Read"/>.
     /// </summary>
     public IReadOnlyList<string> Write { get; init; } = [];
 

@@ -40,6 +40,58 @@ public sealed class OrdoAdmin
     public static string GenerateToken() =>
         $"ordo-{Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(TokenBytes))}";
 
+    /// <summary>Lists the leases that have not ended. The read permission on all names is sufficient.</summary>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>The leases, in the order of their IDs.</returns>
+    /// <exception cref="OrdoRejectedException">The caller lacks the permission.</exception>
+    /// <exception cref="OrdoUnavailableException">No member answered in time.</exception>
+    public async IAsyncEnumerable<LeaseInfo> ListLeasesAsync(
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
+    {
+        var request = new ListLeasesRequest();
+        ListLeasesReply page;
+        do
+        {
+            page = await _client
+                .UnaryInvoker.InvokeReadAsync(
+                    static (member, request, options) => member.LeasesClient.ListAsync(request, options),
+                    request,
+                    cancellationToken
+                )
+                .ConfigureAwait(false);
+            foreach (var lease in page.Leases)
+            {
+                var user = lease.User.Length == 0 ? null : lease.User;
+                yield return new LeaseInfo(
+                    (long)lease.Id,
+                    TimeSpan.FromMilliseconds(lease.TtlMs),
+                    user,
+                    (int)lease.LockCount
+                );
+                request.After = lease.Id;
+            }
+        } while (page.Leases.Count == ClientLimits.ListPageSize);
+    }
+
+    /// <summary>Ends the lease of any client.</summary>
+    /// <remarks>
+    /// Writes with the lease's fencing tokens are rejected at once. Its locks are granted again only after one more
+    /// TTL, because the holder may still be working.
+    /// </remarks>
+    /// <param name="leaseId">The ID of the lease.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>A task that completes when the lease has ended.</returns>
+    /// <exception cref="OrdoRejectedException">The lease does not exist, or the caller is not an admin.</exception>
+    /// <exception cref="OrdoUnavailableException">No member answered in time.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The lease may have ended. It is safe to call again.</exception>
+    public Task RevokeLeaseAsync(long leaseId, CancellationToken cancellationToken = default) =>
+        _client.SessionlessInvoker.InvokeAsync(
+            static (member, request, options) => member.LeasesClient.RevokeAsync(request, options),
+            new EndLeaseRequest { Id = (ulong)leaseId },
+            cancellationToken
+        );
+
     /// <summary>Lists the users and their permissions.</summary>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <returns>

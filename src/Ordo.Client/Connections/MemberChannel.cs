@@ -19,6 +19,8 @@ internal sealed class MemberChannel : IDisposable
         SequencesClient = new Sequences.SequencesClient(invoker);
         RegistersClient = new Registers.RegistersClient(invoker);
         TopicsClient = new Topics.TopicsClient(invoker);
+        LeasesClient = new Leases.LeasesClient(invoker);
+        LocksClient = new Locks.LocksClient(invoker);
     }
 
     public AccessControl.AccessControlClient AccessControlClient { get; }
@@ -28,6 +30,10 @@ internal sealed class MemberChannel : IDisposable
 
     public Registers.RegistersClient RegistersClient { get; }
     public Topics.TopicsClient TopicsClient { get; }
+
+    public Leases.LeasesClient LeasesClient { get; }
+
+    public Locks.LocksClient LocksClient { get; }
 
     /// <summary>Makes one attempt of a unary call.</summary>
     /// <exception cref="MemberCallException">The attempt failed, or the channel was already closed.</exception>

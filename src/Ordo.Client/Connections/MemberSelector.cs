@@ -48,26 +48,30 @@ internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
     public (Uri Address, TimeSpan Delay)? SelectNext(TimeSpan now)
     {
         Uri? best = null;
-        var earliest = TimeSpan.MaxValue;
+        var bestRank = (AvailableAt: TimeSpan.MaxValue, Failures: int.MaxValue);
         var tieCount = 0;
         var earliestAllowed = _reconnectNotBefore > now ? _reconnectNotBefore : now;
         foreach (var (address, entry) in _healthByAddress)
         {
             var availableAt = entry.NextAttemptAt > earliestAllowed ? entry.NextAttemptAt : earliestAllowed;
-            if (entry.ExclusionReason is not null || availableAt > earliest)
+
+            // Among the available members, prefer those that have failed least. The first backoff is very short, and
+            // returning to a frozen member costs a whole connect timeout, during which leases can expire.
+            var rank = (availableAt, entry.ConsecutiveFailures);
+            if (entry.ExclusionReason is not null || rank.CompareTo(bestRank) > 0)
             {
                 continue;
             }
 
             // Break ties uniformly at random (reservoir sampling), so that clients spread over the members.
-            tieCount = availableAt < earliest ? 1 : tieCount + 1;
+            tieCount = rank == bestRank ? tieCount + 1 : 1;
             if (tieCount == 1 || random.Next(tieCount) == 0)
             {
-                (best, earliest) = (address, availableAt);
+                (best, bestRank) = (address, rank);
             }
         }
 
-        return best is null ? null : (best, earliest - now);
+        return best is null ? null : (best, bestRank.AvailableAt - now);
     }
 
     /// <summary>

@@ -68,6 +68,7 @@ internal sealed class SessionlessWriteInvoker(
                 or IssueRequest { Key.Length: > 0 }
                 or PublishRequest { Key.Length: > 0 }
                 or CreateRequest
+                or AcquireLockRequest
                 or CreateRegisterRequest
                 or SetKeyRetentionRequest
                 or SetFormatRequest
@@ -93,7 +94,7 @@ internal sealed class SessionlessWriteInvoker(
         var key = request.IdempotencyKey ?? "";
         if (request.Payload is null)
         {
-            var ids = await InvokeAsync(
+            var ids = await InvokeWithFenceAsync(
                     static (member, request, options) => member.SequencesClient.NextAsync(request, options),
                     new NextRequest
                     {
@@ -102,15 +103,26 @@ internal sealed class SessionlessWriteInvoker(
                         MustExist = request.MustExist,
                         Key = key,
                     },
-                    CancellationToken.None
+                    request.Fence
                 )
                 .ConfigureAwait(false);
             return ProtocolMapper.ToIdRange(ids);
         }
 
+        if (request.Payload is LockAcquisition acquisition)
+        {
+            var grant = await InvokeWithFenceAsync(
+                    static (member, request, options) => member.LocksClient.AcquireAsync(request, options),
+                    new AcquireLockRequest { Name = name, Acquisition = acquisition },
+                    request.Fence
+                )
+                .ConfigureAwait(false);
+            return new IdRange((long)grant.Token, (long)grant.Token);
+        }
+
         if (request.Payload is Issue issue)
         {
-            var numbers = await InvokeAsync(
+            var numbers = await InvokeWithFenceAsync(
                     static (member, request, options) => member.RegistersClient.IssueAsync(request, options),
                     new IssueRequest
                     {
@@ -118,7 +130,7 @@ internal sealed class SessionlessWriteInvoker(
                         Issue = issue,
                         Key = key,
                     },
-                    CancellationToken.None
+                    request.Fence
                 )
                 .ConfigureAwait(false);
             return ProtocolMapper.ToIdRange(numbers);
@@ -136,10 +148,10 @@ internal sealed class SessionlessWriteInvoker(
             publish.ExpectOffset = expectedOffset;
         }
 
-        var offsets = await InvokeAsync(
+        var offsets = await InvokeWithFenceAsync(
                 static (member, request, options) => member.TopicsClient.PublishAsync(request, options),
                 publish,
-                CancellationToken.None
+                request.Fence
             )
             .ConfigureAwait(false);
         return new IdRange(offsets.First, offsets.Last)
@@ -148,6 +160,12 @@ internal sealed class SessionlessWriteInvoker(
             KeyExpiresAt = ProtocolMapper.ToTimeOrNull(offsets.KeyExpiresMs),
         };
     }
+
+    private Task<TReply> InvokeWithFenceAsync<TRequest, TReply>(
+        UnaryRpc<TRequest, TReply> method,
+        TRequest request,
+        string? fence
+    ) => InvokeAsync(FenceHeader.AddTo(method, fence), request, CancellationToken.None);
 
     private async Task<TReply> InvokeAsync<TRequest, TReply>(
         UnaryRpc<TRequest, TReply> method,

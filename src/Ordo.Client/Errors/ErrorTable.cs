@@ -83,6 +83,14 @@ internal static class ErrorTable
             OrdoErrorCode.FormatConflict => Stored("format-conflict", 409, FailedPrecondition),
             OrdoErrorCode.FormatImmutable => Stored("format-immutable", 409, FailedPrecondition),
 
+            // Leases and locks.
+            OrdoErrorCode.LeaseNotFound => Stored("lease-not-found", 404, NotFound),
+            OrdoErrorCode.LockHeld => Stored("lock-held", 409, Aborted),
+            OrdoErrorCode.LockNotHeld => Stored("lock-not-held", 409, FailedPrecondition),
+            OrdoErrorCode.StaleFencingToken => Stored("stale-fencing-token", 412, FailedPrecondition),
+            OrdoErrorCode.LeaseQuotaExceeded => NotStored("lease-quota-exceeded", 503, ResourceExhausted),
+            OrdoErrorCode.LockQuotaExceeded => NotStored("lock-quota-exceeded", 503, ResourceExhausted),
+
             // Topics.
             OrdoErrorCode.TopicNotFound => Stored("topic-not-found", 404, NotFound),
             OrdoErrorCode.MessageNotFound => Stored("message-not-found", 404, NotFound),

@@ -90,7 +90,7 @@ public enum OrdoErrorCode
     /// <summary>The requested IDs would exceed 2⁶³ − 1, or the capacity of the period.</summary>
     SequenceExhausted = 24,
 
-    /// <summary>The sequence or topic exists with different settings.</summary>
+    /// <summary>The sequence or topic exists with different settings, or the lock has a different limit.</summary>
     ConfigurationMismatch = 25,
 
     /// <summary>
@@ -214,4 +214,22 @@ public enum OrdoErrorCode
 
     /// <summary>The HTTP request comes from a web page whose origin is not allowed.</summary>
     CrossOrigin = 57,
+
+    /// <summary>The lease does not exist, has ended, or belongs to another user.</summary>
+    LeaseNotFound = 58,
+
+    /// <summary>Another lease holds the lock.</summary>
+    LockHeld = 59,
+
+    /// <summary>The lease neither holds the lock nor waits for it.</summary>
+    LockNotHeld = 60,
+
+    /// <summary>The write was conditional on a lock, and its fencing token does not hold that lock.</summary>
+    StaleFencingToken = 61,
+
+    /// <summary>The quota for leases is exhausted.</summary>
+    LeaseQuotaExceeded = 62,
+
+    /// <summary>The quota for the holders and waiters of locks is exhausted.</summary>
+    LockQuotaExceeded = 63,
 }

@@ -64,8 +64,7 @@ internal sealed partial class SequenceHandle
     public async Task<SequenceInfo> SetFormatAsync(string format, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(format);
-        var reply = await client
-            .WriteInvoker.InvokeWriteAsync(
+        var reply = await WriteAsync(
                 static (member, request, options) => member.RegistersClient.SetFormatAsync(request, options),
                 new SetFormatRequest { Name = Name, Format = format },
                 static (request, session) => request.Session = session,
@@ -87,8 +86,7 @@ internal sealed partial class SequenceHandle
         CancellationToken cancellationToken = default
     )
     {
-        var reply = await client
-            .WriteInvoker.InvokeWriteAsync(
+        var reply = await WriteAsync(
                 static (member, request, options) => member.RegistersClient.ArchiveAsync(request, options),
                 new ArchiveRequest
                 {
@@ -110,7 +108,7 @@ internal sealed partial class SequenceHandle
     )
     {
         ArgumentNullException.ThrowIfNull(period);
-        return client.WriteInvoker.InvokeWriteAsync(
+        return WriteAsync(
             static (member, request, options) => member.RegistersClient.ClosePeriodAsync(request, options),
             new ClosePeriodRequest
             {

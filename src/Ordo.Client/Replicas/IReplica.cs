@@ -85,6 +85,10 @@ public interface IReplica<out TState> : IAsyncDisposable
     /// An idempotency key of 1 to 200 visible ASCII characters, or null. For 7 days, any process can retry the command
     /// with this key, and the command is still applied only once. A retry returns a copy of the original result.
     /// </param>
+    /// <param name="fence">
+    /// The lock that must be held when the cluster accepts the command, or null. If it has been lost, the call fails
+    /// with <see cref="OrdoErrorCode.StaleFencingToken"/>, and no replica applies the command.
+    /// </param>
     /// <param name="cancellationToken">Ends the wait. The command may still be applied.</param>
     /// <returns>What <see cref="IReplicatedState{TCommand, TResult}.Apply"/> returned for the command.</returns>
     /// <exception cref="ArgumentException">The key is invalid, or the command's JSON would lose data.</exception>
@@ -103,6 +107,7 @@ public interface IReplica<out TState> : IAsyncDisposable
     Task<TResult> SubmitAsync<TCommand, TResult>(
         TCommand command,
         string? idempotencyKey,
+        LockFence? fence,
         CancellationToken cancellationToken = default
     );
 }
@@ -142,7 +147,24 @@ public static class ReplicaExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(replica);
-        return replica.SubmitAsync<TCommand, TResult>(command, idempotencyKey, cancellationToken);
+        return replica.SubmitAsync<TCommand, TResult>(command, idempotencyKey, fence: null, cancellationToken);
+    }
+
+    /// <summary>Applies a command in every process, but only if a lock is still held.</summary>
+    /// <param name="replica">The local replica.</param>
+    /// <param name="fence">The lock and token, from <see cref="IHeldLock.Fence"/>.</param>
+    /// <inheritdoc cref="IReplica{TState}.SubmitAsync"/>
+    public static Task<TResult> SubmitAsync<TCommand, TResult>(
+        this IReplica<IReplicatedState<TCommand, TResult>> replica,
+        TCommand command,
+        LockFence fence,
+        string? idempotencyKey = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(replica);
+        ArgumentNullException.ThrowIfNull(fence);
+        return replica.SubmitAsync<TCommand, TResult>(command, idempotencyKey, fence, cancellationToken);
     }
 
     /// <summary>

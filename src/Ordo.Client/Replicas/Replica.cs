@@ -155,14 +155,16 @@ internal sealed partial class Replica<TState>(
     public async Task<TResult> SubmitAsync<TCommand, TResult>(
         TCommand command,
         string? idempotencyKey,
+        LockFence? fence,
         CancellationToken cancellationToken = default
     )
     {
         ClientLimits.CheckIdempotencyKey(idempotencyKey);
         var json = _dispatcher.SerializeAndVerifyCommand(command, options.JsonOptions);
+        var target = fence is null ? topic : topic.WithFence(fence);
         var submitTask = idempotencyKey is null
-            ? SubmitWithoutKeyAsync(json, cancellationToken)
-            : SubmitWithKeyAsync(json, idempotencyKey, cancellationToken);
+            ? SubmitWithoutKeyAsync(target, json, cancellationToken)
+            : SubmitWithKeyAsync(target, json, idempotencyKey, cancellationToken);
         return (TResult)(await submitTask.ConfigureAwait(false))!;
     }
 
@@ -256,6 +258,7 @@ internal sealed partial class Replica<TState>(
     /// applied.
     /// </summary>
     private async Task<object?> SubmitWithKeyAsync(
+        ITopic target,
         byte[] json,
         string idempotencyKey,
         CancellationToken cancellationToken
@@ -270,7 +273,7 @@ internal sealed partial class Replica<TState>(
 
         try
         {
-            return await PublishWithKeyAndAwaitResultAsync(json, idempotencyKey, keyHash, cancellationToken)
+            return await PublishWithKeyAndAwaitResultAsync(target, json, idempotencyKey, keyHash, cancellationToken)
                 .ConfigureAwait(false);
         }
         finally
@@ -283,13 +286,14 @@ internal sealed partial class Replica<TState>(
     }
 
     private async Task<object?> PublishWithKeyAndAwaitResultAsync(
+        ITopic target,
         byte[] json,
         string idempotencyKey,
         string keyHash,
         CancellationToken cancellationToken
     )
     {
-        var offset = await topic
+        var offset = await target
             .PublishAsync(
                 json,
                 KeyedCommandContentTypePrefix + keyHash,
@@ -334,7 +338,7 @@ internal sealed partial class Replica<TState>(
         );
     }
 
-    private async Task<object?> SubmitWithoutKeyAsync(byte[] json, CancellationToken cancellationToken)
+    private async Task<object?> SubmitWithoutKeyAsync(ITopic target, byte[] json, CancellationToken cancellationToken)
     {
         var id = $"{_replicaId}-{Interlocked.Increment(ref _lastCommandNumber)}";
         var applied = new TaskCompletionSource<object?>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -344,7 +348,7 @@ internal sealed partial class Replica<TState>(
             // Check only after adding the command to the pending results. Disposal and a stuck replica both fail all
             // pending results. In the opposite order, they could miss this command, and its caller would wait forever.
             ThrowIfCannotSubmit();
-            await topic
+            await target
                 .PublishAsync(json, CommandContentTypePrefix + id, cancellationToken: cancellationToken)
                 .ConfigureAwait(false);
             return await applied.Task.WaitAsync(cancellationToken).ConfigureAwait(false);

@@ -25,18 +25,26 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
     public bool MustExist { get; private set; }
 
     /// <summary>
-    /// The messages to publish, or the request for formatted numbers. Null in a request for plain IDs.
+    /// The messages to publish, or the request for formatted numbers or a lock. Null for plain IDs.
     /// </summary>
     public IMessage? Payload { get; private set; }
 
     /// <summary>The offset that the first published message must get, or null for any.</summary>
     public long? ExpectedOffset { get; private set; }
 
+    /// <summary>The lock that must be held, as <c>NAME=TOKEN</c>, or null.</summary>
+    public string? Fence { get; private set; }
+
     /// <summary>
     /// Text for an "outcome unknown" error message, such as "IDs may have been issued".
     /// </summary>
     public string OutcomeUnknownPhrase =>
-        Payload is null or Protocol.V1.Issue ? "IDs may have been issued" : "the messages may have been published";
+        Payload switch
+        {
+            null or Protocol.V1.Issue => "IDs may have been issued",
+            Protocol.V1.LockAcquisition or Protocol.V1.LockRelease => "the lock may have changed",
+            _ => "the messages may have been published",
+        };
 
     /// <summary>The message of the last "unavailable" reply, or null.</summary>
     public string? LastUnavailableMessage { get; set; }
@@ -84,6 +92,7 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
         IMessage? payload,
         long? expectedOffset,
         string? idempotencyKey,
+        string? fence,
         bool mustExist,
         long startedAt,
         long deadline,
@@ -98,6 +107,7 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
             mustExist
         );
         ExpectedOffset = expectedOffset;
+        Fence = fence;
         IsAwaitingReply = false;
         (StartedAt, Deadline, CancellationToken) = (startedAt, deadline, cancellationToken);
         TraceParent = Activity.Current is { Recorded: true, IdFormat: ActivityIdFormat.W3C } activity
@@ -123,7 +133,10 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
         if (_outcomeSourceAfterCancel is { } abandoned)
         {
             abandoned.TrySetResult(ids);
-            OrdoClientTelemetry.RecordAbandonedIds(ids.Count);
+            if (Payload is not (Protocol.V1.LockAcquisition or Protocol.V1.LockRelease))
+            {
+                OrdoClientTelemetry.RecordAbandonedIds(ids.Count);
+            }
         }
         else
         {

@@ -31,6 +31,17 @@ internal static class ProtocolMapper
     public static IdRange ToIdRange(NextReply reply) =>
         ToIdRange(reply.First, reply.Last, reply.Step, reply.Replayed, reply.KeyExpiresMs, reply.Text, reply.Date);
 
+    public static LockInfo ToLockInfo(LockStatus status) =>
+        new(
+            status.Name,
+            (int)status.Limit,
+            [.. status.Holders.Select(ToParticipantInfo)],
+            [.. status.Waiters.Select(ToParticipantInfo)],
+            (int)status.HolderCount,
+            (int)status.WaiterCount,
+            (int)status.RevokedHolderCount
+        );
+
     public static SequenceInfo ToSequenceInfo(Sequence sequence) =>
         new(
             sequence.Name,
@@ -228,6 +239,9 @@ internal static class ProtocolMapper
             retention.MaxAgeMs == 0 ? null : TimeSpan.FromMilliseconds(retention.MaxAgeMs),
             retention.RequireCheckpoint
         );
+
+    private static LockParticipantInfo ToParticipantInfo(LockParticipant participant) =>
+        new((long)participant.Lease, (long)participant.Token, participant.Value);
 
     private static IdRange ToIdRange(
         long first,

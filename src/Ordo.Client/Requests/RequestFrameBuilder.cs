@@ -9,29 +9,29 @@ namespace Ordo.Client.Requests;
 internal sealed class RequestFrameBuilder
 {
     /// <summary>
-    /// The maximum total size of the topic messages in one frame, in bytes. A single larger request is still sent, but
-    /// no other topic messages are added to its frame. Members accept frames about twice this size.
+    /// Requests are batched into one frame up to this total size. A larger request is sent in a frame of its own.
+    /// Members accept frames of twice this size.
     /// </summary>
-    private const int MaxPayloadBytes = 512 * 1024;
+    private const int MaxBatchBytes = 512 * 1024;
+
+    /// <summary>An upper bound for the tags, lengths, numbers and trace context of one item.</summary>
+    private const int ItemOverheadBytes = 128;
 
     private readonly List<NextItem> _reusableItems = [];
-    private int _payloadBytes;
+    private int _batchBytes;
 
     public NextFrame Frame { get; } = new();
 
-    /// <summary>Whether the request's payload fits into the frame. The first payload always fits.</summary>
+    /// <summary>Whether the request fits into the frame. The first request always fits.</summary>
     public bool HasCapacityFor(PendingRequest request) =>
-        request.Payload is not { } payload
-        || payload is Issue
-        || _payloadBytes == 0
-        || _payloadBytes + payload.CalculateSize() <= MaxPayloadBytes;
+        _batchBytes == 0 || _batchBytes + EstimateSize(request) <= MaxBatchBytes;
 
     public void Reset(ulong sessionId, ulong lowestPending)
     {
         Frame.Items.Clear();
         Frame.SessionId = sessionId;
         Frame.LowestPending = lowestPending;
-        _payloadBytes = 0;
+        _batchBytes = 0;
     }
 
     public void Add(PendingRequest request)
@@ -50,6 +50,7 @@ internal sealed class RequestFrameBuilder
         item.Count = request.RequestedIdCount == 1 ? 0 : (uint)request.RequestedIdCount;
         item.MustExist = request.MustExist;
         item.Key = request.IdempotencyKey ?? "";
+        item.Fence = request.Fence ?? "";
         item.TraceParent = request.TraceParent ?? "";
         item.ClearExpectOffset();
         if (request.ExpectedOffset is { } expectedOffset)
@@ -70,8 +71,24 @@ internal sealed class RequestFrameBuilder
         {
             item.Issue = issue;
         }
+        else if (request.Payload is LockAcquisition acquisition)
+        {
+            item.Acquire = acquisition;
+        }
+        else if (request.Payload is LockRelease release)
+        {
+            item.Release = release;
+        }
 
-        _payloadBytes += request.Payload is null or Issue ? 0 : request.Payload.CalculateSize();
+        _batchBytes += EstimateSize(request);
         Frame.Items.Add(item);
     }
+
+    /// <summary>Returns an upper bound for the encoded size. Names, idempotency keys and fences are ASCII.</summary>
+    private static int EstimateSize(PendingRequest request) =>
+        ItemOverheadBytes
+        + request.SequenceOrTopicName.Length
+        + (request.IdempotencyKey?.Length ?? 0)
+        + (request.Fence?.Length ?? 0)
+        + (request.Payload?.CalculateSize() ?? 0);
 }

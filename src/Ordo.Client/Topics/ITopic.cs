@@ -22,6 +22,17 @@ public interface ITopic
     /// <summary>Gets the name of the topic.</summary>
     string Name { get; }
 
+    /// <summary>Returns a handle for the same topic whose writes are applied only while a lock is held.</summary>
+    /// <remarks>
+    /// Once the lock is lost, every write fails with <see cref="OrdoErrorCode.StaleFencingToken"/>. A retry with the
+    /// idempotency key of a successful write still gets its result. Checkpoints and consumer offsets are writes too,
+    /// so a read for a named consumer fails when it tries to store the offset. Other reads are not affected.
+    /// </remarks>
+    /// <param name="fence">The lock and token, from <see cref="IHeldLock.Fence"/>. It replaces an earlier one.</param>
+    /// <returns>A new handle. This handle does not change.</returns>
+    /// <exception cref="ArgumentException">The lock's name is invalid, or the token is not positive.</exception>
+    ITopic WithFence(LockFence fence);
+
     /// <summary>Publishes one message.</summary>
     /// <param name="data">
     /// The content, of at most 1,000,000 bytes. It is copied, so you can reuse the buffer as soon as this method

@@ -79,7 +79,8 @@ public static class TopicExtensions
     /// <remarks>
     /// Delivery is at least once. A message counts as processed when you request the next one. The offset is stored
     /// about once a second, so the last messages can be delivered again after a crash. A new consumer starts at the
-    /// first retained message.
+    /// first retained message. On a handle from <see cref="ITopic.WithFence"/>, the read fails with
+    /// <see cref="OrdoErrorCode.StaleFencingToken"/> when it tries to store an offset after the lock is lost.
     /// </remarks>
     /// <param name="topic">The topic.</param>
     /// <param name="consumer">The name of the consumer, with the same rules as the name of a topic.</param>
@@ -133,7 +134,10 @@ public static class TopicExtensions
         {
             if (processed != committed)
             {
-                await TryCommitCursorAsync(topic, consumer, processed).ConfigureAwait(false);
+                // The read is already ending, and a lost lock must not hide the reason or prevent the cleanup.
+                await ((Task)TryCommitCursorAsync(topic, consumer, processed)).ConfigureAwait(
+                    ConfigureAwaitOptions.SuppressThrowing
+                );
             }
 
             await stopSource.CancelAsync().ConfigureAwait(false);
@@ -146,6 +150,7 @@ public static class TopicExtensions
     /// <summary>
     /// Tries to store a consumer's offset. A failure does not end the read, because the offset can be stored later.
     /// </summary>
+    /// <exception cref="OrdoRejectedException">The fence is stale, so no later attempt can succeed.</exception>
     private static async Task<bool> TryCommitCursorAsync(ITopic topic, string consumer, TopicCursor cursor)
     {
         try
@@ -154,6 +159,10 @@ public static class TopicExtensions
                 .SetConsumerOffsetAsync(consumer, cursor, cancellationToken: CancellationToken.None)
                 .ConfigureAwait(false);
             return true;
+        }
+        catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.StaleFencingToken)
+        {
+            throw;
         }
         catch (Exception failure) when (failure is OrdoException or ObjectDisposedException)
         {

@@ -20,6 +20,12 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
 
     public ReplicaHealthTracker ReplicaHealth => client.Replicas;
 
+    /// <summary>The condition on every write, as <c>NAME=TOKEN</c>, or null.</summary>
+    public string? Fence { get; private init; }
+
+    public ITopic WithFence(LockFence fence) =>
+        new TopicHandle(client, name, mustExist) { Fence = FenceHeader.Format(fence) };
+
     public ValueTask<long> PublishAsync(
         ReadOnlyMemory<byte> data,
         string contentType = "",
@@ -37,6 +43,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
             ToProtoMessage(data, contentType),
             expectedOffset,
             idempotencyKey,
+            Fence,
             cancellationToken
         );
         return new ValueTask<long>(request, request.ValueTaskVersion);
@@ -62,6 +69,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
             publication,
             expectedOffset,
             idempotencyKey,
+            Fence,
             cancellationToken
         );
         return new ValueTask<IdRange>(request, request.ValueTaskVersion);
@@ -106,10 +114,15 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
             ClientLimits.CheckName(consumer, "consumer");
         }
 
+        // A read for a consumer stores the consumer's offset, so it needs the fence.
+        var read = FenceHeader.AddTo<ReadMessagesRequest, MessageFrame>(
+            static (member, request, options) => member.TopicsClient.ReadAsync(request, options),
+            Fence
+        );
         client.UnaryInvoker.ThrowIfClosed();
         var frame = await client
             .UnaryInvoker.InvokeAsync(
-                static (member, request, options) => member.TopicsClient.ReadAsync(request, options),
+                read,
                 new ReadMessagesRequest
                 {
                     Topic = name,
@@ -149,8 +162,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
     )
     {
         ArgumentNullException.ThrowIfNull(update);
-        var reply = await client
-            .WriteInvoker.InvokeWriteAsync(
+        var reply = await WriteAsync(
                 static (member, request, options) => member.TopicsClient.UpdateRetentionAsync(request, options),
                 ProtocolMapper.ToUpdateRetentionRequest(name, update),
                 static (request, session) => request.Session = session,
@@ -171,8 +183,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
     public async Task<TopicInfo> TrimAsync(TopicCursor before, CancellationToken cancellationToken = default)
     {
         ClientLimits.CheckOffset(before.Offset, min: 1, nameof(before));
-        var reply = await client
-            .WriteInvoker.InvokeWriteAsync(
+        var reply = await WriteAsync(
                 static (member, request, options) => member.TopicsClient.TrimAsync(request, options),
                 new TrimRequest
                 {
@@ -206,8 +217,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
     {
         try
         {
-            await client
-                .WriteInvoker.InvokeWriteAsync(
+            await WriteAsync(
                     static (member, request, options) => member.TopicsClient.RemoveAsync(request, options),
                     new RemoveRequest { Name = name },
                     static (request, session) => request.Session = session,
@@ -231,7 +241,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
     {
         ClientLimits.CheckName(consumer, "consumer");
         ClientLimits.CheckOffset(cursor.Offset, min: 0, nameof(cursor));
-        return client.WriteInvoker.InvokeWriteAsync(
+        return WriteAsync(
             static (member, request, options) => member.TopicsClient.SetConsumerOffsetAsync(request, options),
             new SetConsumerOffsetRequest
             {
@@ -249,7 +259,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
     public Task SkipAsync(long offset, ulong topicId, CancellationToken cancellationToken = default)
     {
         ClientLimits.CheckOffset(offset, min: 1, nameof(offset));
-        return client.WriteInvoker.InvokeWriteAsync(
+        return WriteAsync(
             static (member, request, options) => member.TopicsClient.SkipAsync(request, options),
             new SkipRequest
             {
@@ -334,6 +344,14 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
     private static Protocol.V1.NewMessage ToProtoMessage(ReadOnlyMemory<byte> data, string contentType) =>
         new() { Data = ByteString.CopyFrom(data.Span), Type = contentType };
 
+    /// <summary>Sends a unary write with this handle's fence.</summary>
+    private Task<TReply> WriteAsync<TRequest, TReply>(
+        UnaryRpc<TRequest, TReply> method,
+        TRequest request,
+        Action<TRequest, SessionRequest> setSession,
+        CancellationToken cancellationToken
+    ) => client.WriteInvoker.InvokeWriteAsync(FenceHeader.AddTo(method, Fence), request, setSession, cancellationToken);
+
     private Task<CheckpointPart?> LoadCheckpointPartAsync(
         LoadCheckpointRequest request,
         CancellationToken cancellationToken
@@ -348,7 +366,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
         SaveCheckpointRequest request,
         CancellationToken cancellationToken
     ) =>
-        client.WriteInvoker.InvokeWriteAsync(
+        WriteAsync(
             static (member, request, options) => member.TopicsClient.SaveCheckpointAsync(request, options),
             request,
             static (request, session) => request.Session = session,
@@ -369,8 +387,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
             Change = isUpdate,
         };
         return ProtocolMapper.ToTopicInfo(
-            await client
-                .WriteInvoker.InvokeWriteAsync(
+            await WriteAsync(
                     static (member, request, options) => member.TopicsClient.SetAsync(request, options),
                     request,
                     static (request, session) => request.Session = session,

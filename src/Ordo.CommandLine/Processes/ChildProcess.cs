@@ -7,7 +7,8 @@ namespace Ordo.CommandLine;
 /// <param name="LastErrorLine">The last line on standard error, if that was captured.</param>
 public sealed record ChildExit(int ExitCode, string? LastErrorLine)
 {
-    private const int SignalExitCodeBase = 128; // A process that is killed by signal N has the exit code 128 + N.
+    /// <summary>A process that is killed by signal N has the exit code 128 + N.</summary>
+    public const int SignalExitCodeBase = 128;
 
     /// <summary>The signal that terminated the process, or null.</summary>
     public int? TerminatingSignalNumber => ExitCode > SignalExitCodeBase ? ExitCode - SignalExitCodeBase : null;

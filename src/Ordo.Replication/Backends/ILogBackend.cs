@@ -32,6 +32,12 @@ public interface ILogBackend
     bool IsNeededByPeers { get; }
 
     /// <summary>
+    /// Whether this member is responsible for expiring leases. It is safe if several members are, but at least one of
+    /// the members that can commit must be.
+    /// </summary>
+    bool ShouldExpireLeases { get; }
+
+    /// <summary>
     /// Whether the member should call <see cref="PublishStatus"/> now instead of at the next interval.
     /// </summary>
     bool ShouldPublishStatus { get; }

@@ -92,6 +92,8 @@ internal sealed class RaftLogBackend : ILogBackend
 
     public bool IsNeededByPeers => IsLeader && !IsOnlyVoter;
 
+    public bool ShouldExpireLeases => IsReadyLeader;
+
     /// <summary>True after a leader change, and when a new leader has determined the cluster time.</summary>
     public bool ShouldPublishStatus { get; private set; }
 

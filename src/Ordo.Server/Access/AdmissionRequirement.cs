@@ -9,7 +9,7 @@ namespace Ordo.Server.Access;
 /// </summary>
 /// <remarks>
 /// Each operation also checks the permission, but only after the request body has been read. This earlier check keeps a
-/// client without permission from filling the member's buffers. The permission is needed on the sequence or topic in
+/// client without permission from filling the member's buffers. The permission is needed on the name in
 /// the route parameter <c>{name}</c>. A route without that parameter needs the permission on all names.
 /// </remarks>
 /// <param name="isLocalRead">Returns whether a request can be answered without a quorum.</param>

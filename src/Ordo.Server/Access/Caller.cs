@@ -81,8 +81,8 @@ internal sealed class Caller
     private bool HasCredentials => _tokenDigest is not null || _clientCertificate is not null;
 
     /// <summary>
-    /// Returns the error for a user who lacks a permission on a sequence or topic. An empty <paramref name="name"/>
-    /// means all sequences and topics.
+    /// Returns the error for a user who lacks a permission on a sequence, topic or lock. An empty
+    /// <paramref name="name"/> means all names.
     /// </summary>
     public static OperationError CreateForbiddenError(string subject, Permission permission, string name)
     {

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Threading.Channels;
 using Google.Protobuf;
 using Grpc.Core;
+using Ordo.Client;
 using Ordo.Server.Access;
 using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
@@ -137,6 +138,9 @@ internal sealed class InProcessCallInvoker(
         where TReply : class
     {
         var trace = Activity.Current?.Context ?? default;
+        var fence = FenceParser.Parse(
+            options.Headers?.GetAll(FenceHeader.MetadataKey).Select(entry => entry.Value).ToArray()
+        );
         return InProcessCall<TReply>.Start(
             options,
             deliversInline,
@@ -147,6 +151,7 @@ internal sealed class InProcessCallInvoker(
                     Deadline = options.Deadline ?? DateTime.MaxValue,
                     Cancellation = cancellation,
                     Trace = trace,
+                    Fence = fence,
                 };
                 return await run(context, replies);
             },

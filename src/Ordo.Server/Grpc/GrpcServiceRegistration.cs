@@ -44,7 +44,7 @@ internal static class GrpcServiceRegistration
     public static void MapEndpoints(IEndpointRouteBuilder routes)
     {
         // The endpoint only authenticates the caller. The operation checks the permission later, because the name of
-        // the sequence or topic is in the gRPC message, which has not been read yet.
+        // the sequence, topic or lock is in the gRPC message, which has not been read yet.
         // Kestrel's body size limit is disabled, because it would end a long stream without a gRPC status. Each message
         // still has a size limit.
         routes

@@ -25,7 +25,7 @@ internal static class AccessEndpoints
             .WithName("setUser")
             .WithSummary("Create a user, or replace its permissions")
             .WithDescription(
-                "The first user that you create must have the admin permission on all sequences and topics. "
+                "The first user that you create must have the admin permission on all names. "
                     + "To grant it, include an empty string in `admin`. That field lists name prefixes, and an "
                     + "empty prefix matches every name."
             );
@@ -56,7 +56,7 @@ internal static class AccessEndpoints
 }
 
 [Description(
-    "The permissions of a user. Each permission lists prefixes, and applies to the sequences and topics "
+    "The permissions of a user. Each permission lists prefixes, and applies to the sequences, topics and locks "
         + "whose names start with one of those prefixes. An empty prefix matches all names."
 )]
 internal sealed record GrantBody(
@@ -95,7 +95,7 @@ internal sealed record GrantBody(
 }
 
 [Description(
-    "A user and its permissions. Each permission lists prefixes, and applies to the sequences and topics "
+    "A user and its permissions. Each permission lists prefixes, and applies to the sequences, topics and locks "
         + "whose names start with one of those prefixes."
 )]
 internal sealed record UserResponse(

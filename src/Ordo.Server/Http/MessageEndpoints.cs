@@ -19,8 +19,6 @@ internal static class MessageEndpoints
     /// <summary>A browser sends this header when it reconnects to an event stream.</summary>
     private const string LastEventIdHeader = "Last-Event-ID";
 
-    private static readonly (string Suffix, int Ms)[] DurationUnits = [("ms", 1), ("s", 1000), ("m", 60_000)];
-
     public static void Map(IEndpointRouteBuilder routes)
     {
         routes
@@ -153,7 +151,7 @@ internal static class MessageEndpoints
     {
         var start = from is null ? default : Cursor.ParseCursorOrOffset(nameof(from), from);
         start = lastEventId is null ? start : Cursor.Parse(LastEventIdHeader, lastEventId);
-        var waitMs = wait is null ? 0 : ParseWaitMs(wait);
+        var waitMs = (uint)WaitParameter.ParseMs(wait, MessageOperations.MaxWaitMs);
         call.MeasureRepliesWith(frame => ((MessageFrame)frame).Messages.Sum(MessageResponse.EstimateBytes));
 
         if (MessageEventStream.IsRequested(call.Request.HttpContext))
@@ -183,17 +181,6 @@ internal static class MessageEndpoints
             Level = call.ReadLevel,
         };
         return await call.RunAsync(MessageOperations.Read, request, MessagePageResponse.From);
-    }
-
-    private static uint ParseWaitMs(string text)
-    {
-        var (suffix, unitMs) = Array.Find(DurationUnits, unit => text.EndsWith(unit.Suffix, StringComparison.Ordinal));
-        return
-            unitMs > 0
-            && ValueRule.TryParseNumber(text[..^suffix.Length], out var count)
-            && count <= MessageOperations.MaxWaitMs / unitMs
-            ? (uint)(count * unitMs)
-            : throw BindingException.InvalidValue("wait", text, "a time such as 500ms, 30s or 2m, up to 5m");
     }
 
     private static Task<NoContentResult> SkipAsync(

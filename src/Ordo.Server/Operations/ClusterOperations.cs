@@ -35,7 +35,7 @@ internal static class ClusterOperations
     {
         Target = _ => "",
         Run = TransferLeaderAsync,
-        Errors = [Rejected, NotLeader, LeaderTransferFailed],
+        Errors = [Rejected, NotLeader, LeaderTransferFailed, StaleFencingToken],
     };
 
     public static readonly ActionOperation<ChangeMembersRequest, ChangeMembersReply> ChangeMembers = new(
@@ -47,7 +47,7 @@ internal static class ClusterOperations
         Target = _ => "",
         Validate = ValidateChange,
         Run = ChangeMembersAsync,
-        Errors = [Rejected, OutcomeUnknown],
+        Errors = [Rejected, OutcomeUnknown, StaleFencingToken],
     };
 
     public static readonly ReadOperation<ListQuotasRequest, ListQuotasReply> ListQuotas = new(
@@ -113,6 +113,11 @@ internal static class ClusterOperations
         if (call.Member.LeaderTransferRejection is { } rejection)
         {
             return new OperationError(Rejected, rejection);
+        }
+
+        if (await call.CheckFenceAsync() is { } fenceError)
+        {
+            return fenceError;
         }
 
         int? target = request.To == 0 ? null : (int)request.To;
@@ -187,6 +192,11 @@ internal static class ClusterOperations
         )
         {
             return denial;
+        }
+
+        if (await call.CheckFenceAsync() is { } fenceError)
+        {
+            return fenceError;
         }
 
         var id = (int)GetMemberToChange(request);

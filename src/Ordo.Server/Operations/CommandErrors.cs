@@ -11,6 +11,12 @@ namespace Ordo.Server.Operations;
 /// </summary>
 internal static class CommandErrors
 {
+    public static OperationError LeaseNotFound { get; } =
+        new(
+            OrdoErrorCode.LeaseNotFound,
+            "The lease does not exist. It has expired, was ended, or belongs to another user. Request a new lease."
+        );
+
     public static OperationError FromResult(in CommandResult result, Command command)
     {
         var name = command.TargetName;
@@ -28,6 +34,27 @@ internal static class CommandErrors
 
     public static OperationError TopicNotFound(string name) =>
         new(OrdoErrorCode.TopicNotFound, $"There is no topic '{name}'.");
+
+    public static OperationError LockHeld(string name) =>
+        new(OrdoErrorCode.LockHeld, $"Another lease holds the lock '{name}'. Wait for the lock, or try again later.");
+
+    public static OperationError LockNotHeld(string name) =>
+        new(
+            OrdoErrorCode.LockNotHeld,
+            $"This lease neither holds the lock '{name}' nor waits for it. It may have released the lock already."
+        );
+
+    public static OperationError StaleFencingToken(CommandFence? fence)
+    {
+        // The fence is null if a session replays this rejection for a retry from which the client has removed it.
+        var cause = fence is null
+            ? "The fencing token of the first attempt did not hold its lock"
+            : $"The token {fence.Token} does not hold the lock '{fence.LockName}'";
+        return new(
+            OrdoErrorCode.StaleFencingToken,
+            $"{cause}, so nothing was written. Stop the work that the lock protects, and acquire the lock again."
+        );
+    }
 
     public static OperationError KeyNotFound(string name, string key) =>
         new(
@@ -114,7 +141,7 @@ internal static class CommandErrors
             CommandStatus.NoAdminRemaining => new(
                 OrdoErrorCode.LastAdmin,
                 "The change was rejected, because no user would be left with the admin permission on all "
-                    + "sequences and topics. Grant that permission to another user first."
+                    + "names. Grant that permission to another user first."
             ),
             CommandStatus.UserLimitExceeded => new(
                 OrdoErrorCode.UserLimitExceeded,
@@ -172,7 +199,7 @@ internal static class CommandErrors
                 OrdoErrorCode.FencedAfterRestore,
                 $"'{name}' may have issued numbers that are not in the restored backup. To prevent duplicates, "
                     + $"the sequence stays blocked until you give its last issued number. Run {FormatRelease(name)} "
-                    + "with that number. If there is no such number, see "
+                    + "with that number. If the sequence never issued a number, see "
                     + "docs/guides/runbooks/back-up-and-restore.md."
             ),
             CommandStatus.SequenceAlreadyUsed => new(
@@ -256,6 +283,12 @@ internal static class CommandErrors
                     + "sequence with the new format."
             ),
 
+            // Leases and locks.
+            CommandStatus.LeaseNotFound => LeaseNotFound,
+            CommandStatus.LockHeld => LockHeld(name),
+            CommandStatus.LockNotHeld => LockNotHeld(name),
+            CommandStatus.StaleFencingToken => StaleFencingToken(command!.Fence),
+
             // Topics.
             CommandStatus.TopicNotFound => TopicNotFound(name),
             CommandStatus.TopicReplaced => new(
@@ -306,6 +339,8 @@ internal static class CommandErrors
         resource switch
         {
             QuotaResource.Registers => OrdoErrorCode.RegisterQuotaExceeded,
+            QuotaResource.Leases => OrdoErrorCode.LeaseQuotaExceeded,
+            QuotaResource.Locks => OrdoErrorCode.LockQuotaExceeded,
             QuotaResource.Keys => OrdoErrorCode.KeyQuotaExceeded,
             QuotaResource.Sequences => OrdoErrorCode.SequenceQuotaExceeded,
             QuotaResource.Sessions => OrdoErrorCode.SessionQuotaExceeded,
@@ -384,6 +419,12 @@ internal static class CommandErrors
 
     private static string DescribeMismatch(in CommandResult result, Command? command, string name)
     {
+        if (command is AcquireLockCommand acquire)
+        {
+            return $"The lock '{name}' is in use with a limit other than {acquire.Limit}. Use the same limit as its "
+                + "current holders. 'ordo locks' shows that limit.";
+        }
+
         if (command is TopicCommand)
         {
             return $"The topic '{name}' exists with other limits. Update the retention limits of the existing topic, "

@@ -57,7 +57,7 @@ internal static class MessageOperations
                 ? $"Invalid wait of {request.WaitMs} ms. Use at most {MaxWaitMs} ms."
                 : MessageRead.From(request).Validate(),
         Run = ReadAsync,
-        Errors = [TopicNotFound, OffsetOutOfRange, TopicQuotaExceeded, OutcomeUnknown],
+        Errors = [TopicNotFound, OffsetOutOfRange, TopicQuotaExceeded, OutcomeUnknown, StaleFencingToken],
     };
 
     public static readonly ServerStreamOperation<SubscribeRequest, MessageFrame> Subscribe = new(
@@ -70,7 +70,7 @@ internal static class MessageOperations
         Level = request => request.Level,
         Validate = request => MessageRead.From(request).Validate(),
         Run = SubscribeAsync,
-        Errors = [TopicNotFound, OffsetOutOfRange, TopicQuotaExceeded, OutcomeUnknown],
+        Errors = [TopicNotFound, OffsetOutOfRange, TopicQuotaExceeded, OutcomeUnknown, StaleFencingToken],
     };
 
     public static readonly CommandOperation<SkipRequest, SkipReply> Skip = new(Topics.Descriptor, nameof(Skip))

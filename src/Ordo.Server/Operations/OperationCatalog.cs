@@ -14,6 +14,8 @@ internal static class OperationCatalog
         typeof(TopicOperations),
         typeof(MessageOperations),
         typeof(CheckpointOperations),
+        typeof(LeaseOperations),
+        typeof(LockOperations),
         typeof(ClusterOperations),
         typeof(BackupOperations),
         typeof(AccessOperations),

@@ -25,7 +25,7 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
 
     /// <summary>
     /// The size limit of a request frame. The longest topic message fits within it. So does a full frame in which every
-    /// name and idempotency key has the maximum length.
+    /// name, idempotency key and fence has the maximum length.
     /// </summary>
     public const int MaxRequestFrameBytes = CommandCodec.MaxCommandBytes;
 
@@ -56,6 +56,13 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
 
     private async Task<OperationError?> RunAsync()
     {
+        if (call.Fence.IsError || call.Fence.Value is not null)
+        {
+            return OperationError.Invalid(
+                "A stream does not accept ordo-fence metadata. Set the field 'fence' of each NextItem instead."
+            );
+        }
+
         var stopping = call.Host.Stopping;
         using var stopRegistration = stopping.UnsafeRegister(
             static self => ((RequestStream)self!).StopAcceptingRequests(),
@@ -101,7 +108,8 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
             foreach (var item in frame.Items)
             {
                 await _outstandingItemSemaphore.WaitAsync(cancellation);
-                var command = ToCommand(item);
+                var fence = FenceParser.Parse(RequestFields.NullIfEmpty(item.Fence));
+                var command = fence.Value is null ? ToCommand(item) : ToCommand(item) with { Fence = fence.Value };
                 var (permission, name) = (command.RequiredPermission, command.TargetName);
                 var denial = caller.CheckPermission(permission, name);
                 if (denial is not null && !hasCaughtUp)
@@ -110,7 +118,7 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
                     hasCaughtUp = true; // Refresh the user list only once for all items of a frame.
                 }
 
-                SubmitItem(frame, item, command, denial ?? Validate(item));
+                SubmitItem(frame, item, command, denial ?? Validate(item) ?? fence.Error);
             }
         }
 
@@ -139,7 +147,17 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
                 item.Key
             ),
             NextItem.PayloadOneofCase.Issue => RegisterOperations.ToIssueCommand(item.Name, item.Issue, item.Key),
+            NextItem.PayloadOneofCase.Acquire => LockOperations.ToAcquireCommand(item.Name, item.Acquire),
+            NextItem.PayloadOneofCase.Release => new ReleaseLockCommand(item.Name, item.Release.Lease),
             _ => MessageOperations.ToPublishCommand(item),
+        };
+
+    private static NextItemReply ToReply(ulong number, in CommandResult result) =>
+        result.Payload switch
+        {
+            null => new NextItemReply { Number = number },
+            ClaimedLock claim => new NextItemReply { Number = number, First = (long)claim.Token },
+            _ => IssuedRange.From(result).ToItemReply(number),
         };
 
     private static OperationError? Validate(NextItem item) =>
@@ -273,7 +291,7 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
         {
             if (result.Status == CommandStatus.Ok)
             {
-                owner.EnqueueReply(IssuedRange.From(result).ToItemReply(number));
+                owner.EnqueueReply(ToReply(number, result));
             }
             else
             {

@@ -4,8 +4,8 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// The metrics about sequences, registers, topics and quotas: how much is stored now, and how many IDs and messages
-/// have been added.
+/// The metrics about sequences, registers, topics, leases, locks and quotas: how much is stored now, and how many IDs
+/// and messages have been added.
 /// </summary>
 /// <remarks>The event loop writes the values, and listeners of the meter read them on any thread.</remarks>
 internal sealed class FeatureMetrics : IStateListener
@@ -15,6 +15,8 @@ internal sealed class FeatureMetrics : IStateListener
     private int _registeredNumberCount;
     private int _topicCount;
     private long _topicBytes;
+    private int _leaseCount;
+    private int _lockCount;
     private long _highestQuotaUsedPercent;
     private long _issuedIdCount;
     private long _publishedMessageCount;
@@ -28,6 +30,10 @@ internal sealed class FeatureMetrics : IStateListener
     public int TopicCount => Volatile.Read(ref _topicCount);
 
     public long TopicBytes => Volatile.Read(ref _topicBytes);
+
+    public int LeaseCount => Volatile.Read(ref _leaseCount);
+
+    public int LockCount => Volatile.Read(ref _lockCount);
 
     /// <summary>The usage of the fullest cluster quota, in percent.</summary>
     public long HighestQuotaUsedPercent => Volatile.Read(ref _highestQuotaUsedPercent);
@@ -52,6 +58,8 @@ internal sealed class FeatureMetrics : IStateListener
         Volatile.Write(ref _registeredNumberCount, state.Registers.RetainedNumberCount);
         Volatile.Write(ref _topicCount, topics.Count);
         Volatile.Write(ref _topicBytes, topics.TotalSizeBytes);
+        Volatile.Write(ref _leaseCount, state.Leases.Count);
+        Volatile.Write(ref _lockCount, state.Locks.Count);
         Volatile.Write(ref _highestQuotaUsedPercent, (long)(100 * state.Quotas.MaxFractionUsed));
     }
 

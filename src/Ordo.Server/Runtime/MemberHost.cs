@@ -201,7 +201,7 @@ internal sealed class MemberHost : IAsyncDisposable
         ActivityContext trace = default
     )
     {
-        if ((command.Validate() ?? session?.Validate()) is { } error)
+        if ((command.Validate() ?? command.Fence?.Validate() ?? session?.Validate()) is { } error)
         {
             return error;
         }

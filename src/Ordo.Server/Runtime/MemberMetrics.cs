@@ -274,6 +274,8 @@ internal sealed class MemberMetrics : IDisposable
         );
         AddGauge("ordo.topics", "The number of topics.", _ => Features.TopicCount);
         AddGauge("ordo.topic.bytes", "Bytes of topic messages and checkpoints.", _ => Features.TopicBytes, "By");
+        AddGauge("ordo.leases", "The number of leases.", _ => Features.LeaseCount);
+        AddGauge("ordo.locks", "The number of locks that are in use.", _ => Features.LockCount);
         AddGauge(
             "ordo.quota.used_percent",
             "The usage, in percent, of the cluster quota that is closest to its limit.",

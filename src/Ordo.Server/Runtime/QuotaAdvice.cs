@@ -27,6 +27,8 @@ internal static class QuotaAdvice
                 "Set a retention limit on a topic with 'ordo topic set', or remove a topic with 'ordo topic rm'. "
                     + "To raise the quota instead, increase both the topics:maxBytes setting and the available "
                     + "memory on all members.",
+            QuotaResource.Leases => "End leases that are no longer needed. See 'ordo lease list'.",
+            QuotaResource.Locks => "Release locks, or reduce the number of waiters. See 'ordo locks'.",
             _ => throw new UnreachableException(),
         };
 }

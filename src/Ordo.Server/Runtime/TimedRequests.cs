@@ -20,6 +20,9 @@ internal sealed class CommandLatencyRecorder(
         {
             NextIdsCommand => "next",
             PublishCommand => "publish",
+            RenewLeasesCommand => "keepalive",
+            AcquireLockCommand => "acquire",
+            ReleaseLockCommand => "release",
             _ => "change",
         };
 

@@ -267,7 +267,7 @@ public sealed class OrdoState : IStateView
         var registration = Registry.GetCommand(definition);
         return command.Header.SessionRequestId is { } request
             ? ExecuteInSession(request, registration, command, context)
-            : registration.Execute(command, context);
+            : ExecuteIfFenceHolds(registration, command, context);
     }
 
     /// <summary>Executes a request of a session at most once. A repeated request gets the stored result.</summary>
@@ -286,13 +286,35 @@ public sealed class OrdoState : IStateView
                 : result;
         }
 
-        result = registration.Execute(command, context);
+        result = ExecuteIfFenceHolds(registration, command, context);
         if (!result.IsTransient)
         {
             _sessions.StoreResult(session, request.RequestNumber, digest, result);
         }
 
         return result;
+    }
+
+    /// <summary>Executes a command, unless it is conditional on a lock that its sender has lost.</summary>
+    private CommandResult ExecuteIfFenceHolds(
+        CommandRegistration registration,
+        in EncodedCommand command,
+        CommandContext context
+    )
+    {
+        if (command.Header.Fence is not { } fence || GetView<ILockFenceView>().IsHeld(fence))
+        {
+            return registration.Execute(command, context);
+        }
+
+        // An earlier attempt may have succeeded while the lock was held. A rejection would tell the client that its
+        // write had no effect, so return the result of that attempt instead.
+        return registration.Module.FindResultByIdempotencyKey(command.ToCommand(), context.ClusterTimeMs) is { } stored
+            ? stored with
+            {
+                Replay = ReplaySource.IdempotencyKey,
+            }
+            : CommandResult.FromStatus(CommandStatus.StaleFencingToken);
     }
 
     private ulong ComputeDigest(Command command)

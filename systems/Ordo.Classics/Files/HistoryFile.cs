@@ -15,7 +15,7 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
 
     /// <summary>
     /// The highest epoch or counter allowed in a history file. Servers reject an epoch that is far ahead of their own.
-    /// This limit ensures that even an empty server accepts an imported epoch. See
+    /// Even a server at epoch 0 accepts a jump to this value, so an imported epoch is never rejected. See
     /// <see cref="FilesNodeContext.EpochJumpLimiter"/>.
     /// </summary>
     private const long MaxEpochOrCounter = int.MaxValue;

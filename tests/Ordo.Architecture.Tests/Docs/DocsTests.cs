@@ -13,7 +13,7 @@ public sealed class DocsTests
             .GetFiles(Repository.Root, "*.md")
             .Select(page => Path.GetRelativePath(Repository.Root, page))
             .Order(StringComparer.Ordinal),
-        .. Repository.EnumerateFiles(["docs", "src", "systems", "tests", "tools"], "*.md"),
+        .. Repository.EnumerateFiles(["docs", "integrations", "src", "systems", "tests", "tools"], "*.md"),
     ];
 
     private static IEnumerable<string> DocumentedShellCommands =>

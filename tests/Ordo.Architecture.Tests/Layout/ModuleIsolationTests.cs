@@ -30,7 +30,11 @@ public sealed partial class ModuleIsolationTests
 
     [Fact]
     public void Member_knows_no_feature_module() =>
-        Assert.Empty(FindUsersOfFeatures(ProjectAssembly.Load("Ordo.Replication").GetTypes()));
+        Assert.Equal(
+            // This type is exempt, because leases need a monotonic clock and the state machine has none.
+            ["LeaseExpirer"],
+            FindUsersOfFeatures(ProjectAssembly.Load("Ordo.Replication").GetTypes())
+        );
 
     [Fact]
     public void Event_loop_and_waiting_reads_know_no_feature_module() =>

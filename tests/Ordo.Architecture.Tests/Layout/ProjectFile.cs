@@ -14,7 +14,16 @@ internal sealed record ProjectFile(
     IReadOnlyList<string> RuntimeDependencies
 )
 {
-    private static readonly string[] TopLevelDirectories = ["docs", "samples", "src", "systems", "tests", "tools"];
+    private static readonly string[] TopLevelDirectories =
+    [
+        "docs",
+        "integrations",
+        "samples",
+        "src",
+        "systems",
+        "tests",
+        "tools",
+    ];
 
     /// <summary>All projects in the repository, ordered by path.</summary>
     public static IReadOnlyList<ProjectFile> All { get; } =

@@ -40,6 +40,7 @@ public sealed class ProjectReferenceTests
                 .. ProjectFile.ReferenceSystemProjects.Select(system => system.Name),
             ],
             "src" => AllowedLibraryReferences.GetValueOrDefault(project.Name, []),
+            "integrations" => ["Ordo.Client"],
             "systems" =>
             [
                 "Ordo.Primitives",
@@ -74,6 +75,7 @@ public sealed class ProjectReferenceTests
     [InlineData("src/Ordo.Client/Ordo.Client.csproj", "Ordo.Server")]
     [InlineData("src/Ordo.New/Ordo.New.csproj", "Ordo.Primitives")]
     [InlineData("src/Ordo.Cli/Ordo.Cli.csproj", "Ordo.Simulator")]
+    [InlineData("integrations/Ordo.DistributedLock/Ordo.DistributedLock.csproj", "Ordo.Server")]
     [InlineData("systems/Ordo.Chord/Ordo.Chord.csproj", "Ordo.Replication")]
     [InlineData("tests/Ordo.Server.Tests/Ordo.Server.Tests.csproj", "Ordo.Core.Tests")]
     public void Detects_a_forbidden_reference(string path, string reference)
@@ -105,7 +107,7 @@ public sealed class ProjectReferenceTests
                 .Any(flag => flag.Value == "true")
         );
         Assert.Equal(
-            ["Ordo.Client", "Ordo.Protocol", "Ordo.Server", "Ordo.Testing"],
+            ["Ordo.DistributedLock", "Ordo.Client", "Ordo.Protocol", "Ordo.Server", "Ordo.Testing"],
             published.Select(project => project.Name)
         );
     }

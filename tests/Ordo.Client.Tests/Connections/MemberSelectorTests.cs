@@ -8,6 +8,19 @@ public sealed class MemberSelectorTests
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(2);
 
     [Fact]
+    public void Member_that_has_failed_is_not_chosen_while_a_healthy_one_is_available()
+    {
+        var (frozen, healthy) = (new Uri("http://frozen:1"), new Uri("http://healthy:1"));
+        var selector = new MemberSelector(new Random(1), maxBackoff: TimeSpan.FromSeconds(2));
+        selector.AddMember(frozen);
+        selector.AddMember(healthy);
+        selector.RecordDisconnect(frozen, TimeSpan.Zero);
+
+        var afterBackoff = TimeSpan.FromSeconds(1);
+        Assert.All(Enumerable.Range(0, 20), _ => Assert.Equal(healthy, selector.SelectNext(afterBackoff)?.Address));
+    }
+
+    [Fact]
     public void Clients_are_distributed_evenly_across_members()
     {
         var counts = Enumerable

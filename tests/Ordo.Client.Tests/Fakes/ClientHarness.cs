@@ -67,11 +67,7 @@ internal sealed class ClientHarness : IAsyncDisposable
         return options;
     }
 
-    public static OrdoClient CreateClient(
-        OrdoClientOptions options,
-        Random? random = null,
-        AcceleratedClock? clock = null
-    )
+    public static OrdoClient CreateClient(OrdoClientOptions options, Random? random = null, TimeProvider? clock = null)
     {
         var seed = TestSeed.Get();
         var settings = ClientSettings.FromOptions(

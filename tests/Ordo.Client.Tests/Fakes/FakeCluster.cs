@@ -15,6 +15,7 @@ internal sealed class FakeCluster
     private readonly Dictionary<string, Sequence> _sequencesByName = [];
     private readonly Dictionary<ulong, Dictionary<ulong, NextItemReply>> _repliesBySessionId = [];
     private ulong _nextSessionId = 1;
+    private ulong _lastLeaseId;
 
     public Guid ClusterId { get; } = Guid.NewGuid();
 
@@ -22,6 +23,9 @@ internal sealed class FakeCluster
     public bool IsBootstrapped { get; set; } = true;
 
     public ConcurrentBag<FakeMember> Members { get; } = [];
+
+    /// <summary>The TTLs of the open leases by ID. These leases never expire.</summary>
+    public ConcurrentDictionary<ulong, long> LeaseTtlsMs { get; } = new();
 
     public int OpenSessionCount
     {
@@ -32,6 +36,13 @@ internal sealed class FakeCluster
                 return _repliesBySessionId.Count;
             }
         }
+    }
+
+    public Lease GrantLease(long ttlMs)
+    {
+        var id = Interlocked.Increment(ref _lastLeaseId);
+        LeaseTtlsMs[id] = ttlMs;
+        return new Lease { Id = id, TtlMs = ttlMs };
     }
 
     public ulong OpenSession()

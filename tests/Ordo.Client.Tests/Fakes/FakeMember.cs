@@ -132,9 +132,11 @@ internal sealed class FakeMember : IAsyncDisposable
         builder
             .Services.AddSingleton(new FakeClusterService(this))
             .AddSingleton(new FakeSequencesService(this))
+            .AddSingleton(new FakeLeasesService(this))
             .AddGrpc();
         var app = builder.Build();
         app.MapGrpcService<FakeClusterService>();
+        app.MapGrpcService<FakeLeasesService>();
         app.MapGrpcService<FakeSequencesService>();
         try
         {
@@ -294,6 +296,26 @@ internal sealed class FakeMember : IAsyncDisposable
             ChangeMembersRequest request,
             ServerCallContext context
         ) => member.HandleUnaryCallAsync(context, () => new ChangeMembersReply());
+    }
+
+    private sealed class FakeLeasesService(FakeMember member) : Leases.LeasesBase
+    {
+        private readonly FakeCluster _cluster = member._cluster;
+
+        public override Task<Lease> Grant(GrantLeaseRequest request, ServerCallContext context) =>
+            member.HandleUnaryCallAsync(context, () => _cluster.GrantLease(request.TtlMs));
+
+        public override Task<KeepAliveReply> KeepAlive(KeepAliveRequest request, ServerCallContext context) =>
+            member.HandleUnaryCallAsync(context, () =>
+                new KeepAliveReply { TtlsMs = { request.Ids.Select(id => _cluster.LeaseTtlsMs.GetValueOrDefault(id)) } }
+            );
+
+        public override Task<EndLeaseReply> Close(EndLeaseRequest request, ServerCallContext context) =>
+            member.HandleUnaryCallAsync(context, () =>
+                _cluster.LeaseTtlsMs.TryRemove(request.Id, out _)
+                    ? new EndLeaseReply()
+                    : throw FakeCluster.CreateRpcException(StatusCode.NotFound, "lease-not-found")
+            );
     }
 
     private sealed class FakeSequencesService(FakeMember member) : Sequences.SequencesBase

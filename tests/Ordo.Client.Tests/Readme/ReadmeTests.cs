@@ -13,14 +13,17 @@ public sealed partial class ReadmeTests
         Path.Combine(Repository.Root, "src", "Ordo.Client", "README.md")
     );
 
-    [Fact]
-    public void Code_blocks_match_the_compiled_samples()
+    [Theory]
+    [InlineData("src/Ordo.Client/README.md", "ReadmeSamples.cs")]
+    [InlineData("docs/guides/locks.md", "LocksGuideSamples.cs")]
+    public void Code_blocks_match_the_compiled_samples(string page, string samplesFile)
     {
+        var markdown = File.ReadAllText(Repository.GetFullPath(page));
         var source = File.ReadAllText(
-            Path.Combine(Repository.Root, "tests", "Ordo.Client.Tests", "Readme", "ReadmeSamples.cs")
+            Path.Combine(Repository.Root, "tests", "Ordo.Client.Tests", "Readme", samplesFile)
         );
         var compiled = CSharpRegionRegex().Matches(source).Select(region => Dedent(region.Groups["code"].Value));
-        var documented = CodeBlockRegex().Matches(ReadmeText).Select(block => block.Groups["code"].Value);
+        var documented = CodeBlockRegex().Matches(markdown).Select(block => block.Groups["code"].Value);
         Assert.Equal(compiled, documented);
     }
 

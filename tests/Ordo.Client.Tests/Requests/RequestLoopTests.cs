@@ -141,6 +141,7 @@ public sealed class RequestLoopTests
             payload: null,
             expectedOffset: null,
             idempotencyKey: null,
+            fence: null,
             mustExist: false,
             now,
             now + (10 * clock.TimestampFrequency),

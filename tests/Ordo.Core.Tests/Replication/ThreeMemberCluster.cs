@@ -228,6 +228,9 @@ internal sealed class ThreeMemberCluster
         RunUntil(() => NowMicroseconds >= end, milliseconds + 1000);
     }
 
+    /// <summary>Advances the clock without running any member.</summary>
+    public void PauseAllMembers(int milliseconds) => NowMicroseconds += milliseconds * 1000L;
+
     private void StepMember(MemberId id)
     {
         if (!_runningMembers.TryGetValue(id, out var running))

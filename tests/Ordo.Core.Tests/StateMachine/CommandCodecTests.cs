@@ -88,7 +88,7 @@ public sealed class CommandCodecTests
             "01" + "02" + "03" + "E807" + "00" + "00" + "20" + "00" + "01",
             new RaiseFeatureLevelCommand(1)
         );
-        AssertTopicCommandEncoding(
+        AssertEncodingAfterHeader(
             "30" + "0161" + "07" + "01" + "016B" + "02" + "0174" + "03010203" + "00" + "00",
             new PublishCommand(
                 "a",
@@ -98,26 +98,26 @@ public sealed class CommandCodecTests
                 ExpectedOffset: 7
             )
         );
-        AssertTopicCommandEncoding(
+        AssertEncodingAfterHeader(
             "31" + "0161" + "01" + "05" + "E807" + "00" + "01",
             new SetTopicCommand("a", new TopicRetention(5, 1000, RequireCheckpoint: true), IsUpdate: true)
         );
-        AssertTopicCommandEncoding(
+        AssertEncodingAfterHeader(
             "38" + "0161" + "0105" + "00" + "00" + "0100",
             new UpdateRetentionCommand("a", MaxMessages: 5, RequireCheckpoint: false)
         );
-        AssertTopicCommandEncoding("32" + "0161", new RemoveTopicCommand("a"));
-        AssertTopicCommandEncoding(
+        AssertEncodingAfterHeader("32" + "0161", new RemoveTopicCommand("a"));
+        AssertEncodingAfterHeader(
             "33" + "0161" + "0172" + "07" + "00" + "09",
             new SetConsumerOffsetCommand("a", "r", 7, TopicId: 9)
         );
-        AssertTopicCommandEncoding("34" + "0161" + "07" + "00", new SkipMessageCommand("a", 7));
-        AssertTopicCommandEncoding("37" + "0161" + "07" + "00", new TrimTopicCommand("a", 7));
-        AssertTopicCommandEncoding(
+        AssertEncodingAfterHeader("34" + "0161" + "07" + "00", new SkipMessageCommand("a", 7));
+        AssertEncodingAfterHeader("37" + "0161" + "07" + "00", new TrimTopicCommand("a", 7));
+        AssertEncodingAfterHeader(
             "35" + "0161" + "0900000000000000" + "01" + "020506",
             new CheckpointPartCommand("a", 9, 1, new byte[] { 5, 6 })
         );
-        AssertTopicCommandEncoding(
+        AssertEncodingAfterHeader(
             "36" + "0161" + "0900000000000000" + "02" + "07" + "05",
             new SealCheckpointCommand("a", 9, 2, 7, TopicId: 5)
         );
@@ -135,6 +135,34 @@ public sealed class CommandCodecTests
         var envelope = new CommandEnvelope(origin, 0, null, command, Principal: new Principal(kind, id));
         Assert.Equal("0102030000" + hex + "6000050601", Convert.ToHexString(Encode(envelope)));
     }
+
+    [Fact]
+    public void Lease_and_lock_command_encoding_matches_the_documented_format()
+    {
+        AssertEncodingAfterHeader("7000" + "D00F" + "00", new GrantLeaseCommand(1000));
+        AssertEncodingAfterHeader("7100" + "02" + "0708", new RenewLeasesCommand([7, 8]));
+        AssertEncodingAfterHeader(
+            "7200" + "07" + "20" + new string('0', 64) + "D00F",
+            new ResumeLeaseCommand(7, new byte[32], 1000)
+        );
+        AssertEncodingAfterHeader("7300" + "07", new CloseLeaseCommand(7));
+        AssertEncodingAfterHeader("7400" + "07", new RevokeLeaseCommand(7));
+        AssertEncodingAfterHeader("7500" + "07" + "09", new ExpireLeaseCommand(7, 9));
+        AssertEncodingAfterHeader(
+            "80" + "0161" + "07" + "01" + "02" + "0176",
+            new AcquireLockCommand("a", 7, true, 2, "v")
+        );
+        AssertEncodingAfterHeader("81" + "0161" + "07", new ReleaseLockCommand("a", 7));
+        AssertEncodingAfterHeader("82" + "0161" + "07" + "09", new WithdrawLockClaimCommand("a", 7, 9));
+    }
+
+    [Fact]
+    public void Fence_encoding_matches_the_documented_format() =>
+        AssertEncodesToHexAndDecodesBack(
+            "01" + "02" + "03" + "E807" + "00" + "09" + "070605" + "0162" + "04" + "03" + "0161",
+            new RemoveSequenceCommand("a") { Fence = new CommandFence("b", 4) },
+            new SessionRequestId(7, 6, 5)
+        );
 
     [Fact]
     public void Front_end_and_state_machine_authorize_the_same_name() =>
@@ -202,7 +230,11 @@ public sealed class CommandCodecTests
     [InlineData("0100030000" + "00" + "1000")] // incarnation 0
     [InlineData("0102000000" + "00" + "1000")] // command number 0
     [InlineData("010203FFFFFFFFFFFFFFFFFF0100" + "00" + "1000")] // time out of range
-    [InlineData("0102030000" + "08" + "1000")] // unknown flag
+    [InlineData("0102030000" + "10" + "1000")] // unknown flag
+    [InlineData("0102030000" + "08" + "0007" + "1000")] // a fence without a lock name
+    [InlineData("0102030000" + "00" + "7000" + "D00F" + "0100")] // a password hash of one byte
+    [InlineData("0102030000" + "00" + "7100" + "00")] // a renewal of no leases
+    [InlineData("0102030000" + "00" + "80" + "0161" + "07" + "00" + "00" + "00")] // a limit of 0 holders
     [InlineData("0102030000" + "01000101" + "1000")] // session 0
     [InlineData("0102030000" + "01010102" + "1000")] // lowest pending number above the request number
     [InlineData("0102030000" + "00" + "0000")] // command kind 0
@@ -259,7 +291,7 @@ public sealed class CommandCodecTests
         AssertDecodes(hex, command, sessionRequestId);
     }
 
-    private static void AssertTopicCommandEncoding(string hex, Command command)
+    private static void AssertEncodingAfterHeader(string hex, Command command)
     {
         var envelope = new CommandEnvelope(new Origin(new MemberId(1), 2, 3), 1000, null, command, WallClockMs: 2000);
         var bytes = Encode(envelope);

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using FsCheck;
 using FsCheck.Fluent;
 using Ordo.Primitives;
@@ -24,7 +25,12 @@ internal static class CommandGenerators
         SessionRequestId? session = random.NextBool(0.5)
             ? new SessionRequestId(NextPositiveUInt64(random), lowestPending + (ulong)random.Next(2000), lowestPending)
             : null;
-        var command = NextCommand(random);
+        var command = random.NextBool(0.25) ? NextLeaseOrLockCommand(random) : NextCommand(random);
+        if (random.NextBool(0.2))
+        {
+            command = command with { Fence = new CommandFence(NextName(random), NextPositiveUInt64(random)) };
+        }
+
         var wallClockMs = random.NextInRange(0, CommandCodec.MaxUnixTimeMs);
         var kind = (PrincipalKind)random.Next(4);
         var principal = new Principal(kind, kind >= PrincipalKind.Token ? NextPositiveUInt64(random) : 0);
@@ -198,6 +204,31 @@ internal static class CommandGenerators
                 random.NextBool(0.5) ? NextPositiveInt64(random) : null
             ),
         };
+
+    private static Command NextLeaseOrLockCommand(SeededRandom random)
+    {
+        var lease = NextPositiveUInt64(random);
+        var ttlMs = random.NextInRange(LeaseRules.MinTtlMs, LeaseRules.MaxTtlMs);
+        var passwordHash = SHA256.HashData(NextBytes(random));
+        return random.Next(9) switch
+        {
+            0 => new GrantLeaseCommand(ttlMs, random.NextBool(0.5) ? passwordHash : null),
+            1 => new RenewLeasesCommand([.. Enumerable.Range(0, 1 + random.Next(5)).Select(_ => random.NextUInt64())]),
+            2 => new ResumeLeaseCommand(lease, passwordHash, ttlMs),
+            3 => new CloseLeaseCommand(lease),
+            4 => new RevokeLeaseCommand(lease),
+            5 => new ExpireLeaseCommand(lease, NextPositiveUInt64(random)),
+            6 => new ReleaseLockCommand(NextName(random), lease),
+            7 => new WithdrawLockClaimCommand(NextName(random), lease, NextPositiveUInt64(random)),
+            _ => new AcquireLockCommand(
+                NextName(random),
+                lease,
+                random.NextBool(0.5),
+                1 + random.Next(LockRules.MaxHolders),
+                random.NextBool(0.5) ? "" : "Zürich"
+            ),
+        };
+    }
 
     private static long NextPositiveInt64(SeededRandom random) =>
         (long)Math.Min(NextPositiveUInt64(random), long.MaxValue);

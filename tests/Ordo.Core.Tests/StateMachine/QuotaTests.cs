@@ -51,6 +51,8 @@ public sealed class QuotaTests
                 new string('x', 500)
             )),
             ["sessions"] = (QuotaResource.Sessions, _ => new OpenSessionCommand()),
+            ["leases"] = (QuotaResource.Leases, _ => new GrantLeaseCommand(1000)),
+            ["leases with passwords"] = (QuotaResource.Leases, _ => new GrantLeaseCommand(1000, new byte[32])),
             ["topics"] = (QuotaResource.Topics, n => CreatePublishCommand($"t{n}", bytes: 1)),
             ["checkpoint parts"] = (QuotaResource.Topics, n => new CheckpointPartCommand("events", 1, n - 1, default)),
             ["consumers"] = (QuotaResource.Consumers, n => new SetConsumerOffsetCommand("events", $"c{n}", 1)),
@@ -94,6 +96,38 @@ public sealed class QuotaTests
             MeasureHeapBytes(SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes())) - heapBefore;
         var estimate = _driver.State.Quotas.TotalUsedBytes - estimateBefore;
         Assert.InRange((double)heap / estimate, 0.25, 1.4);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(LockRules.MaxValueBytes)]
+    public void Size_estimate_of_locks_is_close_to_actual_memory(int valueLength)
+    {
+        var leases = Enumerable.Range(0, 300).Select(_ => _driver.GrantLease()).ToList();
+        var heapBefore = MeasureHeapBytes(_driver.State);
+
+        // A claim needs the most memory if it shares neither its lock nor its lease with another claim.
+        FloodUntilRejected(Principal.System, n => new AcquireLockCommand(
+            $"lock{n}",
+            leases[n],
+            Value: new string('x', valueLength)
+        ));
+
+        var heap = MeasureHeapBytes(_driver.State) - heapBefore;
+        Assert.InRange((double)heap / _driver.State.Quotas.GetUsage(QuotaResource.Locks).MemoryBytes, 0.7, 1.2);
+    }
+
+    [Fact]
+    public void Locks_count_against_the_owner_of_the_lease()
+    {
+        var greedy = _driver.CreateOrUpdateUserWithPermission("greedy", Permission.Write).TokenPrincipal;
+        _driver.SenderPrincipal = _driver.CreateOrUpdateUserWithPermission("modest", Permission.Write).TokenPrincipal;
+        var lease = _driver.ApplyAs(greedy, new GrantLeaseCommand(1000)).GetPayload<GrantedLease>().LeaseId;
+
+        var (_, rejection) = FloodUntilRejected(greedy, n => new AcquireLockCommand($"lock{n}", lease));
+
+        Assert.Equal(new ExceededQuota(QuotaResource.Locks, QuotaScope.User).ToResult(), rejection);
+        Assert.Equal(CommandStatus.Ok, _driver.Apply(new AcquireLockCommand("a", _driver.GrantLease())).Status);
     }
 
     [Fact]

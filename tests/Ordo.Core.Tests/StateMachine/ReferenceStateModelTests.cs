@@ -22,14 +22,15 @@ public sealed class ReferenceStateModelTests
             Assert.Contains(seen, entry => entry.Result.Status == status)
         );
         Assert.Contains(seen, entry => entry.Result is { Status: CommandStatus.Ok, IsReplayed: true });
-        Assert.All(Enum.GetValues<QuotaResource>().Except([QuotaResource.Registers]), resource =>
+        QuotaResource[] outsideModel = [QuotaResource.Registers, QuotaResource.Leases, QuotaResource.Locks];
+        Assert.All(Enum.GetValues<QuotaResource>().Except(outsideModel), resource =>
             Assert.Contains(seen, entry => entry.Result.Payload is ExceededQuota quota && quota.Resource == resource)
         );
     }
 
     /// <summary>
-    /// Returns whether the reference model can never produce this status. The model has no users, restores or
-    /// registers. Its commands are small and carry no topic IDs.
+    /// Returns whether the reference model can never produce this status. The model has no users, restores, leases,
+    /// locks or registers. Its commands are small and carry no topic IDs.
     /// </summary>
     private static bool IsOutsideModel(CommandStatus status) =>
         status
@@ -38,7 +39,8 @@ public sealed class ReferenceStateModelTests
                 or CommandStatus.CheckpointTooLarge
                 or CommandStatus.TopicReplaced
                 or (>= CommandStatus.UserNotFound and < CommandStatus.SequenceNotFound)
-                or (>= CommandStatus.FencedAfterRestore and < CommandStatus.TopicNotFound);
+                or (>= CommandStatus.FencedAfterRestore and < CommandStatus.TopicNotFound)
+                or (>= CommandStatus.LeaseNotFound and <= CommandStatus.StaleFencingToken);
 
     private static void RunWorkloadAndCompareWithModel(
         RandomCommandWorkload workload,

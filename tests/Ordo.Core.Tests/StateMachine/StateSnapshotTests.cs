@@ -322,6 +322,33 @@ public sealed class StateSnapshotTests
         );
     }
 
+    [Fact]
+    public void Lease_and_lock_encoding_matches_the_documented_format()
+    {
+        var driver = new StateMachineDriver { ClusterTimeMs = 1000 };
+        var (holder, waiter) = (driver.GrantLease(), driver.GrantLease(passwordHash: new byte[32]));
+        driver.Apply(new AcquireLockCommand("a", holder, Value: "v"));
+        driver.Apply(new AcquireLockCommand("a", waiter, Enqueue: true));
+        driver.Apply(new AcquireLockCommand("a", waiter, Enqueue: true));
+        driver.Apply(new RevokeLeaseCommand(holder));
+
+        AssertSnapshotRecordsHex(
+            driver.State,
+            SectionHeaderHex("core"),
+            $"01 0600000000000000 E803000000000000 {FormatUInt64AsHex(driver.State.Hash.ResultChainHash)}",
+            "02 01",
+            "03 01000000 0100000000000000 0600000000000000",
+            SectionHeaderHex("quotas"),
+            DefaultQuotasRecordHex,
+            SectionHeaderHex("leases"),
+            "01 01 00 904E 06 01 00",
+            $"01 02 00 904E 02 00 20 {new string('0', 64)}",
+            SectionHeaderHex("locks"),
+            "01 0161 01 00 01 0176 03 03 03",
+            "01 0161 02 00 01 00 04 05 00"
+        );
+    }
+
     /// <summary>Asserts that a snapshot consists of the format version, these records and the end record.</summary>
     /// <param name="records">The expected records in hex, without length prefixes. Spaces separate fields.</param>
     private static void AssertSnapshotRecordsHex(OrdoState state, params string[] records)

@@ -59,7 +59,11 @@ public sealed class EndpointAuthorizationTests
                     continue;
                 }
 
-                Assert.Equal(HttpStatusCode.Unauthorized, await SendHttpAndGetStatusAsync(http, method, path, "wrong"));
+                // There are more endpoints than allowed authentication failures, so later failures are throttled.
+                Assert.Contains(
+                    await SendHttpAndGetStatusAsync(http, method, path, "wrong"),
+                    new[] { HttpStatusCode.Unauthorized, HttpStatusCode.TooManyRequests }
+                );
                 var requiredPermission = endpoint
                     .Metadata.GetMetadata<RestRoute>()
                     ?.Operations.Min(operation => operation.Permission)
@@ -125,15 +129,29 @@ public sealed class EndpointAuthorizationTests
         foreach (var method in OperationCatalogTests.AllRpcs)
         {
             Assert.Equal(StatusCode.Unauthenticated, await CallGrpcAndGetStatusAsync(channel, method, token: null));
-            Assert.Equal(StatusCode.Unauthenticated, await CallGrpcAndGetStatusAsync(channel, method, "wrong"));
+
+            // There are more methods than allowed authentication failures, so later failures are throttled.
+            Assert.Contains(
+                await CallGrpcAndGetStatusAsync(channel, method, "wrong"),
+                new[] { StatusCode.Unauthenticated, StatusCode.ResourceExhausted }
+            );
             if (await CallGrpcAndGetStatusAsync(channel, method, LimitedUserToken) != StatusCode.PermissionDenied)
             {
-                permittedMethods.Add(method.Name);
+                permittedMethods.Add($"{method.Service.Name}.{method.Name}");
             }
         }
 
         Assert.Equal(
-            ["CloseSession", "Describe", "NextStream", "OpenSession", "PublishStream"],
+            [
+                "Cluster.Describe",
+                "Leases.Close",
+                "Leases.Grant",
+                "Leases.KeepAlive",
+                "Sequences.CloseSession",
+                "Sequences.NextStream",
+                "Sequences.OpenSession",
+                "Topics.PublishStream",
+            ],
             permittedMethods.Order(StringComparer.Ordinal)
         );
 
@@ -141,7 +159,7 @@ public sealed class EndpointAuthorizationTests
             permittedMethods.Order(),
             OperationCatalog
                 .All.Where(operation => operation.Permission == StateMachine.Permission.None)
-                .Select(operation => operation.Rpc.Name)
+                .Select(operation => $"{operation.Rpc.Service.Name}.{operation.Rpc.Name}")
                 .Order()
         );
 

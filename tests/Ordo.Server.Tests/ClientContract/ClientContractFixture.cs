@@ -40,15 +40,18 @@ public sealed class ClientContractFixture : IAsyncLifetime
     internal IOrdoClient GetOtherClient(Transport transport) =>
         GetClient(transport == Transport.Network ? Transport.InProcess : Transport.Network);
 
-    internal OrdoClient CreateNetworkClient(TimeSpan timeout) =>
+    internal OrdoClient CreateNetworkClient(TimeSpan timeout, bool useSessions = true) =>
         new(
             new OrdoClientOptions
             {
                 Endpoints = { $"127.0.0.1:{_port}" },
                 Timeout = timeout,
+                UseSessions = useSessions,
                 StallTimeout = Eventually.DefaultTimeout,
             }
         );
+
+    internal OrdoClient CreateInProcessClient() => _host.Services.GetRequiredService<EmbeddedMember>().CreateClient();
 
     internal Task StopMemberAsync() => _host.StopAsync(TestContext.Current.CancellationToken);
 

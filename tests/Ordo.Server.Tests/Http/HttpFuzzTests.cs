@@ -28,6 +28,10 @@ public sealed class HttpFuzzTests
         "POST /v1/topics/fuzz/messages?lines=true&create=true HTTP/1.1\r\nHost: localhost\r\nContent-Type: text/plain\r\nContent-Length: 7\r\n\r\none\ntwo",
         "GET /v1/topics/fuzz/messages?from=1&limit=2&consumer=reader HTTP/1.1\r\nHost: localhost\r\nLast-Event-ID: 1-1\r\n\r\n",
         "PUT /v1/topics/fuzz/checkpoint?offset=1 HTTP/1.1\r\nHost: localhost\r\nContent-Length: 3\r\n\r\nall",
+        "POST /v1/leases HTTP/1.1\r\nHost: localhost\r\nContent-Length: 17\r\n\r\n{\"ttlSeconds\":60}",
+        "POST /v1/leases/1/keepalive HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n",
+        "POST /v1/locks/fuzz?lease=1&limit=2&value=a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n",
+        "GET /v1/locks/fuzz?tokens=1,2&wait=0s HTTP/1.1\r\nHost: localhost\r\n\r\n",
         "GET /v1/sequences/fuzz/keys/key-1?read=local HTTP/1.1\r\nHost: localhost\r\n\r\n",
     ];
 

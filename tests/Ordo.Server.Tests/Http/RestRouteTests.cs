@@ -35,6 +35,8 @@ public sealed class RestRouteTests(SingleMemberFixture member) : IClassFixture<S
             [SequenceOperations.GetKey] = SequenceOperations.DescribeKey,
             // LoadCheckpoint returns one part of a checkpoint, whereas DownloadCheckpoint returns all parts.
             [CheckpointOperations.LoadCheckpoint] = CheckpointOperations.DownloadCheckpoint,
+            // Wait is for clients that join a lock's queue on a duplex stream. Acquire joins and waits in one request.
+            [LockOperations.Wait] = LockOperations.Acquire,
         };
         var routed = GetApiEndpoints()
             .SelectMany(endpoint => endpoint.Metadata.GetRequiredMetadata<RestRoute>().Operations);

@@ -18,6 +18,9 @@ public sealed class ClientCoverageTests
         // The client loads a checkpoint one part at a time, so that an interrupted download can continue on another
         // member.
         ["Topics.DownloadCheckpoint"] = "Topics.LoadCheckpoint",
+
+        // The client sends a release as an item of its request stream.
+        ["Locks.Release"] = "Sequences.NextStream",
     };
 
     [Fact]

@@ -130,6 +130,45 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
 
     private static CallOptions Options => new(cancellationToken: Cancellation);
 
+    [Theory]
+    [InlineData("job")]
+    [InlineData("job=1", "job=1")]
+    public async Task Malformed_or_repeated_fence_metadata_is_rejected(params string[] values)
+    {
+        Metadata headers = [.. values.Select(value => new Metadata.Entry("ordo-fence", value))];
+        using var call = new TopicsClient(Invoker).SetAsync(
+            new SetTopicRequest { Name = "fenced" },
+            headers,
+            cancellationToken: Cancellation
+        );
+        var failure = await Assert.ThrowsAsync<RpcException>(() => call.ResponseAsync);
+        Assert.Equal(StatusCode.InvalidArgument, failure.StatusCode);
+        Assert.Contains("fence", failure.Status.Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_request_stream_rejects_fence_metadata()
+    {
+        using var stream = new TopicsClient(Invoker).PublishStream(
+            new Metadata { { "ordo-fence", "job=1" } },
+            cancellationToken: Cancellation
+        );
+        var failure = await Assert.ThrowsAsync<RpcException>(() =>
+            stream.ResponseStream.MoveNext(Cancellation).WaitAsync(Eventually.DefaultTimeout, Cancellation)
+        );
+        Assert.Equal(StatusCode.InvalidArgument, failure.StatusCode);
+    }
+
+    [Fact]
+    public async Task A_stream_item_with_a_malformed_fence_is_rejected()
+    {
+        using var stream = new TopicsClient(Invoker).PublishStream(cancellationToken: Cancellation);
+        var item = new NextItem { Name = "fenced", Fence = "job" };
+        await stream.RequestStream.WriteAsync(new NextFrame { Items = { item } }, Cancellation);
+        Assert.True(await stream.ResponseStream.MoveNext(Cancellation));
+        Assert.Equal((int)StatusCode.InvalidArgument, Assert.Single(stream.ResponseStream.Current.Items).Code);
+    }
+
     [Fact]
     public async Task A_register_can_be_read_changed_closed_and_archived()
     {

@@ -31,7 +31,7 @@ public sealed class EtcdSimulationTests
         var firstSeed = (ulong)TestSeed.Get();
         var count = TestRun.ChooseRoundCountByTier(defaultTier: 8, higherTiers: 30);
         var (trimmed, overwritten) = (0L, 0L);
-        var (shutdowns, passedProbes) = (0L, 0L);
+        var counters = new SimulationCounters();
         for (var seed = firstSeed; seed < firstSeed + (ulong)count; seed++)
         {
             var profile = SimulationProfile.CreateRandom(new SeededRandom(seed), "all") with
@@ -40,19 +40,22 @@ public sealed class EtcdSimulationTests
                 BootstrapsByHandshake = false,
                 BootstrapsByClusterName = false,
                 HasRollingUpgrade = false,
+                HasLockClients = seed % 2 == 0,
             };
             var etcd = new SimulatedEtcd(seed, profile);
             var violation = InvariantViolationException.RunAndCaptureViolation(etcd.World.Run);
             Assert.True(violation is null, $"seed {seed}: {violation}");
             trimmed += etcd.TrimmedKeyCount;
             overwritten += etcd.OverwritingPutCount;
-            shutdowns += etcd.World.Counters.GracefulShutdowns;
-            passedProbes += etcd.World.Counters.ReadinessProbesPassed;
+            counters.Add(etcd.World.Counters);
         }
 
         Assert.True(trimmed > 35 * count, $"Only {trimmed} keys were trimmed from etcd.");
         Assert.True(overwritten > 4 * count, $"Only {overwritten} puts overwrote an existing key.");
-        Assert.True(shutdowns > 0, $"No member shut down gracefully in the seeds from {firstSeed}.");
-        Assert.True(passedProbes > 10 * count, "Hardly any readiness probe passed.");
+        Assert.True(counters.GracefulShutdowns > 0, $"No member shut down gracefully in the seeds from {firstSeed}.");
+        Assert.True(counters.ReadinessProbesPassed > 10 * count, "Hardly any readiness probe passed.");
+        Assert.True(counters.LockHandovers > count, $"Only {counters.LockHandovers} waiters got a lock.");
+        Assert.True(counters.ExpiriesAfterInterruption > 0, "No lease expired after an outage, pause or restart.");
+        Assert.True(counters.FencedWritesRejected > 0, "No client wrote after it had lost its lock.");
     }
 }

@@ -21,8 +21,14 @@ public sealed class ClusterSimulationTests
 
     [Fact]
     [Tier(TestTier.All)]
-    public void A_replaced_member_that_is_slower_than_the_clients_catches_up_when_they_stop() =>
-        SimulateSeedsAndAssertSuccess(firstSeed: 731821459, count: 1);
+    public void A_replaced_member_that_is_slower_than_the_clients_catches_up_when_they_stop()
+    {
+        // The seed is known to produce this situation without lock clients, which would change the course of the run.
+        const ulong seed = 731821459;
+        var profile = new SimulationWorld(seed).Profile with { HasLockClients = false };
+
+        Assert.Null(InvariantViolationException.RunAndCaptureViolation(new SimulationWorld(seed, profile).Run));
+    }
 
     [Fact]
     [Tier(TestTier.All)]

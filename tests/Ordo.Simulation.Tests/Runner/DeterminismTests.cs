@@ -22,6 +22,17 @@ public sealed class DeterminismTests
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
+    public void Same_seed_produces_the_same_trace_with_lock_clients()
+    {
+        using var first = new HashingWriter();
+        using var second = new HashingWriter();
+        SimulationResult.RunSeed(1, "locks", first);
+        SimulationResult.RunSeed(1, "locks", second);
+        Assert.Equal(first.Hash, second.Hash);
+    }
+
+    [Fact]
     public void Tracing_does_not_change_the_run()
     {
         Assert.Equal(

@@ -19,6 +19,7 @@ public sealed class WorkloadTests
             var profile = SimulationProfile.CreateRandom(new SeededRandom(seed), "restarts") with
             {
                 HasRandomCommandClients = true,
+                HasLockClients = true,
             };
             var world = new Simulation.SimulationWorld(seed, profile) { CommandApplied = RecordAppliedKind };
             var violation = InvariantViolationException.RunAndCaptureViolation(world.Run);

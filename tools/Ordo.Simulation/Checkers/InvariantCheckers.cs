@@ -100,6 +100,9 @@ internal sealed class InvariantCheckers
 
     public LivenessChecker LivenessChecker { get; } = new();
 
+    /// <summary>The checkers for leases and locks, or null if the run has no lock clients.</summary>
+    public LockCheckers? LockCheckers { get; init; }
+
     /// <summary>How many commands were executed.</summary>
     public ulong ReferenceStatePosition => _referenceState.Position;
 
@@ -158,6 +161,7 @@ internal sealed class InvariantCheckers
 
     private void ApplyCommandAndRunCheckers(in RaftEntry entry, Instant now)
     {
+        var firstEventIndex = _referenceEvents.Count;
         var applied = _referenceState.Apply(entry.Command.Span, _referenceEvents);
         if (applied.Outcome != ApplyOutcome.Applied)
         {
@@ -168,6 +172,7 @@ internal sealed class InvariantCheckers
         ClusterTimeChecker.OnCommandApplied(now, _referenceState.ClusterTimeMs);
         CommandCodec.TryRead(entry.Command.Span, out var envelope, CounterModule.Modules);
         var execution = new CommandExecution(_referenceState.Position, envelope!, applied.Result);
+        LockCheckers?.OnCommandApplied(execution, _referenceEvents[firstEventIndex..], _referenceState, now);
         SnapshotEquivalenceChecker?.OnCommandApplied(entry.Command.Span, execution, _referenceState.Hash);
         _onCommandApplied?.Invoke(execution);
         if (CommandGenerator.TargetsGeneratedName(execution.Envelope.Command))

@@ -30,7 +30,8 @@ internal static class ClockFaults
     }
 
     /// <summary>
-    /// Makes one monotonic clock run up to 20% fast or slow, which is far more than real clocks drift.
+    /// Makes one monotonic clock run up to 20% fast or slow, which is far more than real clocks drift. Runs with
+    /// lock clients stay within the smaller drift that leases tolerate.
     /// </summary>
     private static Action? InjectClockDrift(FaultContext context)
     {
@@ -40,7 +41,8 @@ internal static class ClockFaults
         }
 
         context.SetTargetHost(host, asLeader: true);
-        host.Clock.SetDrift(context.World.EventQueue.Now, context.Random.NextInRange(-200_000, 200_000));
+        var maxDrift = context.World.Profile.HasLockClients ? LockWorkload.MaxDriftPartsPerMillion : 200_000;
+        host.Clock.SetDrift(context.World.EventQueue.Now, context.Random.NextInRange(-maxDrift, maxDrift));
         context.RecordFaultOccurred();
         return () => host.Clock.SetDrift(context.World.EventQueue.Now, 0);
     }

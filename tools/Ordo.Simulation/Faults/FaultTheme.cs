@@ -8,7 +8,7 @@ namespace Ordo.Simulation;
 /// </summary>
 internal sealed record FaultTheme(string Name, params IReadOnlyList<string> FaultKindNames)
 {
-    private static readonly FaultTheme[] AllThemes =
+    private static readonly FaultTheme[] RandomlyPickedThemes =
     [
         new("all"),
         new(
@@ -75,6 +75,26 @@ internal sealed record FaultTheme(string Name, params IReadOnlyList<string> Faul
         ),
     ];
 
+    /// <summary>The theme "locks" runs only on request, because runs of any theme can have lock clients.</summary>
+    private static readonly FaultTheme[] AllThemes =
+    [
+        .. RandomlyPickedThemes,
+        new(
+            "locks",
+            "leader killed",
+            "leader paused",
+            "leader cut off",
+            "clock drift",
+            "wall clock jump",
+            "slow disk",
+            "full disk",
+            "bad network"
+        )
+        {
+            StressesLocks = true,
+        },
+    ];
+
     /// <summary>
     /// Whether the run uses settings that stress elections. Leaders then send one entry per message. Pre-vote is often
     /// off, so several candidates compete in the same term.
@@ -87,6 +107,9 @@ internal sealed record FaultTheme(string Name, params IReadOnlyList<string> Faul
     /// log.
     /// </summary>
     public bool StressesSnapshots { get; init; }
+
+    /// <summary>Whether every run has lock clients and restores backups.</summary>
+    public bool StressesLocks { get; init; }
 
     public bool IncludesOtherFaultKinds { get; init; } = true;
 
@@ -101,7 +124,7 @@ internal sealed record FaultTheme(string Name, params IReadOnlyList<string> Faul
     public static FaultTheme FromName(string name) => AllThemes.Single(theme => theme.Name == name);
 
     public static FaultTheme PickRandom(SeededRandom random) =>
-        AllThemes[random.NextBool(0.3) ? 0 : random.Next(AllThemes.Length)];
+        RandomlyPickedThemes[random.NextBool(0.3) ? 0 : random.Next(RandomlyPickedThemes.Length)];
 
     public FaultKind PickFaultKind(SeededRandom random) =>
         FaultKindNames.Count > 0 && (!IncludesOtherFaultKinds || random.NextBool(0.7))

@@ -367,8 +367,8 @@ internal sealed class CommandGenerator
 
     // A backup may lack the most recently issued numbers. A restored cluster therefore blocks its sequences until an
     // operator releases them, for example by entering the last issued number. The methods below generate these release
-    // commands. They always give correct numbers for sequences that are never removed. If such a sequence repeats a
-    // number, the cluster has a bug.
+    // commands. The workload removes and recreates some sequences, which may then repeat numbers. For all other
+    // sequences, the commands never understate the last issued number, so a repeated number is a bug in the cluster.
 
     private ReleaseFenceCommand GenerateSequenceRestoreFenceRelease()
     {

@@ -19,11 +19,7 @@ internal static class StateReads
 {
     private const int MaxListedNames = 100;
 
-    /// <summary>
-    /// All kinds of reads. Add an entry for each new public method of the state's read-only interfaces, such as
-    /// <see cref="IStateView"/>. A test fails if an entry is missing.
-    /// </summary>
-    public static IReadOnlyList<StateReadOperation> All { get; } =
+    private static readonly StateReadOperation[] GeneralReads =
     [
         new("ISequencesView.List", (state, _) =>
             JoinWithCommas(state.Sequences.List(CommandGenerator.GeneratedNamePrefix, MaxListedNames))
@@ -79,7 +75,41 @@ internal static class StateReads
         ),
     ];
 
-    public static StateReadOperation PickRandom(SeededRandom random) => All[random.Next(All.Count)];
+    /// <summary>The reads that find data only in runs with lock clients.</summary>
+    private static readonly StateReadOperation[] LockReads =
+    [
+        new("ILeasesView.EnumerateAfter", (state, _) => JoinWithCommas(state.Leases.EnumerateAfter(0))),
+        new("ILeasesView.Find", (state, _) =>
+            JoinWithCommas(state.Leases.EnumerateAfter(0).Select(lease => state.Leases.Find(lease.Id)))
+        ),
+        new("ILocksView.EnumerateAfter", (state, _) =>
+            JoinWithCommas(state.Locks.EnumerateAfter("").Select(FormatLock))
+        ),
+        new("ILocksView.Find", (state, _) =>
+            JoinWithCommas(LockWorkload.Locks.Select(item => FormatLock(state.Locks.Find(item.Name))))
+        ),
+        new("ILocksView.FindClaim", (state, _) => JoinWithCommas(LockWorkload.ListHolders(state))),
+        new("ILocksView.CountClaims", (state, _) =>
+            JoinWithCommas(state.Leases.EnumerateAfter(0).Select(lease => state.Locks.CountClaims(lease.Id)))
+        ),
+        new("ILockFenceView.IsHeld", (state, _) =>
+            JoinWithCommas(
+                LockWorkload
+                    .ListHolders(state)
+                    .Select(holder => new CommandFence(holder.LockName, holder.Token))
+                    .Select(state.GetView<ILockFenceView>().IsHeld)
+            )
+        ),
+    ];
+
+    /// <summary>
+    /// All kinds of reads. Add an entry for each new public method of the state's read-only interfaces, such as
+    /// <see cref="IStateView"/>. A test fails if an entry is missing.
+    /// </summary>
+    public static IReadOnlyList<StateReadOperation> All { get; } = [.. GeneralReads, .. LockReads];
+
+    /// <summary>Picks a read of the data that generated commands create.</summary>
+    public static StateReadOperation PickRandom(SeededRandom random) => GeneralReads[random.Next(GeneralReads.Length)];
 
     private static string FormatAllQuotas(
         IStateView state,
@@ -164,6 +194,9 @@ internal static class StateReads
             RequestNumber: 1,
             LowestPendingRequestNumber: 1
         );
+
+    private static string FormatLock(LockDescription? description) =>
+        $"{description?.RevokedHolderCount} {JoinWithCommas(description?.Holders.Concat(description.Waiters))}";
 
     private static string FormatTopic(TopicDescription? topic) =>
         $"{topic} {JoinWithCommas(topic?.NextOffsetByConsumer)}";

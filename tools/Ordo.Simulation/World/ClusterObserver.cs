@@ -142,11 +142,21 @@ internal sealed class ClusterObserver(SimulationWorld world)
             ObserveMembership(member, observed);
         }
 
+        _checkers.LockCheckers?.FullTtlChecker.OnStep(
+            process.MemberId,
+            member.Incarnation,
+            IsServing(member),
+            world.EventQueue.Now
+        );
         ObserveAppendedEntries(process.MemberId, effects.RecordToPersist?.PersistBatch);
         ObserveAppliedEntries(process, appliedEntries, observed);
         _checkers.StateConsistencyChecker.CheckHash(process.MemberId, member.State.Position, member.State.Hash);
         ObserveVotes(process, effects);
     }
+
+    private static bool IsServing(Member member) =>
+        member.LogBackend.Health is { Outage: null, CommandRejection: null }
+        && (!member.UsesRaft || member.Role == ConsensusRole.Leader);
 
     private void ObserveMembership(Member member, ObservedMemberState observed)
     {

@@ -47,6 +47,23 @@ internal sealed class SimulationCounters
     public long NumbersArchived;
     public long ReadsDuringLeaderFault;
     public long ReadsAfterLeaderFault;
+    public long LeasesExpired;
+    public long LeasesRevoked;
+    public long LeasesEndedWhileWaiting;
+    public long LeasesLeftToIdleCluster;
+    public long WrongLeasePasswords;
+    public long ExpiriesOvertakenByRenewal;
+    public long ExpiriesAfterInterruption;
+    public long LocksGranted;
+    public long LockHandovers;
+    public long SharedSemaphoreGrants;
+    public long LockHoldersPaused;
+    public long LockHoldersPartitioned;
+    public long LockHoldersKilled;
+    public long LockHoldersRestored;
+    public long FencedWritesApplied;
+    public long FencedWritesRejected;
+    public long FencedWritesReplayedAfterLoss;
 
     /// <summary>The total number of command attempts and sequence reads.</summary>
     public long ClientOperations => CommandAttempts + LinearizableReadAttempts + LocalReads;

@@ -109,6 +109,9 @@ internal sealed record SimulationProfile
     /// </summary>
     public bool HasRandomCommandClients { get; init; }
 
+    /// <summary>Whether some clients use leases and locks. Such runs allow less clock drift.</summary>
+    public bool HasLockClients { get; init; }
+
     public required FaultTheme FaultTheme { get; init; }
 
     /// <summary>
@@ -174,7 +177,8 @@ internal sealed record SimulationProfile
             HasTopicClients = random.NextBool(0.5),
             HasRollingUpgrade = random.NextBool(0.3),
             TopicQuotaBytes = random.NextBool(0.5) ? random.NextInRange(1_500, 8_000) : 1_000_000,
-            HasRandomCommandClients = random.NextBool(0.4),
+            HasRandomCommandClients = random.NextBool(0.4) || theme.StressesLocks,
+            HasLockClients = random.NextBool(0.25) || theme.StressesLocks,
         };
     }
 

@@ -92,6 +92,11 @@ internal sealed partial class SimulationWorld
             {
                 CommandApplied = CommandApplied,
             };
+            restored.Checkers.LockCheckers?.OnRestore(
+                backup.LoadState(),
+                state.Position,
+                lostWorld.Checkers.LockCheckers!
+            );
             if (
                 InvariantViolationException.RunAndCaptureViolation(() =>
                     restored.RunRestoredCluster(initialState, generator, uniquenessChecker)
@@ -107,6 +112,7 @@ internal sealed partial class SimulationWorld
             }
 
             Counters.BackupRestores++;
+            Counters.LockHoldersRestored += LockWorkload.ListHolders(state).Count;
             Counters.RequestsFenced += restored.Counters.RequestsFenced;
             lostWorld = restored;
         }
@@ -145,11 +151,13 @@ internal sealed partial class SimulationWorld
         }
 
         StartRandomCommandClients(generator, uniquenessChecker);
+        StartLockClients(RestoredClusterFaultsEndAt);
         FaultScheduler.ScheduleFaults(FaultsStartAt, RestoredClusterFaultsEndAt);
         RunUntil(RestoredClusterFaultsEndAt);
         FaultScheduler.HealAll();
         RunUntil(RestoredClusterFaultsEndAt + TimeSpan.FromSeconds(10));
         ClientsStopAt = EventQueue.Now;
         WaitForConvergence();
+        WaitUntilAbandonedLeasesExpire();
     }
 }

@@ -51,7 +51,10 @@ internal sealed partial class SimulationWorld
         Trace = new SimulationTrace(trace, EventQueue);
         Profile = profile;
         MemberIds = [.. Enumerable.Range(1, Profile.MemberCount).Select(number => new MemberId(number))];
-        Checkers = new InvariantCheckers(MemberIds, usesLocalLog: externalLogBackend is null, restored);
+        Checkers = new InvariantCheckers(MemberIds, usesLocalLog: externalLogBackend is null, restored)
+        {
+            LockCheckers = profile.HasLockClients ? new LockCheckers(Counters) : null,
+        };
         Observer = new ClusterObserver(this);
         Network = new SimulatedNetwork(this, MemberIds);
         Hosts = [.. MemberIds.Select(member => new SimulatedHost(this, member))];
@@ -143,6 +146,7 @@ internal sealed partial class SimulationWorld
         Trace.WriteLine($"seed {_seed} {Profile}");
         BootstrapCluster();
         StartClients();
+        StartLockClients(FaultsEndAt);
         var readinessProber = new ReadinessProber(this);
         readinessProber.Start();
         var uniquenessChecker = new NumberUniquenessChecker();
@@ -171,6 +175,7 @@ internal sealed partial class SimulationWorld
         RunUntilMinOperations();
         ClientsStopAt = EventQueue.Now;
         WaitForConvergence();
+        WaitUntilAbandonedLeasesExpire();
         readinessProber.CheckAllMembersAreReady();
         RunUntil(EarliestEndTime);
         _finalChecks.ForEach(check => check());

@@ -26,6 +26,20 @@ internal sealed record InjectedBug(string Name, string? FaultThemeName = null)
         new("archive-without-the-last-voids"),
         new("period-cache-ignores-format"),
         new("unknown-period-not-fenced"),
+        new("no-expiry-when-idle", "locks"),
+        new("lease-timed-by-wall-clock", "locks"),
+        new("expiry-ignores-later-renewal", "locks"),
+        new("no-full-ttl-after-outage", "locks"),
+        new("lease-password-ignored", "locks"),
+        new("last-waiter-served-first", "locks"),
+        new("release-wakes-all-waiters", "locks"),
+        new("lock-granted-to-ended-lease", "locks"),
+        new("token-is-not-grant-position", "locks"),
+        new("revocation-frees-lock-at-once", "locks"),
+        new("restore-keeps-leases", "locks"),
+        new("semaphore-limit-exceeded", "locks"),
+        new("fencing-token-not-checked", "locks"),
+        new("deadline-counted-from-reply", "locks"),
     ];
 
     /// <summary>The patch, a unified diff against the root of the repository.</summary>

@@ -29,6 +29,23 @@ internal sealed class RunTotals
         nameof(SimulationCounters.OffsetOutOfRangeReads),
         nameof(SimulationCounters.CheckpointsLoaded),
         nameof(SimulationCounters.NumbersArchived),
+        nameof(SimulationCounters.LeasesExpired),
+        nameof(SimulationCounters.LeasesRevoked),
+        nameof(SimulationCounters.LeasesEndedWhileWaiting),
+        nameof(SimulationCounters.LeasesLeftToIdleCluster),
+        nameof(SimulationCounters.WrongLeasePasswords),
+        nameof(SimulationCounters.ExpiriesOvertakenByRenewal),
+        nameof(SimulationCounters.ExpiriesAfterInterruption),
+        nameof(SimulationCounters.LocksGranted),
+        nameof(SimulationCounters.LockHandovers),
+        nameof(SimulationCounters.SharedSemaphoreGrants),
+        nameof(SimulationCounters.LockHoldersPaused),
+        nameof(SimulationCounters.LockHoldersPartitioned),
+        nameof(SimulationCounters.LockHoldersKilled),
+        nameof(SimulationCounters.LockHoldersRestored),
+        nameof(SimulationCounters.FencedWritesApplied),
+        nameof(SimulationCounters.FencedWritesRejected),
+        nameof(SimulationCounters.FencedWritesReplayedAfterLoss),
     ];
 
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(10);

@@ -50,6 +50,9 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
 
     public bool IsNeededByPeers => false;
 
+    /// <remarks>Every member does this, so that expiry does not depend on any single member.</remarks>
+    public bool ShouldExpireLeases => true;
+
     public bool ShouldPublishStatus => false;
 
     public List<RaftEntry> CommittedEntries { get; } = [];

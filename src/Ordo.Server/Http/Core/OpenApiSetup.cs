@@ -155,8 +155,8 @@ internal static class OpenApiSetup
         foreach (var name in parameters.OfType<OpenApiParameter>().Where(parameter => parameter.Name == "name"))
         {
             name.Description =
-                "The name of the sequence, topic or other resource. Use 1 to 200 letters, digits, '.', '_', ':' "
-                + "or '-'.";
+                "The name of the sequence, topic, lock or other resource. Use 1 to 200 letters, digits, '.', '_', "
+                + "':' or '-'.";
         }
 
         if (route.AcceptsReadLevel)
@@ -177,6 +177,11 @@ internal static class OpenApiSetup
                     },
                 }
             );
+        }
+
+        if (route.Operations.Any(called => called.AllErrors.Contains(OrdoErrorCode.StaleFencingToken)))
+        {
+            parameters.Add(FenceParameter());
         }
 
         if (route.AcceptsSession)
@@ -219,6 +224,17 @@ internal static class OpenApiSetup
             media.Schema = new OpenApiSchema { Type = JsonSchemaType.String, Format = isText ? null : "binary" };
         }
     }
+
+    private static OpenApiParameter FenceParameter() =>
+        new()
+        {
+            Name = FenceHeader.Name,
+            In = ParameterLocation.Header,
+            Description =
+                "A condition of the form `NAME=TOKEN`. The write fails with status 412 unless this fencing token "
+                + "still holds the lock with this name.",
+            Schema = new OpenApiSchema { Type = JsonSchemaType.String },
+        };
 
     private static OpenApiParameter SessionHeader(string name, string description) =>
         new()

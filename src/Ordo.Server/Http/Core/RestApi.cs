@@ -16,6 +16,8 @@ internal static class RestApi
         (TopicEndpoints.Map, TopicJsonContext.Default),
         (MessageEndpoints.Map, MessageJsonContext.Default),
         (CheckpointEndpoints.Map, null),
+        (LeaseEndpoints.Map, LeaseJsonContext.Default),
+        (LockEndpoints.Map, LockJsonContext.Default),
         (ClusterEndpoints.Map, ClusterJsonContext.Default),
         (BackupEndpoints.Map, BackupJsonContext.Default),
         (AccessEndpoints.Map, AccessJsonContext.Default),

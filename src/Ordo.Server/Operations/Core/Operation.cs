@@ -48,7 +48,7 @@ internal abstract class Operation(ServiceDescriptor service, string name)
     public IReadOnlyList<OrdoErrorCode> Errors { get; init; } = [];
 
     /// <summary>All error codes that the operation can return.</summary>
-    public IEnumerable<OrdoErrorCode> AllErrors =>
+    public virtual IEnumerable<OrdoErrorCode> AllErrors =>
         CommonErrors.Union(Errors).Union(Rpc.InputType.FindFieldByName("session") is null ? [] : SessionErrors);
 
     /// <summary>Calls the visitor with the request and reply types of this operation.</summary>
@@ -114,6 +114,6 @@ internal abstract class Operation<TRequest>(ServiceDescriptor service, string na
             return OperationError.Invalid($"Invalid read level {(int)level}. Use 0 (linearizable) or 1 (local).");
         }
 
-        return Validate?.Invoke(request) is { } violation ? OperationError.Invalid(violation) : null;
+        return Validate?.Invoke(request) is { } violation ? OperationError.Invalid(violation) : call.Fence.Error;
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Ordo.Client;
 using Ordo.Protocol.V1;
@@ -21,7 +22,15 @@ internal sealed record OperationHost(
     TimeSpan RequestTimeout,
     RequestMemoryLimiter? Memory,
     CancellationToken Stopping
-);
+)
+{
+    public CleanupSubmitter Cleanup { get; } =
+        new(
+            async command =>
+                (await Member.SubmitAsync(Principal.System, command, session: null, RequestTimeout)).Failure is null,
+            Stopping
+        );
+}
 
 /// <summary>One call of an operation, independent of its transport.</summary>
 /// <remarks>The front end disposes the call after it has sent the reply, which releases the reply's memory.</remarks>
@@ -43,6 +52,10 @@ internal sealed class OperationCall(OperationHost host, Caller caller) : IDispos
 
     public ActivityContext Trace { get; init; }
 
+    /// <summary>The condition on every write of this call. Its value is null if the client sent none.</summary>
+    /// <remarks>If the condition is malformed, the operation returns this error before it does anything.</remarks>
+    public OperationResult<CommandFence?> Fence { get; init; }
+
     /// <summary>Returns how many bytes the front end needs to send a reply.</summary>
     public Func<IMessage, long> MeasureReply { get; set; } = static reply => reply.CalculateSize();
 
@@ -51,14 +64,27 @@ internal sealed class OperationCall(OperationHost host, Caller caller) : IDispos
         TimeSpan.FromTicks(Math.Clamp((Deadline - DateTime.UtcNow).Ticks, 0, host.RequestTimeout.Ticks));
 
     /// <summary>Validates and submits a command, and waits until this member has applied it.</summary>
-    /// <remarks>The state machine authorizes the caller when it applies the command.</remarks>
-    public async ValueTask<OperationResult<CommandResult>> SubmitAsync(Command command, SessionRequest? session = null)
+    /// <remarks>The state machine authorizes the caller and checks the fence when it applies the command.</remarks>
+    /// <param name="timeout">How long to wait for the result. The default is <see cref="Timeout"/>.</param>
+    public async ValueTask<OperationResult<CommandResult>> SubmitAsync(
+        Command command,
+        SessionRequest? session = null,
+        TimeSpan? timeout = null
+    )
     {
+        if (Fence.Value is { } fence)
+        {
+            command = command with { Fence = fence };
+        }
+
         SessionRequestId? requestId = session is null
             ? null
             : new SessionRequestId(session.SessionId, session.Number, session.LowestPending);
         var completion = new CommandCompletionSource();
-        if (Member.TrySubmit(completion, caller.Principal, command, requestId, Timeout, Trace) is { } violation)
+        if (
+            Member.TrySubmit(completion, caller.Principal, command, requestId, timeout ?? Timeout, Trace) is
+            { } violation
+        )
         {
             return OperationError.Invalid(violation);
         }
@@ -70,6 +96,28 @@ internal sealed class OperationCall(OperationHost host, Caller caller) : IDispos
         }
 
         return result.Status == CommandStatus.Ok ? result : CommandErrors.FromResult(result, command);
+    }
+
+    /// <summary>Checks the fence before a write that is not a command. Returns null if the write may proceed.</summary>
+    /// <remarks>The check is a linearizable read, so the lock can still be lost before the write happens.</remarks>
+    public async ValueTask<OperationError?> CheckFenceAsync()
+    {
+        if (Fence.Value is not { } fence)
+        {
+            return null;
+        }
+
+        var isHeld = await Member.ReadAsync(
+            state => state.GetView<ILockFenceView>().IsHeld(fence),
+            local: false,
+            Timeout
+        );
+        if (isHeld.Failure is { } failure)
+        {
+            return OperationError.From(failure);
+        }
+
+        return isHeld.Value ? null : CommandErrors.StaleFencingToken(fence);
     }
 
     /// <summary>
@@ -91,6 +139,50 @@ internal sealed class OperationCall(OperationHost host, Caller caller) : IDispos
         }
 
         return outcome.Failure is { } failure ? OperationError.From(failure) : outcome.Value;
+    }
+
+    /// <summary>
+    /// Reads the state linearizably, and again after each event with the wait key, until the value is final or the read
+    /// returns an error. If the time runs out or the call is canceled first, returns the current value.
+    /// </summary>
+    /// <param name="name">The name on which the caller needs the read permission.</param>
+    public async Task<OperationResult<T>> ReadUntilAsync<T>(
+        string name,
+        string waitKey,
+        long waitMs,
+        Func<IStateView, OperationResult<T>> read,
+        Func<T, bool> isFinal
+    )
+    {
+        if (waitMs == 0)
+        {
+            return await ReadAsync(Permission.Read, name, ReadLevel.Linearizable, read);
+        }
+
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(Cancellation, host.Stopping);
+        ending.CancelAfter(TimeSpan.FromMilliseconds(waitMs));
+        try
+        {
+            var outcome = await Member.WaitForValueAsync(waitKey, ReadIfFinal, local: false, Timeout, ending.Token);
+            if (caller.CheckPermission(Permission.Read, name) is { } denial)
+            {
+                return denial;
+            }
+
+            return outcome.Failure is { } failure ? OperationError.From(failure) : outcome.Value!.Value;
+        }
+        catch (OperationCanceledException)
+        {
+            return host.Stopping.IsCancellationRequested
+                ? OperationError.MemberStopping
+                : await ReadAsync(Permission.Read, name, ReadLevel.Linearizable, read);
+        }
+
+        StrongBox<OperationResult<T>>? ReadIfFinal(IStateView state)
+        {
+            var result = read(state);
+            return result.IsError || isFinal(result.Value) ? new(result) : null;
+        }
     }
 
     /// <summary>

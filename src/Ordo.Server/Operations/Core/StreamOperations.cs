@@ -15,7 +15,7 @@ internal sealed class ServerStreamOperation<TRequest, TReply>(
 {
     /// <summary>
     /// Returns the name of the sequence or topic that the request accesses. An empty name means that the caller needs
-    /// the operation's permission on all sequences and topics.
+    /// the operation's permission on all names.
     /// </summary>
     public required Func<TRequest, string> Target { get; init; }
 
@@ -90,7 +90,7 @@ internal sealed class ServerStreamOperation<TRequest, TReply>(
 
 /// <summary>An operation with a stream in each direction.</summary>
 /// <param name="permission">
-/// The permission that is needed to open the stream. The caller must have it on all sequences and topics.
+/// The permission that is needed to open the stream. The caller must have it on all names.
 /// </param>
 internal sealed class DuplexOperation<TRequest, TReply>(ServiceDescriptor service, string name, Permission permission)
     : Operation(service, name)

@@ -53,6 +53,8 @@ internal sealed class CommandOperation<TRequest, TReply>(ServiceDescriptor servi
 
     public override Permission Permission => ToCommand(new TRequest()).RequiredPermission;
 
+    public override IEnumerable<OrdoErrorCode> AllErrors => base.AllErrors.Append(OrdoErrorCode.StaleFencingToken);
+
     public override async ValueTask<OperationResult<TReply>> ExecuteAsync(TRequest request, OperationCall call)
     {
         var command = ToCommand(request);
@@ -93,8 +95,8 @@ internal sealed class ReadOperation<TRequest, TReply>(ServiceDescriptor service,
     where TReply : class, IMessage
 {
     /// <summary>
-    /// Returns the name of the sequence or topic that the request accesses. An empty name means that the caller needs
-    /// the operation's permission on all sequences and topics.
+    /// Returns the name of the sequence, topic or lock that the request accesses. An empty name means that the caller
+    /// needs the operation's permission on all names.
     /// </summary>
     public required Func<TRequest, string> Target { get; init; }
 
@@ -128,15 +130,16 @@ internal sealed class ActionOperation<TRequest, TReply>(ServiceDescriptor servic
     where TReply : class
 {
     /// <summary>
-    /// Returns the name of the sequence or topic that the request accesses. An empty name means that the caller needs
-    /// the operation's permission on all sequences and topics.
+    /// Returns the name of the sequence, topic or lock that the request accesses. An empty name means that the caller
+    /// needs the operation's permission on all names.
     /// </summary>
     public required Func<TRequest, string> Target { get; init; }
 
     /// <summary>
     /// Runs the operation. At this point, the permission has been checked only against a user list that may be
     /// outdated. <see cref="OperationCall.ReadAsync"/> and <see cref="OperationCall.SubmitAsync"/> check it again.
-    /// Before any other action with a side effect, call <see cref="Access.Caller.CatchUpAndCheckPermissionAsync"/>.
+    /// Before any other action with a side effect, call <see cref="Access.Caller.CatchUpAndCheckPermissionAsync"/>
+    /// and <see cref="OperationCall.CheckFenceAsync"/>.
     /// </summary>
     public required Func<TRequest, OperationCall, Task<OperationResult<TReply>>> Run { get; init; }
 

@@ -16,6 +16,9 @@ public abstract record Command
     /// </summary>
     public virtual string TargetName => "";
 
+    /// <summary>The lock that must be held when the command is applied, or null. It is encoded in the header.</summary>
+    public CommandFence? Fence { get; init; }
+
     /// <summary>
     /// The permission that the sender needs on the resource <see cref="TargetName"/>. If the name is empty, the sender
     /// needs the permission on all resources.
@@ -32,6 +35,9 @@ public abstract record Command
     /// The size of the user data in the command, in bytes. Fields that are always short do not count.
     /// </summary>
     public virtual long PayloadSizeBytes => 0;
+
+    /// <summary>Whether an overloaded member should still accept the command, as it should a keep-alive.</summary>
+    public virtual bool IsUrgent => false;
 
     /// <summary>Returns a message that describes the first invalid field, or null if the command is valid.</summary>
     public abstract string? Validate();

@@ -42,7 +42,7 @@ public static class CommandCodec
         ArgumentNullException.ThrowIfNull(writer);
         ArgumentNullException.ThrowIfNull(command);
         wallClockMs = Math.Clamp(wallClockMs, 0, MaxUnixTimeMs);
-        var header = new CommandHeader(origin, timeMs, sessionRequestId, wallClockMs, principal);
+        var header = new CommandHeader(origin, timeMs, sessionRequestId, wallClockMs, principal, command.Fence);
         if ((header.Validate() ?? command.Validate()) is { } error)
         {
             throw new ArgumentException(error, nameof(command));
@@ -122,7 +122,10 @@ public static class CommandCodec
             encoded.Header.Origin,
             encoded.Header.ClusterTimeMs,
             encoded.Header.SessionRequestId,
-            encoded.ToCommand(),
+            encoded.ToCommand() with
+            {
+                Fence = encoded.Header.Fence,
+            },
             encoded.Header.WallClockMs,
             encoded.Header.Principal
         );

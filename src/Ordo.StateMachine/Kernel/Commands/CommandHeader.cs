@@ -13,11 +13,13 @@ internal readonly record struct CommandHeader(
     long ClusterTimeMs,
     SessionRequestId? SessionRequestId,
     long WallClockMs,
-    Principal Principal
+    Principal Principal,
+    CommandFence? Fence = null
 )
 {
     private const byte HasSessionRequestIdFlag = 1;
     private const int PrincipalKindShift = 1;
+    private const byte HasFenceFlag = 8;
 
     /// <summary>Returns a message that describes the first invalid field, or null if all are valid.</summary>
     public string? Validate()
@@ -32,7 +34,7 @@ internal readonly record struct CommandHeader(
             ClusterTimeMs is < 0 or > CommandCodec.MaxUnixTimeMs || WallClockMs is < 0 or > CommandCodec.MaxUnixTimeMs
             ? "The timestamps of a command must be between 0 and 253402300799999 Unix milliseconds (the "
                 + "end of the year 9999)."
-            : SessionRequestId?.Validate();
+            : SessionRequestId?.Validate() ?? Fence?.Validate();
     }
 
     public void WriteTo(ByteWriter writer)
@@ -43,9 +45,11 @@ internal readonly record struct CommandHeader(
         writer.WriteVarUInt64((ulong)ClusterTimeMs);
         writer.WriteVarUInt64((ulong)WallClockMs);
         var sessionFlag = SessionRequestId.HasValue ? HasSessionRequestIdFlag : 0;
-        writer.WriteByte((byte)(sessionFlag | ((int)Principal.Kind << PrincipalKindShift)));
+        var fenceFlag = Fence is null ? 0 : HasFenceFlag;
+        writer.WriteByte((byte)(sessionFlag | fenceFlag | ((int)Principal.Kind << PrincipalKindShift)));
         SessionRequestId?.WriteTo(writer);
         Principal.WriteCredentialId(writer);
+        Fence?.WriteTo(writer);
     }
 
     public static CommandHeader Read(ref ByteReader reader)
@@ -60,8 +64,9 @@ internal readonly record struct CommandHeader(
         var flags = reader.ReadByte();
         SessionRequestId? session =
             (flags & HasSessionRequestIdFlag) != 0 ? StateMachine.SessionRequestId.Read(ref reader) : null;
-        var principal = Principal.Read((PrincipalKind)(flags >> PrincipalKindShift), ref reader);
-        var header = new CommandHeader(origin, clusterTimeMs, session, wallClockMs, principal);
+        var principal = Principal.Read((PrincipalKind)((flags & ~HasFenceFlag) >> PrincipalKindShift), ref reader);
+        var fence = (flags & HasFenceFlag) != 0 ? CommandFence.Read(ref reader) : null;
+        var header = new CommandHeader(origin, clusterTimeMs, session, wallClockMs, principal, fence);
         if (header.Validate() is not null || principal.Kind > PrincipalKind.Certificate)
         {
             reader.MarkFailed();

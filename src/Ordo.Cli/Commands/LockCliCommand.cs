@@ -1,0 +1,99 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using Ordo.Cli.Clients;
+using Ordo.Cli.Locks;
+using Ordo.Client;
+using Ordo.CommandLine;
+using Ordo.StateMachine;
+
+namespace Ordo.Cli.Commands;
+
+/// <summary><c>ordo lock NAME -- COMMAND</c>: runs a command while holding a lock.</summary>
+internal static class LockCliCommand
+{
+    public static CliCommand Create()
+    {
+        var name = NameArgument.ForLock("The lock.");
+        var commandLine = new Argument<string[]>("command")
+        {
+            Description = "The program and its arguments. They must follow --, and are passed on unchanged.",
+            HelpName = "COMMAND",
+        };
+        var ttl = DurationOption.ForLeaseTtl(
+            "How long the lock stays held after this process dies or loses its connection. Default: 10s."
+        );
+        var noWait = new Option<bool>("--no-wait")
+        {
+            Description = $"Exit with code {LockedCommandRunner.BusyExitCode} instead of waiting if the lock is held.",
+        };
+        var limit = CliOptions.IntegerOption(
+            "--limit",
+            "How many commands may hold the lock at once. All of them must use the same limit. Default: 1.",
+            1,
+            LockRules.MaxHolders
+        );
+        var value = new Option<string>("--value")
+        {
+            Description = "A text that shows others who holds the lock. Default: HOST:PID.",
+            HelpName = "TEXT",
+            CustomParser = CliOptions.CreateValidatingParser(text => LockRules.ValidateValue(text!)),
+        };
+        var servers = new ServerOption();
+        var command = new CliCommand(
+            "lock",
+            "Runs a command while holding a lock, and returns the command's exit code. If the lock is lost, stops "
+                + $"the command and exits with code {LockedCommandRunner.LostExitCode}. The command gets the fencing "
+                + $"token in {LockedCommandRunner.TokenVariable}.",
+            "ordo lock nightly -- ./report.sh",
+            "ordo lock nightly --ttl 30s --no-wait -- ./report.sh --full",
+            "ordo lock builds --limit 3 -- make",
+            "ordo lock nightly -- sh -c 'ordo next reports --fence \"$ORDO_FENCE\"'"
+        )
+        {
+            name,
+            commandLine,
+            ttl,
+            noWait,
+            limit,
+            value,
+            servers,
+        };
+        command.SetAction(async parsed =>
+        {
+            var arguments = GetCommandLine(parsed, commandLine);
+            var defaults = new LockOptions();
+            var options = new LockOptions
+            {
+                Ttl = DurationOption.ToTimeSpan(parsed.GetValue(ttl)) ?? defaults.Ttl,
+                Limit = (int)(parsed.GetValue(limit) ?? defaults.Limit),
+                Value = parsed.GetValue(value) ?? $"{Environment.MachineName}:{Environment.ProcessId}",
+            };
+            using var client = await servers.ConnectAsync(parsed);
+            using var signals = new SignalForwarder();
+            var ordoLock = client.Lock(parsed.GetRequiredValue(name), options);
+            var runner = new LockedCommandRunner(ordoLock, options.Ttl, signals);
+            return await runner.RunAsync(arguments, shouldWait: !parsed.GetValue(noWait));
+        });
+        return command;
+    }
+
+    /// <summary>
+    /// Checks that the command is exactly what follows <c>--</c>. The parser alone would accept a misspelled option as
+    /// the program, or the program as the name of the lock.
+    /// </summary>
+    private static string[] GetCommandLine(ParseResult parsed, Argument<string[]> commandLine)
+    {
+        var arguments = parsed.GetValue(commandLine) ?? [];
+        var countAfterSeparator = parsed.Tokens.SkipWhile(token => token.Type != TokenType.DoubleDash).Skip(1).Count();
+        if (arguments is [not "", ..] && arguments.Length == countAfterSeparator)
+        {
+            return arguments;
+        }
+
+        var cause =
+            arguments.Length > countAfterSeparator
+                ? $"Unexpected argument '{arguments[0]}'"
+                : "The name of the lock or the command is missing";
+        throw new CommandException($"{cause}. Use 'ordo lock NAME -- COMMAND'.", CommandException.UsageExitCode);
+    }
+}

@@ -1,0 +1,152 @@
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Ordo.Client;
+using Ordo.Client.Hosting;
+
+namespace Microsoft.Extensions.DependencyInjection;
+
+/// <summary>Registers work that runs in only one of an application's processes at a time.</summary>
+public static class OrdoLeaderServiceCollectionExtensions
+{
+    /// <summary>Adds a background service that runs only while this process holds a lock.</summary>
+    /// <remarks>
+    /// <para>
+    /// Also call <c>AddOrdoClient()</c> or <c>AddOrdoMember()</c>. Each time this process acquires the lock, it creates
+    /// a new scope and a new service. The scope provides an <see cref="IHeldLock"/>, whose disposal has no effect.
+    /// </para>
+    /// <para>
+    /// The service is canceled when the lock is lost or the host stops. The lock is released as soon as the service has
+    /// stopped and its scope is disposed. After a loss or an outage, the process waits for the lock again.
+    /// </para>
+    /// <para>
+    /// If the service returns, the process keeps the lock, so the service runs again only when the leadership changes.
+    /// If it throws, the process logs the exception, releases the lock, and rejoins the queue within 5 seconds.
+    /// </para>
+    /// </remarks>
+    /// <param name="services">The application's services.</param>
+    /// <param name="name">The name of the lock.</param>
+    /// <param name="options">
+    /// The settings of the lock, or null for the defaults. With a limit of N, up to N processes run the service.
+    /// </param>
+    /// <typeparam name="TService">The service. Do not also register it with <c>AddHostedService</c>.</typeparam>
+    /// <returns>The same services, for chaining.</returns>
+    /// <exception cref="ArgumentException">The name or an option is invalid.</exception>
+    /// <exception cref="InvalidOperationException">Another registration uses the same lock.</exception>
+    /// <example>
+    /// <code>
+    /// builder.Services.AddOrdoClient().AddLeaderService&lt;NightlyJob&gt;("nightly");
+    /// </code>
+    /// </example>
+    public static IServiceCollection AddLeaderService<TService>(
+        this IServiceCollection services,
+        string name,
+        LockOptions? options = null
+    )
+        where TService : BackgroundService
+    {
+        ArgumentNullException.ThrowIfNull(services);
+
+        // A private key ensures a new instance for each term, even if the application also registers the type.
+        var serviceKey = new object();
+        AddElection(services, name, options ?? new LockOptions(), (provider, held, termEnding) =>
+            ScopedHeldLock.RunInScopeAsync(provider, held, scope =>
+                LeaderServiceRunner.RunAsync(scope.GetRequiredKeyedService<TService>(serviceKey), termEnding)
+            )
+        );
+        return services.AddKeyedScoped<TService>(serviceKey);
+    }
+
+    /// <summary>Adds a consumer that handles a topic's messages in order, in one process at a time.</summary>
+    /// <remarks>
+    /// <para>
+    /// Also call <c>AddOrdoClient()</c> or <c>AddOrdoMember()</c>. The active process holds the lock
+    /// <c>{topic}:consumer:{name}</c>, and stores its offset with a fenced write after each message. Delivery
+    /// is at least once. A crash can repeat the last message, but a clean shutdown does not repeat a finished one.
+    /// </para>
+    /// <para>
+    /// A failing message is retried until it succeeds or goes to <see cref="TopicConsumerOptions.DeadLetterTopic"/>. If
+    /// unread messages were trimmed, the consumer is blocked until you move its offset. In both cases, the health check
+    /// <c>ordo-consumers</c> reports a degraded status. The consumer waits for a missing topic, and reads a new or
+    /// recreated topic from its first retained message.
+    /// </para>
+    /// </remarks>
+    /// <param name="services">The application's services.</param>
+    /// <param name="topic">The name of the topic.</param>
+    /// <param name="name">
+    /// The name of the consumer, without ':'. Together with the topic's name, it can have up to 190 characters.
+    /// </param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <typeparam name="THandler">The handler. It is added as a scoped service, unless it is registered.</typeparam>
+    /// <returns>The same services, for chaining.</returns>
+    /// <exception cref="ArgumentException">A name or an option is invalid.</exception>
+    /// <exception cref="InvalidOperationException">Another registration uses the same lock.</exception>
+    /// <example>
+    /// <code>
+    /// builder.Services.AddOrdoClient().AddTopicConsumer&lt;BillingHandler&gt;("orders", "billing");
+    /// </code>
+    /// </example>
+    public static IServiceCollection AddTopicConsumer<THandler>(
+        this IServiceCollection services,
+        string topic,
+        string name,
+        TopicConsumerOptions? options = null
+    )
+        where THandler : class, ITopicMessageHandler
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        options ??= new TopicConsumerOptions();
+        TopicConsumerRegistration.CheckArguments(topic, name, options);
+        var consumer = new TopicConsumerRegistration(topic, name, typeof(THandler), options);
+        AddElection(services, consumer.LockName, options.Lock, (provider, held, termEnding) =>
+            new TopicConsumer(consumer, provider, held).RunAsync(termEnding)
+        );
+        AddConsumerHealthCheck(services);
+        services.TryAddScoped<THandler>();
+        return services;
+    }
+
+    private static void AddElection(IServiceCollection services, string lockName, LockOptions options, LeaderWork work)
+    {
+        ClientLimits.CheckName(lockName, "lock");
+        ClientLimits.CheckLockOptions(options);
+        if (services.Any(service => service.ServiceType == typeof(LeaderWork) && Equals(service.ServiceKey, lockName)))
+        {
+            throw new InvalidOperationException(
+                $"Another leader service or consumer already uses the lock '{lockName}', so only one of them would "
+                    + "run. Give each its own name."
+            );
+        }
+
+        if (options.Value.Length == 0)
+        {
+            options = options with { Value = $"{Environment.MachineName}:{Environment.ProcessId}" };
+        }
+
+        services.AddKeyedSingleton(lockName, work);
+        ScopedHeldLock.Register(services);
+
+        // AddHostedService would ignore every election after the first, because they all have the same type.
+        services.AddSingleton<IHostedService>(provider => new LeaderElection(
+            provider.GetRequiredService<IOrdoClient>().Lock(lockName, options),
+            provider.GetRequiredKeyedService<LeaderWork>(lockName),
+            provider,
+            provider.GetRequiredService<ILogger<LeaderElection>>()
+        ));
+    }
+
+    private static void AddConsumerHealthCheck(IServiceCollection services)
+    {
+        if (services.Any(service => service.ServiceType == typeof(TopicConsumerHealthCheck)))
+        {
+            return;
+        }
+
+        // The status is only degraded, because restarting the process would not unblock a consumer.
+        services.AddSingleton(_ => new TopicConsumerHealthCheck());
+        services
+            .AddHealthChecks()
+            .AddCheck<TopicConsumerHealthCheck>(TopicConsumerHealthCheck.Name, HealthStatus.Degraded);
+    }
+}

@@ -1,0 +1,57 @@
+using Ordo.Protocol.V1;
+
+namespace Ordo.Client;
+
+/// <summary>A lock that the application holds. It has the exclusive use of its lease until it is disposed.</summary>
+internal sealed class HeldLock(OrdoClient client, ClientLease lease, LockFence fence) : IHeldLock
+{
+    private bool _isReleased;
+
+    public long Token => fence.Token;
+
+    public LockFence Fence => fence;
+
+    public long LeaseId => (long)lease.Id;
+
+    public bool IsHeld => lease.IsValid && !Volatile.Read(ref _isReleased);
+
+    public CancellationToken Lost { get; } = lease.Lost;
+
+    public async ValueTask DisposeAsync()
+    {
+        if (Interlocked.Exchange(ref _isReleased, true))
+        {
+            return;
+        }
+
+        lease.EndWork();
+
+        // Closing the lease also releases the lock. A separate release pays off only if the lease can be reused.
+        if (client.Settings.UseSessions && lease.IsValid && await TryReleaseAsync().ConfigureAwait(false))
+        {
+            await client.Leases.ReturnAsync(lease).ConfigureAwait(false);
+        }
+        else
+        {
+            await client.Leases.CloseAsync(lease).ConfigureAwait(false);
+        }
+    }
+
+    private async ValueTask<bool> TryReleaseAsync()
+    {
+        try
+        {
+            var release = new LockRelease { Lease = lease.Id };
+
+            // Do not delay a shutdown for the whole call timeout if the cluster is unavailable.
+            using var timeout = new CancellationTokenSource(client.Settings.StallTimeout, client.Settings.Clock);
+            await client.SendLockRequestAsync(fence.LockName, release, timeout.Token).ConfigureAwait(false);
+            return true;
+        }
+        catch (Exception failure)
+            when (failure is OrdoException or ObjectDisposedException or OperationCanceledException)
+        {
+            return false;
+        }
+    }
+}

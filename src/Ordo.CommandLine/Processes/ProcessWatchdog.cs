@@ -1,0 +1,62 @@
+using System.Diagnostics;
+
+namespace Ordo.CommandLine;
+
+/// <summary>A shell process that kills a child and its descendants if this process dies, even by SIGKILL.</summary>
+/// <remarks>Like <see cref="ParentWatcher"/>, it waits until the operating system closes its standard input.</remarks>
+internal sealed class ProcessWatchdog : IDisposable
+{
+    private const string ShellPath = "/bin/sh";
+    private const string SetSidPath = "/usr/bin/setsid";
+
+    // Each process is suspended first, so that it cannot start another child after its children have been listed.
+    private const string Script = """
+        trap '' HUP INT QUIT TERM
+        exec > /dev/null 2>&1
+        kill_tree() {
+            kill -STOP "$1"
+            for child in $(cat /proc/"$1"/task/*/children); do kill_tree "$child"; done
+            kill -KILL "$1"
+        }
+        read -r root
+        read -r ignored
+        [ -z "$root" ] || kill_tree "$root"
+        for marked in $(grep -l "$1" /proc/[0-9]*/environ | cut -d / -f 3); do kill_tree "$marked"; done
+        """;
+
+    private readonly Process _shell;
+
+    private ProcessWatchdog()
+    {
+        // In its own session, the watchdog survives a signal that is sent to this whole process group.
+        string[] shell = [ShellPath, "-c", Script, "ordo-watchdog", MarkerVariable];
+        string[] commandLine = File.Exists(SetSidPath) ? [SetSidPath, .. shell] : shell;
+        var startInfo = new ProcessStartInfo(commandLine[0], commandLine[1..])
+        {
+            UseShellExecute = false,
+            RedirectStandardInput = true,
+        };
+        _shell = Process.Start(startInfo)!;
+        ProcessId = _shell.Id;
+    }
+
+    public int ProcessId { get; }
+
+    /// <summary>
+    /// A unique variable for the child's environment. With it, the watchdog also finds descendants whose parent has
+    /// exited, and finds the child if this process dies before it can call <see cref="Watch"/>.
+    /// </summary>
+    public string MarkerVariable { get; } = $"_ORDO_WATCHDOG_{Guid.NewGuid():N}";
+
+    /// <summary>Starts a watchdog, or returns null if this system has no Unix shell.</summary>
+    public static ProcessWatchdog? TryStart() => File.Exists(ShellPath) ? new ProcessWatchdog() : null;
+
+    public void Watch(int processId) => _shell.StandardInput.WriteLine(processId);
+
+    /// <summary>Ends the watchdog without killing the watched process.</summary>
+    public void Dispose()
+    {
+        _shell.Kill();
+        _shell.Dispose();
+    }
+}

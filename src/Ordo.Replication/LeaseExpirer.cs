@@ -1,0 +1,199 @@
+using Ordo.Primitives;
+using Ordo.StateMachine;
+
+namespace Ordo.Replication;
+
+/// <summary>Measures the TTLs of all leases with the member's monotonic clock, and proposes their expiry.</summary>
+/// <remarks>
+/// <para>
+/// A lease never expires early. Its timer starts when this member applies a renewal, which is after the client sent
+/// that renewal. The expiry names the renewal, and the state machine ignores the expiry if a later renewal precedes it
+/// in the log. This holds on any member, even on a deposed leader or on one that lags behind.
+/// </para>
+/// <para>
+/// An outage does not cost clients their leases. While leases exist, the member probes the cluster with linearizable
+/// reads, and it proposes expiries only when a probe has just succeeded. A long gap between two successful probes means
+/// that the quorum was lost or this process was paused. Clients may have been unable to renew, so all timers restart.
+/// </para>
+/// </remarks>
+internal sealed class LeaseExpirer(ProposalQueue proposals, LinearizableReadQueue reads)
+    : IStateReadCallback,
+        ICommandCallback
+{
+    /// <summary>The most expiries that are proposed at once, which leaves the proposal queue open to clients.</summary>
+    private const int MaxPendingExpiries = 1000;
+
+    /// <summary>The time between probes while no lease is due.</summary>
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>The shortest time between probes. Leases that become due within this time share a probe.</summary>
+    private static readonly TimeSpan MinProbeInterval = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>The gap between successful probes that counts as an outage. It equals the shortest TTL.</summary>
+    private static readonly TimeSpan OutageThreshold = TimeSpan.FromMilliseconds(LeaseRules.MinTtlMs);
+
+    private readonly Dictionary<ulong, LeaseTimer> _timersByLease = [];
+    private readonly SortedSet<LeaseTimer> _timersByDeadline = [];
+    private bool _isProbePending;
+    private Instant _probeStartedAt = Instant.DistantPast;
+    private int _pendingExpiryCount;
+
+    /// <summary>When the last probe succeeded, or null while the timers are stopped.</summary>
+    private Instant? _probeSucceededAt;
+
+    /// <summary>When <see cref="EndStep"/> must be called again, even if nothing happens.</summary>
+    public Instant NextStepAt { get; private set; } = Instant.DistantFuture;
+
+    /// <summary>Call this in every step, after entries are applied and completed reads are added to the effects.</summary>
+    /// <param name="isEnabled">
+    /// Whether this member should expire leases now. When this becomes true again, every lease gets a full TTL.
+    /// </param>
+    public void EndStep(Instant now, bool isEnabled, IStateView state, MemberEffects effects)
+    {
+        var leases = state.Leases;
+
+        // A probe is handled here and not in its callback, because only a step knows the time and may propose commands.
+        var hasProbeSucceeded = _isProbePending && effects.ReadsToRun.Remove(this);
+        _isProbePending &= !hasProbeSucceeded;
+        NextStepAt = Instant.DistantFuture;
+        if (!isEnabled || leases.Count == 0)
+        {
+            StopTimers();
+            return;
+        }
+
+        if (now - _probeSucceededAt >= OutageThreshold)
+        {
+            StopTimers();
+        }
+
+        UpdateTimers(now, leases, effects.Events);
+        if (hasProbeSucceeded)
+        {
+            if (_probeSucceededAt is null)
+            {
+                StartAllTimers(now, leases);
+            }
+
+            _probeSucceededAt = now;
+            ProposeDueExpiries(now, leases);
+        }
+
+        StartOrScheduleProbe(now);
+    }
+
+    void IStateReadCallback.OnReadReady(IStateView state)
+    {
+        // EndStep handles a successful probe.
+    }
+
+    void IStateReadCallback.OnFailed(in Failure failure) => _isProbePending = false;
+
+    void ICommandCallback.OnCompleted(in CommandResult result, ulong position) => _pendingExpiryCount--;
+
+    void ICommandCallback.OnFailed(in Failure failure) => _pendingExpiryCount--;
+
+    private void UpdateTimers(Instant now, ILeasesView leases, List<StateEvent> events)
+    {
+        for (var i = 0; i < events.Count && _probeSucceededAt is not null; i++)
+        {
+            if (events[i] is SnapshotInstalled)
+            {
+                StopTimers(); // The snapshot may contain renewals for which this member has seen no event.
+            }
+            else if (events[i] is LeaseChanged changed)
+            {
+                StopTimer(changed.LeaseId);
+                if (leases.Find(changed.LeaseId) is { } lease)
+                {
+                    StartTimer(now, lease);
+                }
+            }
+        }
+    }
+
+    /// <remarks>A timer stays due until its lease changes, so an expiry that fails is proposed again.</remarks>
+    private void ProposeDueExpiries(Instant now, ILeasesView leases)
+    {
+        if (_pendingExpiryCount > 0)
+        {
+            return;
+        }
+
+        foreach (var timer in _timersByDeadline.TakeWhile(timer => timer.Deadline <= now).Take(MaxPendingExpiries))
+        {
+            var lease = leases.Find(timer.LeaseId)!.Value;
+            var command = new ExpireLeaseCommand(lease.Id, lease.RenewalPosition);
+            var input = new SubmitCommandInput(
+                this,
+                command,
+                SessionRequestId: null,
+                now + OutageThreshold,
+                Principal.System
+            );
+            if (proposals.EnqueueOrReject(input) is not null)
+            {
+                return;
+            }
+
+            _pendingExpiryCount++;
+        }
+    }
+
+    private void StartOrScheduleProbe(Instant now)
+    {
+        if (_isProbePending)
+        {
+            return;
+        }
+
+        var firstDeadline = _timersByDeadline.Count > 0 ? _timersByDeadline.Min.Deadline : now;
+        var wantedAt = Instant.Min(firstDeadline, _probeStartedAt + ProbeInterval);
+        var dueAt = Instant.Max(wantedAt, _probeStartedAt + MinProbeInterval);
+        if (now < dueAt)
+        {
+            NextStepAt = dueAt;
+            return;
+        }
+
+        _probeStartedAt = now;
+        _isProbePending = true;
+        reads.AddIgnoringLimit(new ReadInput(this, IsLocal: false, now + OutageThreshold));
+    }
+
+    private void StartAllTimers(Instant now, ILeasesView leases)
+    {
+        foreach (var lease in leases.EnumerateAfter(0))
+        {
+            StartTimer(now, lease);
+        }
+    }
+
+    private void StartTimer(Instant now, in LeaseState lease)
+    {
+        var timer = new LeaseTimer(now + TimeSpan.FromMilliseconds(lease.TtlMs), lease.Id);
+        _timersByLease.Add(lease.Id, timer);
+        _timersByDeadline.Add(timer);
+    }
+
+    private void StopTimer(ulong leaseId)
+    {
+        if (_timersByLease.Remove(leaseId, out var timer))
+        {
+            _timersByDeadline.Remove(timer);
+        }
+    }
+
+    private void StopTimers()
+    {
+        _probeSucceededAt = null;
+        _timersByLease.Clear();
+        _timersByDeadline.Clear();
+    }
+
+    private readonly record struct LeaseTimer(Instant Deadline, ulong LeaseId) : IComparable<LeaseTimer>
+    {
+        public int CompareTo(LeaseTimer other) =>
+            (Deadline.Microseconds, LeaseId).CompareTo((other.Deadline.Microseconds, other.LeaseId));
+    }
+}

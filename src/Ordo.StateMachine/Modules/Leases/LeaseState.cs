@@ -1,0 +1,44 @@
+using System;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>A lease. It contains no deadline, because each member measures the TTL with its own clock.</summary>
+/// <param name="Id">The log position of the command that granted the lease, so an ID is never reused.</param>
+/// <param name="OwnerUserId">The only user who may use the lease, or 0 if no user requested it.</param>
+/// <param name="TtlMs">How long the lease lasts without a renewal.</param>
+/// <param name="RenewalPosition">The log position of the last command that restarted the TTL.</param>
+public readonly record struct LeaseState(ulong Id, ulong OwnerUserId, long TtlMs, ulong RenewalPosition) : IStateRecord
+{
+    internal const byte RecordKind = 1;
+
+    /// <summary>
+    /// Whether an operator or a restore has ended the lease. Clients can no longer use it. The owner may not know that
+    /// yet, so the record stays for one more TTL, and its locks are not granted to others until then.
+    /// </summary>
+    public bool IsRevoked { get; init; }
+
+    /// <summary>The hash that <see cref="ResumeLeaseCommand"/> must present, or empty if there is no password.</summary>
+    internal ReadOnlyMemory<byte> PasswordHash { get; init; }
+
+    void IStateRecord.WriteTo(ByteWriter writer)
+    {
+        writer.WriteByte(RecordKind);
+        writer.WriteVarUInt64(Id);
+        writer.WriteVarUInt64(OwnerUserId);
+        writer.WriteVarInt64(TtlMs);
+        writer.WriteVarUInt64(RenewalPosition);
+        writer.WriteBool(IsRevoked);
+        writer.WriteLengthPrefixedBytes(PasswordHash.Span);
+    }
+
+    internal static LeaseState Read(ref ByteReader reader) =>
+        new(reader.ReadVarUInt64(), reader.ReadVarUInt64(), reader.ReadVarInt64(), reader.ReadVarUInt64())
+        {
+            IsRevoked = reader.ReadBool(),
+            PasswordHash = reader.ReadLengthPrefixedBytes().ToArray(),
+        };
+}
+
+/// <summary>A lease was granted, renewed, revoked or removed. If it still exists, its TTL starts again.</summary>
+public sealed record LeaseChanged(ulong LeaseId) : StateEvent;

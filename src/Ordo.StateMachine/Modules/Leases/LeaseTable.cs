@@ -1,0 +1,209 @@
+using System;
+using System.Collections.Generic;
+using System.Linq;
+using System.Security.Cryptography;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>A module whose records belong to leases, and end with them.</summary>
+internal interface ILeaseObserver
+{
+    /// <summary>Clients can no longer use the lease, but its owner may still believe that it is valid.</summary>
+    void OnLeaseRevoked(ulong leaseId, CommandContext context);
+
+    /// <summary>The lease was closed or has expired, so its owner no longer relies on it.</summary>
+    void OnLeaseRemoved(ulong leaseId, CommandContext context);
+}
+
+/// <summary>The leases (Gray and Cheriton, "Leases", SOSP 1989).</summary>
+/// <remarks>
+/// This module uses no clock. Members measure the TTLs, and propose an <see cref="ExpireLeaseCommand"/> when one has
+/// passed. If an expiry races with a renewal, their order in the log decides.
+/// </remarks>
+internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeasesView
+{
+    private readonly Dictionary<ulong, LeaseState> _leasesById = [];
+    private readonly SortedSet<ulong> _sortedIds = [];
+    private readonly List<ILeaseObserver> _observers = [];
+
+    public static CommandResult NotFound => CommandResult.FromStatus(CommandStatus.LeaseNotFound);
+
+    public override string SectionName => "leases";
+
+    public int Count => _leasesById.Count;
+
+    /// <summary>The estimated memory of one lease, including the timer that a member keeps for it.</summary>
+    private static QuotaUsage Footprint => new(1, 352);
+
+    public void AddObserver(ILeaseObserver observer) => _observers.Add(observer);
+
+    public LeaseState? Find(ulong id) => _leasesById.TryGetValue(id, out var lease) ? lease : null;
+
+    public IEnumerable<LeaseState> EnumerateAfter(ulong after) =>
+        _sortedIds.GetViewBetween(after, ulong.MaxValue).Where(id => id != after).Select(id => _leasesById[id]);
+
+    /// <summary>Finds a lease that has not ended and that belongs to the sender of the command.</summary>
+    public bool TryFindUsable(ulong id, CommandContext context, out LeaseState lease) =>
+        _leasesById.TryGetValue(id, out lease) && !lease.IsRevoked && lease.OwnerUserId == context.OwnerUserId;
+
+    public override void Register(ModuleRegistry registry)
+    {
+        registry.AddCommand(GrantLeaseCommand.Definition, Grant);
+        registry.AddCommand(RenewLeasesCommand.Definition, Renew);
+        registry.AddCommand(ResumeLeaseCommand.Definition, Resume);
+        registry.AddCommand(CloseLeaseCommand.Definition, Close);
+        registry.AddCommand(RevokeLeaseCommand.Definition, (command, context) => Revoke(command.LeaseId, context));
+        registry.AddCommand(ExpireLeaseCommand.Definition, Expire);
+        registry.AddResults(GrantedLease.Definition, RenewedLeases.Definition);
+        registry.AddView<ILeasesView>(this);
+    }
+
+    /// <summary>Revokes all leases, because the old cluster may have ended any of them after the backup.</summary>
+    public override void OnRestore(CommandContext context)
+    {
+        foreach (var id in _sortedIds.ToArray())
+        {
+            Revoke(id, context);
+        }
+    }
+
+    public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)
+    {
+        var rows = new LeaseState[Count];
+        var index = 0;
+        foreach (var id in _sortedIds)
+        {
+            rows[index++] = _leasesById[id];
+        }
+
+        parts.Add(new RowsSnapshotPart<LeaseState>(rows));
+    }
+
+    public override bool TryLoadRecord(
+        byte kind,
+        ref ByteReader fields,
+        ReadOnlySpan<byte> record,
+        CommandContext context
+    )
+    {
+        var lease = LeaseState.Read(ref fields);
+        var isValid =
+            kind == LeaseState.RecordKind
+            && !fields.HasFailed
+            && Count < services.Limits.MaxLeases
+            && lease.Id > _sortedIds.Max
+            && lease.Id <= lease.RenewalPosition
+            && lease.RenewalPosition <= context.LogPosition
+            && lease.PasswordHash.Length is 0 or LeaseRules.PasswordHashLength
+            && LeaseRules.ValidateTtl(lease.TtlMs) is null;
+        if (isValid)
+        {
+            Add(lease);
+        }
+
+        return isValid;
+    }
+
+    private CommandResult Grant(GrantLeaseCommand command, CommandContext context)
+    {
+        if (services.Quotas.CheckQuota(QuotaResource.Leases, context.User, Footprint) is { } rejection)
+        {
+            return rejection;
+        }
+
+        var id = context.LogPosition;
+        Add(new LeaseState(id, context.OwnerUserId, command.TtlMs, id) { PasswordHash = command.PasswordHash });
+        context.Emit(new LeaseChanged(id));
+        return CommandResult.Ok(new GrantedLease(id));
+    }
+
+    private CommandResult Renew(RenewLeasesCommand command, CommandContext context)
+    {
+        var ttlsMs = new long[command.LeaseIds.Count];
+        for (var i = 0; i < ttlsMs.Length; i++)
+        {
+            if (TryFindUsable(command.LeaseIds[i], context, out var lease))
+            {
+                UpdateAndRestartTtl(lease, context);
+                ttlsMs[i] = lease.TtlMs;
+            }
+        }
+
+        return CommandResult.Ok(new RenewedLeases(ttlsMs));
+    }
+
+    private CommandResult Resume(ResumeLeaseCommand command, CommandContext context)
+    {
+        if (
+            !TryFindUsable(command.LeaseId, context, out var lease)
+            || !CryptographicOperations.FixedTimeEquals(lease.PasswordHash.Span, command.PasswordHash.Span)
+        )
+        {
+            return NotFound;
+        }
+
+        UpdateAndRestartTtl(lease with { TtlMs = command.TtlMs }, context);
+        return CommandResult.Ok();
+    }
+
+    private CommandResult Close(CloseLeaseCommand command, CommandContext context)
+    {
+        if (TryFindUsable(command.LeaseId, context, out var lease))
+        {
+            Remove(lease, context);
+            return CommandResult.Ok();
+        }
+
+        return context.HasAdminPermissionOn("") ? Revoke(command.LeaseId, context) : NotFound;
+    }
+
+    private CommandResult Revoke(ulong id, CommandContext context)
+    {
+        if (Find(id) is not { IsRevoked: false } lease)
+        {
+            return NotFound;
+        }
+
+        UpdateAndRestartTtl(lease with { IsRevoked = true }, context);
+        _observers.ForEach(observer => observer.OnLeaseRevoked(id, context));
+        return CommandResult.Ok();
+    }
+
+    private CommandResult Expire(ExpireLeaseCommand command, CommandContext context)
+    {
+        if (Find(command.LeaseId) is { } lease && lease.RenewalPosition == command.RenewalPosition)
+        {
+            Remove(lease, context);
+        }
+
+        return CommandResult.Ok();
+    }
+
+    private void Add(in LeaseState lease)
+    {
+        _leasesById.Add(lease.Id, lease);
+        _sortedIds.Add(lease.Id);
+        services.ContentHash.Add(lease);
+        services.Quotas.AddUsage(QuotaResource.Leases, lease.OwnerUserId, Footprint);
+    }
+
+    private void UpdateAndRestartTtl(in LeaseState lease, CommandContext context)
+    {
+        var renewed = lease with { RenewalPosition = context.LogPosition };
+        services.ContentHash.Remove(_leasesById[lease.Id]);
+        services.ContentHash.Add(renewed);
+        _leasesById[lease.Id] = renewed;
+        context.Emit(new LeaseChanged(lease.Id));
+    }
+
+    private void Remove(LeaseState lease, CommandContext context)
+    {
+        _leasesById.Remove(lease.Id);
+        _sortedIds.Remove(lease.Id);
+        services.ContentHash.Remove(lease);
+        services.Quotas.SubtractUsage(QuotaResource.Leases, lease.OwnerUserId, Footprint);
+        context.Emit(new LeaseChanged(lease.Id));
+        _observers.ForEach(observer => observer.OnLeaseRemoved(lease.Id, context));
+    }
+}

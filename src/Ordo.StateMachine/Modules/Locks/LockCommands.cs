@@ -1,0 +1,127 @@
+using System.Collections.Generic;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>Acquires a lock for a lease. The payload of a success is <see cref="ClaimedLock"/>.</summary>
+/// <remarks>
+/// The command can be repeated. A lease that holds the lock keeps its token and value, and a lease that waits keeps its
+/// place in the queue.
+/// </remarks>
+/// <param name="Enqueue">
+/// Whether the lease joins the queue if the lock is not free. Otherwise, the command is rejected.
+/// </param>
+/// <param name="Limit">
+/// How many leases may hold the lock at once. All holders and waiters must state the same limit.
+/// </param>
+/// <param name="Value">A text that observers of the lock can see, such as the address of the holder.</param>
+public sealed record AcquireLockCommand(
+    string LockName,
+    ulong LeaseId,
+    bool Enqueue = false,
+    int Limit = 1,
+    string Value = ""
+) : Command
+{
+    internal static CommandDefinition<AcquireLockCommand> Definition { get; } =
+        new(kind: 128, Permission.Write, static (name, ref reader) =>
+            new(
+                name,
+                reader.ReadVarUInt64(),
+                reader.ReadBool(),
+                reader.ReadBoundedVarInt32(int.MaxValue),
+                reader.ReadString()
+            )
+        )
+        {
+            NotifiesAllMembers = true,
+        };
+
+    public override string TargetName => LockName;
+
+    public override string? Validate() =>
+        LockRules.ValidateName(LockName) ?? LockRules.ValidateLimit(Limit) ?? LockRules.ValidateValue(Value);
+
+    public override IEnumerable<(string Name, object Value)> DescribeFields() =>
+        [("lease", (long)LeaseId), ("enqueue", Enqueue), ("limit", (long)Limit)];
+
+    internal override CommandDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer)
+    {
+        writer.WriteVarUInt64(LeaseId);
+        writer.WriteBool(Enqueue);
+        writer.WriteVarUInt64((ulong)Limit);
+        writer.WriteString(Value);
+    }
+}
+
+/// <summary>Releases a lock, or removes a lease from the lock's queue.</summary>
+public sealed record ReleaseLockCommand(string LockName, ulong LeaseId) : Command
+{
+    internal static CommandDefinition<ReleaseLockCommand> Definition { get; } =
+        new(kind: 129, Permission.Write, static (name, ref reader) => new(name, reader.ReadVarUInt64()))
+        {
+            NotifiesAllMembers = true,
+        };
+
+    public override string TargetName => LockName;
+
+    public override string? Validate() => LockRules.ValidateName(LockName);
+
+    public override IEnumerable<(string Name, object Value)> DescribeFields() => [("lease", (long)LeaseId)];
+
+    internal override CommandDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer) => writer.WriteVarUInt64(LeaseId);
+}
+
+/// <summary>
+/// Undoes an <see cref="AcquireLockCommand"/> whose client has disconnected or stopped waiting. Only members propose
+/// this command.
+/// </summary>
+/// <param name="RequestPosition">
+/// The position of the command to undo. If the client has repeated its request since, perhaps through another member,
+/// it may believe that it holds the lock. This command then does nothing.
+/// </param>
+public sealed record WithdrawLockClaimCommand(string LockName, ulong LeaseId, ulong RequestPosition) : Command
+{
+    internal static CommandDefinition<WithdrawLockClaimCommand> Definition { get; } =
+        new(kind: 130, Permission.Admin, static (name, ref reader) =>
+            new(name, reader.ReadVarUInt64(), reader.ReadVarUInt64())
+        )
+        {
+            NotifiesAllMembers = true,
+        };
+
+    public override string TargetName => LockName;
+
+    public override string? Validate() => LockRules.ValidateName(LockName);
+
+    public override IEnumerable<(string Name, object Value)> DescribeFields() => [("lease", (long)LeaseId)];
+
+    internal override CommandDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer)
+    {
+        writer.WriteVarUInt64(LeaseId);
+        writer.WriteVarUInt64(RequestPosition);
+    }
+}
+
+/// <summary>The result of a successful <see cref="AcquireLockCommand"/>.</summary>
+/// <param name="Token">The fencing token, or 0 if the lease is waiting in the queue.</param>
+/// <param name="RequestPosition">The log position of the command.</param>
+public sealed record ClaimedLock(ulong Token, ulong RequestPosition) : ResultPayload
+{
+    internal static ResultDefinition Definition { get; } =
+        new(kind: 72, static (ref reader) => new ClaimedLock(reader.ReadVarUInt64(), reader.ReadVarUInt64()));
+
+    internal override ResultDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer)
+    {
+        writer.WriteVarUInt64(Token);
+        writer.WriteVarUInt64(RequestPosition);
+    }
+}

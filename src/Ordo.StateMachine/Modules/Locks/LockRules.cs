@@ -1,0 +1,20 @@
+using System.Text;
+
+namespace Ordo.StateMachine;
+
+/// <summary>The limits of locks. Each method returns an error message, or null if the value is valid.</summary>
+public static class LockRules
+{
+    public const int MaxHolders = 1000;
+    public const int MaxValueBytes = 1024;
+
+    public static string? ValidateName(string name) => ResourceNameRules.Validate(name, subject: "lock");
+
+    public static string? ValidateLimit(int limit) =>
+        limit is > 0 and <= MaxHolders ? null : $"The limit of a lock must be 1 to {MaxHolders} holders, not {limit}.";
+
+    public static string? ValidateValue(string value) =>
+        Encoding.UTF8.GetByteCount(value) <= MaxValueBytes
+            ? null
+            : $"The value of a lock must be at most {MaxValueBytes} bytes in UTF-8.";
+}

@@ -1,0 +1,308 @@
+using System;
+using System.Collections.Generic;
+using System.Linq;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>The locks. Each has up to a fixed number of holders, and a first-in, first-out queue of waiters.</summary>
+/// <remarks>
+/// <para>The command that frees a lock also grants it to the next waiter. A lock therefore has waiters only while it
+/// has its maximum number of holders, and a new request cannot overtake the queue.</para>
+/// <para>The command that ends a lease also removes the lease from all queues, so a lock is never granted to a lease
+/// that ended while it waited. Jepsen's analysis of etcd 3.4.3 describes what happens without this rule.</para>
+/// </remarks>
+internal sealed class LockTable(ModuleServices services, LeaseTable leases)
+    : StateModule,
+        ILocksView,
+        ILeaseObserver,
+        ILockFenceView
+{
+    private readonly SortedNameMap<LockState> _locks = new();
+    private readonly Dictionary<ulong, Dictionary<string, LinkedListNode<LockClaim>>> _claimsByLease = [];
+
+    public override string SectionName => "locks";
+
+    public int Count => _locks.Count;
+
+    public LockDescription? Find(string name) => _locks.TryGet(name, out var state) ? Describe(state) : null;
+
+    public IEnumerable<LockDescription> EnumerateAfter(string after) => _locks.EnumerateAfter(after).Select(Describe);
+
+    public LockClaim? FindClaim(string name, ulong leaseId) => FindNode(name, leaseId)?.Value;
+
+    public int CountClaims(ulong leaseId) => _claimsByLease.GetValueOrDefault(leaseId)?.Count ?? 0;
+
+    public bool IsHeld(CommandFence fence) =>
+        _locks.TryGet(fence.LockName, out var state)
+        && state.Holders.Any(holder => holder.Token == fence.Token && HasValidLease(holder));
+
+    public override void Register(ModuleRegistry registry)
+    {
+        registry.AddCommand(AcquireLockCommand.Definition, Acquire);
+        registry.AddCommand(ReleaseLockCommand.Definition, Release);
+        registry.AddCommand(WithdrawLockClaimCommand.Definition, Withdraw);
+        registry.AddResults(ClaimedLock.Definition);
+        registry.AddView<ILocksView>(this);
+        registry.AddView<ILockFenceView>(this);
+        leases.AddObserver(this);
+    }
+
+    /// <summary>Removes the lease from all queues. The locks that it holds stay blocked until it is removed.</summary>
+    public void OnLeaseRevoked(ulong leaseId, CommandContext context)
+    {
+        foreach (var node in CopyClaimsOf(leaseId))
+        {
+            if (node.Value.IsGranted)
+            {
+                context.Emit(new LockHoldersChanged(node.Value.LockName));
+            }
+            else
+            {
+                RemoveAndGrantNext(node, context);
+            }
+        }
+    }
+
+    public void OnLeaseRemoved(ulong leaseId, CommandContext context)
+    {
+        foreach (var node in CopyClaimsOf(leaseId))
+        {
+            RemoveAndGrantNext(node, context);
+        }
+    }
+
+    public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)
+    {
+        var claims = _locks.EnumerateAfter("").SelectMany(state => state.Holders.Concat(state.Waiters));
+        parts.Add(new RowsSnapshotPart<LockClaim>([.. claims]));
+    }
+
+    public override bool TryLoadRecord(
+        byte kind,
+        ref ByteReader fields,
+        ReadOnlySpan<byte> record,
+        CommandContext context
+    )
+    {
+        var claim = LockClaim.Read(ref fields);
+        var isValid =
+            kind == LockClaim.RecordKind
+            && !fields.HasFailed
+            && (LockRules.ValidateName(claim.LockName) ?? LockRules.ValidateLimit(claim.Limit)) is null
+            && LockRules.ValidateValue(claim.Value) is null
+            && services.Quotas.GetUsage(QuotaResource.Locks).RecordCount < services.Limits.MaxLockClaims
+            && claim.QueuePosition <= claim.RequestPosition
+            && Math.Max(claim.RequestPosition, claim.Token) <= context.LogPosition
+            && leases.Find(claim.LeaseId)?.OwnerUserId == claim.OwnerUserId
+            && (claim.IsGranted || HasValidLease(claim))
+            && FindNode(claim.LockName, claim.LeaseId) is null
+            && (_locks.TryGet(claim.LockName, out var state) ? state.CanAppend(claim) : claim.IsGranted);
+        if (isValid)
+        {
+            Add(claim);
+        }
+
+        return isValid;
+    }
+
+    private CommandResult Acquire(AcquireLockCommand command, CommandContext context)
+    {
+        if (!leases.TryFindUsable(command.LeaseId, context, out var lease))
+        {
+            return LeaseTable.NotFound;
+        }
+
+        if (_locks.TryGet(command.LockName, out var state) && state.Limit != command.Limit)
+        {
+            return CommandResult.FromStatus(CommandStatus.ConfigurationMismatch);
+        }
+
+        var existing = FindNode(command.LockName, lease.Id);
+        var mustWait = state is { IsFull: true } && existing is not { Value.IsGranted: true };
+        if (mustWait && !command.Enqueue)
+        {
+            return CommandResult.FromStatus(CommandStatus.LockHeld);
+        }
+
+        var position = context.LogPosition;
+        if (existing is not null)
+        {
+            Update(existing, existing.Value with { RequestPosition = position });
+            if (mustWait)
+            {
+                context.Emit(new LockWaiterChanged(command.LockName, lease.Id));
+            }
+
+            return CommandResult.Ok(new ClaimedLock(existing.Value.Token, position));
+        }
+
+        var claim = new LockClaim(
+            command.LockName,
+            lease.Id,
+            lease.OwnerUserId,
+            command.Limit,
+            command.Value,
+            QueuePosition: position,
+            RequestPosition: position,
+            Token: mustWait ? 0 : position
+        );
+        if (services.Quotas.CheckQuota(QuotaResource.Locks, context.User, claim.Footprint) is { } rejection)
+        {
+            return rejection;
+        }
+
+        Add(claim);
+        if (claim.IsGranted)
+        {
+            context.Emit(new LockHoldersChanged(claim.LockName));
+        }
+
+        return CommandResult.Ok(new ClaimedLock(claim.Token, position));
+    }
+
+    private CommandResult Release(ReleaseLockCommand command, CommandContext context)
+    {
+        if (!leases.TryFindUsable(command.LeaseId, context, out _))
+        {
+            return LeaseTable.NotFound;
+        }
+
+        if (FindNode(command.LockName, command.LeaseId) is not { } node)
+        {
+            return CommandResult.FromStatus(CommandStatus.LockNotHeld);
+        }
+
+        RemoveAndGrantNext(node, context);
+        return CommandResult.Ok();
+    }
+
+    private CommandResult Withdraw(WithdrawLockClaimCommand command, CommandContext context)
+    {
+        if (
+            FindNode(command.LockName, command.LeaseId) is { } node
+            && node.Value.RequestPosition == command.RequestPosition
+        )
+        {
+            RemoveAndGrantNext(node, context);
+        }
+
+        return CommandResult.Ok();
+    }
+
+    private void RemoveAndGrantNext(LinkedListNode<LockClaim> node, CommandContext context)
+    {
+        var claim = node.Value;
+        Remove(node);
+        if (!claim.IsGranted)
+        {
+            context.Emit(new LockWaiterChanged(claim.LockName, claim.LeaseId));
+            return;
+        }
+
+        context.Emit(new LockHoldersChanged(claim.LockName));
+        _locks.TryGet(claim.LockName, out var state);
+        if (state!.Waiters.First is { } next)
+        {
+            GrantToWaiter(state, next, context);
+        }
+        else if (state.Holders.Count == 0)
+        {
+            _locks.Remove(claim.LockName);
+        }
+    }
+
+    private void GrantToWaiter(LockState state, LinkedListNode<LockClaim> waiter, CommandContext context)
+    {
+        if (!HasValidLease(waiter.Value))
+        {
+            throw new InvalidOperationException(
+                $"Lease {waiter.Value.LeaseId} has ended, but is still in the queue of the lock '{state.Name}'."
+            );
+        }
+
+        state.Waiters.Remove(waiter);
+        state.Holders.AddLast(waiter);
+        Update(waiter, waiter.Value with { Token = context.LogPosition });
+        context.Emit(new LockWaiterChanged(state.Name, waiter.Value.LeaseId));
+    }
+
+    private void Add(in LockClaim claim)
+    {
+        if (!_locks.TryGet(claim.LockName, out var state))
+        {
+            state = new LockState(claim.LockName, claim.Limit);
+            _locks.Add(claim.LockName, state);
+        }
+
+        if (!_claimsByLease.TryGetValue(claim.LeaseId, out var claimsOfLease))
+        {
+            claimsOfLease = [];
+            _claimsByLease.Add(claim.LeaseId, claimsOfLease);
+        }
+
+        var list = claim.IsGranted ? state.Holders : state.Waiters;
+        claimsOfLease.Add(claim.LockName, list.AddLast(claim));
+        services.ContentHash.Add(claim);
+        services.Quotas.AddUsage(QuotaResource.Locks, claim.OwnerUserId, claim.Footprint);
+    }
+
+    private void Update(LinkedListNode<LockClaim> node, in LockClaim claim) =>
+        services.ContentHash.ReplaceRecordAndUpdateHash(ref node.ValueRef, claim);
+
+    private void Remove(LinkedListNode<LockClaim> node)
+    {
+        var claim = node.Value;
+        node.List!.Remove(node);
+        services.ContentHash.Remove(claim);
+        services.Quotas.SubtractUsage(QuotaResource.Locks, claim.OwnerUserId, claim.Footprint);
+
+        var claimsOfLease = _claimsByLease[claim.LeaseId];
+        claimsOfLease.Remove(claim.LockName);
+        if (claimsOfLease.Count == 0)
+        {
+            _claimsByLease.Remove(claim.LeaseId);
+        }
+        else if (claimsOfLease.Count < claimsOfLease.Capacity / 4)
+        {
+            claimsOfLease.TrimExcess(); // The quota does not account for unused capacity.
+        }
+    }
+
+    private LinkedListNode<LockClaim>? FindNode(string name, ulong leaseId) =>
+        _claimsByLease.GetValueOrDefault(leaseId)?.GetValueOrDefault(name);
+
+    /// <summary>Returns the claims of a lease. They are sorted so that all members emit events in one order.</summary>
+    private LinkedListNode<LockClaim>[] CopyClaimsOf(ulong leaseId) =>
+        _claimsByLease.TryGetValue(leaseId, out var claims)
+            ? [.. claims.Values.OrderBy(node => node.Value.QueuePosition)]
+            : [];
+
+    private bool HasValidLease(LockClaim claim) => leases.Find(claim.LeaseId) is { IsRevoked: false };
+
+    private LockDescription Describe(LockState state)
+    {
+        var holders = state.Holders.Where(HasValidLease).ToList();
+        var revokedCount = state.Holders.Count - holders.Count;
+        return new LockDescription(state.Name, state.Limit, holders, revokedCount, state.Waiters, state.Waiters.Count);
+    }
+
+    private sealed class LockState(string name, int limit)
+    {
+        public string Name => name;
+
+        public int Limit => limit;
+
+        public LinkedList<LockClaim> Holders { get; } = [];
+
+        public LinkedList<LockClaim> Waiters { get; } = [];
+
+        public bool IsFull => Holders.Count >= limit;
+
+        /// <summary>Returns whether a claim from a snapshot may follow the claims that have been loaded.</summary>
+        public bool CanAppend(in LockClaim claim) =>
+            claim.Limit == limit
+            && claim.IsGranted != IsFull
+            && claim.QueuePosition > (Waiters.Last ?? Holders.Last)!.Value.QueuePosition;
+    }
+}

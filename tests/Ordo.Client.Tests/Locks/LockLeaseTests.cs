@@ -1,0 +1,186 @@
+using System.Threading.Channels;
+using Microsoft.Extensions.Time.Testing;
+using Ordo.Client.Tests.Fakes;
+
+namespace Ordo.Client.Tests.Locks;
+
+/// <summary>Tests how long the client relies on a lease. The fake member grants every request for a lock.</summary>
+public sealed class LockLeaseTests : IAsyncLifetime
+{
+    /// <summary>With this TTL, a keep-alive is due every 25 seconds, and the client relies on it for 90.</summary>
+    private static readonly LockOptions Options = new() { Ttl = TimeSpan.FromSeconds(100) };
+
+    private readonly FakeCluster _cluster = new();
+    private readonly FakeTimeProvider _clock = new();
+    private readonly Channel<TaskCompletionSource> _pausedCalls = Channel.CreateUnbounded<TaskCompletionSource>();
+    private FakeMember _member = null!;
+
+    public async ValueTask InitializeAsync() => _member = await FakeMember.StartAsync(_cluster);
+
+    public ValueTask DisposeAsync() => _member.DisposeAsync();
+
+    [Fact]
+    public async Task First_deadline_counts_from_sending_the_request_for_the_lease()
+    {
+        await using var client = CreateClient(_clock);
+        PauseCalls("Grant", "KeepAlive");
+        var acquisition = AcquireAsync(client);
+        var grant = await WaitForPausedCallAsync();
+        AdvanceTo(seconds: 20);
+        grant.SetResult();
+
+        AssertLostAt(seconds: 90, await acquisition);
+    }
+
+    [Fact]
+    public async Task Deadline_counts_from_sending_the_last_acknowledged_keep_alive()
+    {
+        await using var client = CreateClient(_clock);
+        PauseCalls("KeepAlive");
+        var held = await AcquireAsync(client);
+        AdvanceTo(seconds: 45);
+        var keepAlive = await WaitForPausedCallAsync();
+        AdvanceTo(seconds: 60);
+        keepAlive.SetResult();
+
+        // The next keep-alive shows that the client has processed the reply. It never gets a reply itself.
+        await WaitForPausedCallAsync();
+        AssertLostAt(seconds: 45 + 90, held);
+    }
+
+    [Fact]
+    public void Acknowledgment_after_the_deadline_does_not_extend_it()
+    {
+        var deadline = new LeaseDeadline(Options.Ttl, requestedAt: TimeSpan.Zero);
+        deadline.OnKeepAliveAcknowledged(sentAt: TimeSpan.FromSeconds(75), now: TimeSpan.FromSeconds(90));
+        Assert.Equal(TimeSpan.FromSeconds(90), deadline.ExpiresAt);
+    }
+
+    [Fact]
+    public async Task IsHeld_is_false_at_the_deadline_even_if_no_timer_fires()
+    {
+        var clockWithoutTimers = new ManualTimeProvider();
+        await using var client = CreateClient(clockWithoutTimers);
+        var held = await AcquireAsync(client);
+        clockWithoutTimers.Advance(TimeSpan.FromSeconds(89));
+        Assert.True(held.IsHeld);
+
+        clockWithoutTimers.Advance(TimeSpan.FromSeconds(1));
+        Assert.False(held.IsHeld);
+        Assert.False(held.Lost.IsCancellationRequested);
+    }
+
+    [Fact]
+    public async Task Lock_is_lost_before_the_deadline_if_a_keep_alive_finds_no_lease()
+    {
+        await using var client = CreateClient(_clock);
+        var held = await AcquireAsync(client);
+        _cluster.LeaseTtlsMs.Clear();
+        AdvanceTo(seconds: 25);
+
+        await Wait.UntilTrueAsync(() => held.Lost.IsCancellationRequested);
+        Assert.False(held.IsHeld);
+    }
+
+    [Fact]
+    public async Task Grant_that_arrives_after_the_deadline_is_replaced()
+    {
+        var clockWithoutTimers = new ManualTimeProvider();
+        await using var client = CreateClient(clockWithoutTimers);
+        _member.OnNextIdRequestReceived = item =>
+            clockWithoutTimers.Advance(item.Acquire.Lease == 1 ? Options.Ttl : TimeSpan.Zero);
+
+        var held = await AcquireAsync(client);
+        Assert.True(held.IsHeld);
+        Assert.Equal(2, held.LeaseId);
+        Assert.Equal([2UL], _cluster.LeaseTtlsMs.Keys);
+    }
+
+    [Fact]
+    public async Task Acquisition_whose_reply_is_lost_takes_effect_once()
+    {
+        await using var client = CreateClient(TimeProvider.System);
+        var attempts = 0;
+        _member.NextIdHandlingSelector = _ =>
+            Interlocked.Increment(ref attempts) == 1
+                ? NextIdRequestHandling.ApplyAndDisconnect
+                : NextIdRequestHandling.Apply;
+
+        var held = await AcquireAsync(client);
+        Assert.Equal((2, 1, 1), (attempts, held.LeaseId, held.Token));
+    }
+
+    [Fact]
+    public async Task Canceling_an_acquisition_whose_reply_is_lost_closes_its_lease()
+    {
+        await using var client = CreateClient(_clock);
+        using var cancellation = new CancellationTokenSource();
+        _member.NextIdHandlingSelector = _ => NextIdRequestHandling.ApplyWithoutReply;
+        _member.OnNextIdRequestReceived = _ => cancellation.Cancel();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+            client.Lock("job", Options).AcquireAsync(cancellation.Token)
+        );
+        Assert.Empty(_cluster.LeaseTtlsMs);
+    }
+
+    [Fact]
+    public async Task Idle_lease_is_closed_without_notifying_its_former_holder()
+    {
+        await using var client = CreateClient(_clock);
+        var held = await AcquireAsync(client);
+        await held.DisposeAsync();
+        Assert.Single(_cluster.LeaseTtlsMs);
+
+        AdvanceTo(seconds: 25);
+        await Wait.UntilTrueAsync(() => _cluster.LeaseTtlsMs.IsEmpty);
+        Assert.False(held.Lost.IsCancellationRequested);
+    }
+
+    [Fact]
+    public async Task Lease_whose_grant_was_slow_is_renewed_at_once()
+    {
+        await using var client = CreateClient(_clock);
+        PauseCalls("Grant", "KeepAlive");
+        var acquisition = AcquireAsync(client);
+        var grant = await WaitForPausedCallAsync();
+        AdvanceTo(seconds: 26);
+        grant.SetResult();
+
+        (await WaitForPausedCallAsync()).SetResult(); // A keep-alive arrives although the clock stands still.
+        Assert.True((await acquisition).IsHeld);
+    }
+
+    private static Task<IHeldLock> AcquireAsync(OrdoClient client) =>
+        client.Lock("job", Options).AcquireAsync().WaitAsync(Wait.DefaultTimeout);
+
+    private OrdoClient CreateClient(TimeProvider clock) =>
+        ClientHarness.CreateClient(ClientHarness.CreateClientOptions(timeout: null, _member), clock: clock);
+
+    private void AdvanceTo(double seconds) => _clock.SetUtcNow(_clock.Start.AddSeconds(seconds));
+
+    private void AssertLostAt(double seconds, IHeldLock held)
+    {
+        AdvanceTo(seconds - 0.5);
+        Assert.True(held.IsHeld);
+        Assert.False(held.Lost.IsCancellationRequested);
+
+        AdvanceTo(seconds);
+        Assert.False(held.IsHeld);
+        Assert.True(held.Lost.IsCancellationRequested);
+    }
+
+    private void PauseCalls(params string[] methods) =>
+        _member.BeforeUnaryCallHook = async method =>
+        {
+            if (methods.Contains(method))
+            {
+                var resumed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                await _pausedCalls.Writer.WriteAsync(resumed);
+                await resumed.Task;
+            }
+        };
+
+    private Task<TaskCompletionSource> WaitForPausedCallAsync() =>
+        _pausedCalls.Reader.ReadAsync().AsTask().WaitAsync(Wait.DefaultTimeout);
+}

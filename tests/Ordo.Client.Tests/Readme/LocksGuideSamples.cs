@@ -1,0 +1,91 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Ordo.Client.Tests.Readme;
+
+/// <summary>The samples in the guide to locks. Each region must match its code block exactly.</summary>
+internal static class LocksGuideSamples
+{
+    public static async Task HoldAsync(IOrdoClient client, CancellationToken cancellationToken)
+    {
+        #region Hold a lock
+        await using var held = await client.Lock("nightly").AcquireAsync(cancellationToken);
+        await BuildReportAsync(held.Lost);
+        #endregion
+    }
+
+    public static async Task TryAcquireAsync(IOrdoClient client)
+    {
+        #region Try to acquire
+        var options = new LockOptions { Ttl = TimeSpan.FromSeconds(30), Limit = 3 };
+        await using var held = await client.Lock("exports", options).TryAcquireAsync(TimeSpan.FromSeconds(5));
+        if (held is null)
+        {
+            Console.WriteLine("Three exports are already running.");
+        }
+        #endregion
+    }
+
+    public static async Task ObserveAsync(IOrdoClient client, CancellationToken cancellationToken)
+    {
+        #region Observe
+        await foreach (LockInfo state in client.Lock("nightly").ObserveAsync(cancellationToken))
+        {
+            Console.WriteLine(state.Holders is [var leader] ? $"The leader is {leader.Value}." : "No leader.");
+        }
+        #endregion
+    }
+
+    public static async Task FenceAsync(IOrdoClient client, IHeldLock held)
+    {
+        #region Fenced writes
+        long id = await client.GetSequence("report-ids").WithFence(held.Fence).NextAsync();
+        await client.GetTopic("reports").WithFence(held.Fence).PublishAsync($"Report {id} is ready.");
+        #endregion
+    }
+
+    public static void RegisterLeaderService(WebApplicationBuilder builder)
+    {
+        #region Register a leader service
+        builder.Services.AddOrdoClient().AddLeaderService<Heartbeat>("heartbeat");
+        #endregion
+    }
+
+    #region Leader service
+    public sealed class Heartbeat(IOrdoClient client, IHeldLock held) : BackgroundService
+    {
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            var heartbeats = client.GetTopic("heartbeats").WithFence(held.Fence);
+            using var timer = new PeriodicTimer(TimeSpan.FromMinutes(1));
+            while (await timer.WaitForNextTickAsync(stoppingToken))
+            {
+                await heartbeats.PublishAsync(Environment.MachineName, cancellationToken: stoppingToken);
+            }
+        }
+    }
+    #endregion
+
+    public static void RegisterConsumer(WebApplicationBuilder builder)
+    {
+        #region Register a consumer
+        var options = new TopicConsumerOptions { DeadLetterTopic = "orders.failed" };
+        builder.Services.AddOrdoClient().AddTopicConsumer<BillingHandler>("orders", "billing", options);
+        #endregion
+    }
+
+    #region Handler
+    public sealed class BillingHandler(IOrdoClient client, IHeldLock held) : ITopicMessageHandler
+    {
+        public async Task HandleAsync(TopicMessage message, CancellationToken cancellationToken)
+        {
+            var bills = client.GetTopic("bills").WithFence(held.Fence);
+            var key = $"{message.TopicId}:{message.Offset}"; // The same for a repeated delivery.
+            await bills.PublishAsync(message.Text, idempotencyKey: key, cancellationToken: cancellationToken);
+        }
+    }
+    #endregion
+
+    private static Task BuildReportAsync(CancellationToken cancellationToken) => Task.Delay(0, cancellationToken);
+}

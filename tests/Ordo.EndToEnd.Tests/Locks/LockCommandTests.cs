@@ -1,0 +1,195 @@
+using Ordo.EndToEnd.Tests.Clusters;
+using static Ordo.EndToEnd.Tests.Locks.LockCli;
+
+namespace Ordo.EndToEnd.Tests.Locks;
+
+/// <summary>Tests how <c>ordo lock</c> starts, signals and stops its command.</summary>
+public sealed class LockCommandTests : IAsyncLifetime
+{
+    private OrdoServeCluster _cluster = null!;
+
+    private LockCli Cli => new(_cluster);
+
+    public async ValueTask InitializeAsync() => _cluster = await OrdoServeCluster.StartAsync(1);
+
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+
+    [Fact]
+    public async Task Command_gets_the_standard_streams_and_the_fence_and_determines_the_exit_code()
+    {
+        await using var holder = Cli.StartLocked(
+            """
+            echo $ORDO_FENCING_TOKEN; echo $ORDO_FENCE; cat; echo error >&2
+            "$ORDO" next ids --fence $ORDO_FENCE
+            "$ORDO" topic publish news text --fence $ORDO_FENCE
+            yes | head -1
+            exit 7
+            """
+        );
+        var token = await ReadNumberAsync(holder);
+        await holder.WriteAndCloseInputAsync("input\n");
+
+        Assert.Equal(7, await holder.WaitForExitAsync());
+        Assert.Equal([$"{token}", $"job={token}", "input", "1", "1", "y"], holder.OutputLines);
+        Assert.Equal(["error"], holder.ErrorLines); // `yes` would report a broken pipe if it ignored SIGPIPE.
+        Assert.Empty(await Cli.ReadTableAsync("lease", "list"));
+    }
+
+    [Fact]
+    public async Task Arguments_after_the_separator_are_not_interpreted()
+    {
+        string[] arguments = ["--help", "@ordo.json", "--ttl=1", "--", "", "$HOME *", "--version", "[suggest]"];
+        var result = await Cli.RunAsync(["lock", "job", "--", "printf", @"%s\n", .. arguments]);
+        Assert.Equal(arguments, result.AssertSuccess());
+    }
+
+    [Fact]
+    public async Task Command_that_cannot_be_started_leaves_no_lock_behind()
+    {
+        // The file exists in the working directory, which is not on the PATH.
+        (await RunAsync("ordo.json")).AssertFailedWithOneErrorLine(127, "Cannot start 'ordo.json'");
+        (await RunAsync("./ordo.json")).AssertFailedWithOneErrorLine(126, "Permission denied");
+        (await RunAsync("/")).AssertFailedWithOneErrorLine(126, "Is a directory");
+        Assert.Empty(await Cli.ReadTableAsync("locks"));
+
+        Task<ProcessResult> RunAsync(string program) => Cli.RunAsync("lock", "job", "--ttl", LongTtl, "--", program);
+    }
+
+    [Fact]
+    public async Task Waiter_names_the_holder_and_runs_after_it_unless_interrupted()
+    {
+        await using var holder = Cli.StartLocked();
+        var token = await ReadNumberAsync(holder);
+        await using var interrupted = Cli.StartLocked();
+        await using var waiter = Cli.StartLocked();
+        await Cli.WaitForStatesAsync("holding", "waiting", "waiting");
+        var holderValue = $"{Environment.MachineName}:{holder.ProcessId}";
+        await waiter.WaitForErrorLineAsync(line => line.Contains($"held by {holderValue}", StringComparison.Ordinal));
+
+        Assert.Equal(130, await interrupted.InterruptAndWaitAsync());
+        Assert.Equal(["job", "1", "1", "1", "0", holderValue], Assert.Single(await Cli.ReadTableAsync("locks")));
+        Assert.Empty(interrupted.OutputLines);
+        Assert.Empty(waiter.OutputLines);
+
+        Assert.Equal(0, await holder.CloseInputAndWaitAsync());
+        Assert.True(await ReadNumberAsync(waiter) > token);
+    }
+
+    [Fact]
+    public async Task No_wait_fails_once_the_limit_is_reached()
+    {
+        await using var first = Cli.StartLocked(options: ["--limit", "2", "--value", "alice"]);
+        await ReadNumberAsync(first);
+        await using var second = Cli.StartLocked(options: ["--limit", "2", "--no-wait"]);
+        await ReadNumberAsync(second);
+
+        var third = await Cli.RunAsync("lock", "job", "--limit", "2", "--no-wait", "--", "false");
+        third.AssertFailedWithOneErrorLine(75, "held by alice", "and 1 more");
+        (await Cli.RunAsync("lock", "job", "--", "true")).AssertFailedWithOneErrorLine(1, "limit");
+    }
+
+    [Fact]
+    public async Task Holder_counts_against_the_lease_and_lock_quotas()
+    {
+        await using var holder = Cli.StartLocked();
+        await ReadNumberAsync(holder);
+
+        var quotas = await Cli.ReadTableAsync("cluster", "quotas");
+        Assert.Contains(quotas, row => row is ["(cluster)", "leases", "1", ..]);
+        Assert.Contains(quotas, row => row is ["(cluster)", "locks", "1", ..]);
+    }
+
+    [Fact]
+    public async Task Signals_are_forwarded_and_the_lock_is_held_until_the_command_exits()
+    {
+        await using var holder = Cli.StartLocked(
+            "trap 'echo 2' INT; trap 'echo 15; cat; exit 3' TERM; sleep 300 & echo $!; wait; wait"
+        );
+        var child = (int)await ReadNumberAsync(holder);
+        UnixProcess.Interrupt(holder.ProcessId);
+        Assert.Equal(2, await ReadNumberAsync(holder));
+        UnixProcess.Terminate(holder.ProcessId);
+        Assert.Equal(15, await ReadNumberAsync(holder));
+        Assert.Single(await Cli.ReadTableAsync("locks"));
+
+        Assert.Equal(3, await holder.CloseInputAndWaitAsync());
+        Assert.True(UnixProcess.HasExited(child));
+        Assert.Empty(await Cli.ReadTableAsync("locks"));
+    }
+
+    [Fact]
+    public async Task Revoking_the_lease_kills_even_a_detached_descendant_that_ignores_SIGTERM()
+    {
+        await using var holder = Cli.StartLocked("echo $(trap '' TERM; setsid sleep 300 >&2 & echo $!); cat", "12s");
+        var orphan = (int)await ReadNumberAsync(holder);
+        var lease = Assert.Single(await Cli.ReadTableAsync("lease", "list"))[0];
+
+        Assert.Equal(["{}"], (await Cli.RunAsync("lease", "revoke", lease, "--json")).AssertSuccess());
+
+        Assert.Equal(76, await holder.WaitForExitAsync());
+        Assert.Contains(holder.ErrorLines, line => line.Contains("Lost the lock 'job'", StringComparison.Ordinal));
+        Assert.True(UnixProcess.HasExited(orphan));
+        (await Cli.RunAsync("lease", "revoke", "999999")).AssertFailedWithOneErrorLine(1, "no lease 999999");
+    }
+
+    [Fact]
+    public async Task Descendants_of_the_command_do_not_survive_SIGKILL_of_the_holder()
+    {
+        // The first descendant has lost its parent, and the second one has cleared its environment.
+        await using var holder = Cli.StartLocked(
+            "(sleep 300 & echo $!); env -i sh -c 'sleep 300 & echo $!; wait'; exit"
+        );
+        int[] processes = [(int)await ReadNumberAsync(holder), (int)await ReadNumberAsync(holder)];
+
+        await holder.KillAndWaitAsync();
+
+        await Eventually.TrueAsync("the descendants have exited", () => processes.All(UnixProcess.HasExited));
+    }
+
+    [Fact]
+    public async Task Children_of_a_killed_command_do_not_outlive_the_lock()
+    {
+        await using var holder = Cli.StartLocked("sleep 300 & echo $!; kill -KILL $$");
+        var child = (int)await ReadNumberAsync(holder);
+
+        Assert.Equal(137, await holder.WaitForExitAsync());
+        Assert.True(UnixProcess.HasExited(child));
+    }
+
+    [Fact]
+    public async Task Ctrl_Z_suspends_neither_the_holder_nor_the_command()
+    {
+        await using var holder = Cli.StartLocked("kill -TSTP $PPID $$; exit 3");
+
+        Assert.Equal(3, await holder.WaitForExitAsync());
+    }
+
+    [Fact]
+    public async Task Fenced_writes_are_rejected_after_the_holder_was_suspended_beyond_its_TTL()
+    {
+        await using var holder = Cli.StartLocked(
+            """
+            echo $ORDO_FENCING_TOKEN; read line
+            "$ORDO" next ids --fence $ORDO_FENCE 2>&1
+            "$ORDO" next ids --fence $ORDO_FENCE --watch 2>&1
+            "$ORDO" topic publish news text --fence $ORDO_FENCE 2>&1
+            """,
+            ShortTtl
+        );
+        var token = await ReadNumberAsync(holder);
+        UnixProcess.Suspend(holder.ProcessId);
+        await using var successor = Cli.StartLocked();
+        var newToken = await ReadNumberAsync(successor);
+
+        await holder.WriteInputLineAsync("write now");
+        for (var write = 0; write < 3; write++)
+        {
+            var line = await holder.WaitForNextOutputLineAsync(_ => true);
+            Assert.Contains($"token {token} does not hold the lock 'job'", line, StringComparison.Ordinal);
+        }
+
+        UnixProcess.Resume(holder.ProcessId);
+        Assert.Equal(76, await holder.WaitForExitAsync());
+        Assert.Equal(["1"], (await Cli.RunAsync("next", "ids", "--fence", $"job={newToken}")).AssertSuccess());
+    }
+}

@@ -1,0 +1,201 @@
+using Ordo.Client;
+using Ordo.Server.Tests.Topics;
+
+namespace Ordo.Server.Tests.ClientContract;
+
+public sealed class InProcessFenceContractTests(ClientContractFixture clients) : FenceContractTests
+{
+    protected override IOrdoClient Client => clients.GetClient(Transport.InProcess);
+}
+
+public sealed class NetworkFenceContractTests(ClientContractFixture clients) : FenceContractTests
+{
+    protected override IOrdoClient Client => clients.GetClient(Transport.Network);
+
+    [Fact]
+    public async Task Longest_fences_and_messages_stay_within_the_frame_and_command_limits()
+    {
+        var name = new string('n', 200);
+        await using var held = await AcquireAsync(name);
+        var topic = Client.GetTopic(name).WithFence(held.Fence);
+        var sequence = Client.GetSequence(name).WithFence(held.Fence);
+
+        // The first message keeps the stream busy, so that the other requests are batched.
+        Task<long>[] offsets = [PublishAsync("a"), PublishAsync("b")];
+        var ids = await Task.WhenAll(
+            Enumerable.Range(0, 1000).Select(index => sequence.NextAsync($"{index:D200}", Cancellation).AsTask())
+        );
+
+        Assert.Equal(1000, ids.Max());
+        Assert.Equal(2, (await Task.WhenAll(offsets)).Max());
+
+        Task<long> PublishAsync(string key) =>
+            topic
+                .PublishAsync(new byte[1_000_000], name, key.PadRight(200, 'k'), cancellationToken: Cancellation)
+                .AsTask();
+    }
+}
+
+public sealed class SessionlessFenceContractTests(ClientContractFixture clients) : FenceContractTests, IAsyncDisposable
+{
+    private readonly OrdoClient _client = clients.CreateNetworkClient(Eventually.DefaultTimeout, useSessions: false);
+
+    protected override IOrdoClient Client => _client;
+
+    public ValueTask DisposeAsync() => _client.DisposeAsync();
+}
+
+/// <summary>Tests that fenced handles write only while their lock is held.</summary>
+public abstract class FenceContractTests : IClassFixture<ClientContractFixture>
+{
+    private static readonly DateOnly Date = new(2026, 12, 31);
+    private static readonly NumberFormat Format = new("INV-{yyyy}-{id:00000}", NumberPeriod.Year);
+
+    protected static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    protected abstract IOrdoClient Client { get; }
+
+    [Fact]
+    public async Task Every_sequence_write_is_rejected_after_the_lock_has_a_new_holder()
+    {
+        var held = await AcquireAsync("ids");
+        var sequence = Client.GetSequence("ids");
+        var fenced = sequence.WithFence(held.Fence);
+        await fenced.CreateAsync(cancellationToken: Cancellation);
+        Assert.Equal(1, await fenced.NextAsync(cancellationToken: Cancellation));
+        await held.DisposeAsync();
+        await using var successor = await AcquireAsync("ids");
+
+        await AssertStaleAsync(fenced.NextAsync(cancellationToken: Cancellation).AsTask());
+        await AssertStaleAsync(fenced.NextAsync(5, "new-key", Cancellation).AsTask());
+        await AssertStaleAsync(fenced.NextAsync(Date, cancellationToken: Cancellation).AsTask());
+        await AssertStaleAsync(fenced.CreateAsync(cancellationToken: Cancellation));
+        await AssertStaleAsync(fenced.CreateAsync(Format, Cancellation));
+        await AssertStaleAsync(fenced.SetKeyRetentionAsync(TimeSpan.FromDays(1), Cancellation));
+        await AssertStaleAsync(fenced.SetFormatAsync(Format.Format, Cancellation));
+        await AssertStaleAsync(fenced.VoidNumberAsync("INV-2026-00001", "mistake", Cancellation));
+        await AssertStaleAsync(fenced.ClosePeriodAsync("2026", Cancellation));
+        await AssertStaleAsync(fenced.ReopenPeriodAsync("2026", Cancellation));
+        await AssertStaleAsync(fenced.ArchiveAsync(1, "2026", Cancellation));
+        await AssertStaleAsync(fenced.RemoveAsync(Cancellation));
+
+        Assert.NotNull(await fenced.GetAsync(cancellationToken: Cancellation));
+        Assert.Equal(2, await sequence.NextAsync(cancellationToken: Cancellation));
+        Assert.Equal(3, await fenced.WithFence(successor.Fence).NextAsync(cancellationToken: Cancellation));
+    }
+
+    [Fact]
+    public async Task Every_topic_write_is_rejected_after_the_lock_is_released()
+    {
+        var held = await AcquireAsync("events");
+        var fenced = Client.GetTopic("events").WithFence(held.Fence);
+        await fenced.PublishAsync("first", cancellationToken: Cancellation);
+        var message = Assert.Single(
+            (await fenced.ReadPageAsync(consumer: "audit", cancellationToken: Cancellation)).Messages
+        );
+        await held.DisposeAsync();
+
+        await AssertStaleAsync(fenced.PublishAsync("second", cancellationToken: Cancellation).AsTask());
+        await AssertStaleAsync(
+            fenced.PublishAsync([new NewMessage(message.Data)], cancellationToken: Cancellation).AsTask()
+        );
+        await AssertStaleAsync(fenced.CreateAsync(cancellationToken: Cancellation));
+        await AssertStaleAsync(fenced.SetRetentionAsync(new TopicRetention(), Cancellation));
+        await AssertStaleAsync(fenced.UpdateRetentionAsync(new() { MaxMessages = 5 }, Cancellation));
+        await AssertStaleAsync(fenced.TrimAsync(message.NextCursor, Cancellation));
+        await AssertStaleAsync(fenced.SkipAsync(1, Cancellation));
+        await AssertStaleAsync(fenced.SaveCheckpointAsync(message, message.Data, Cancellation));
+        await AssertStaleAsync(
+            fenced.SetConsumerOffsetAsync("audit", message.NextCursor, cancellationToken: Cancellation)
+        );
+        await AssertStaleAsync(
+            fenced.ReadPageAsync(message.NextCursor, consumer: "audit", cancellationToken: Cancellation)
+        );
+        await AssertStaleAsync(fenced.ReadAsync("audit", Cancellation).ToListAsync(Cancellation).AsTask());
+        await AssertStaleAsync(fenced.RemoveAsync(Cancellation));
+
+        Assert.Single((await fenced.ReadPageAsync(cancellationToken: Cancellation)).Messages);
+        Assert.Equal(1, (await fenced.GetAsync(cancellationToken: Cancellation))!.ConsumerOffsets["audit"]);
+    }
+
+    [Fact]
+    public async Task A_retry_gets_the_stored_result_after_the_lock_is_lost()
+    {
+        var held = await AcquireAsync("retries");
+        var sequence = Client.GetSequence("retried-ids").WithFence(held.Fence);
+        var register = Client.GetSequence("retried-numbers").WithFence(held.Fence);
+        var topic = Client.GetTopic("retried-messages").WithFence(held.Fence);
+        await sequence.CreateAsync(start: 10, step: 5, cancellationToken: Cancellation);
+        await register.CreateAsync(Format, Cancellation);
+        NewMessage[] messages = [new("a"u8.ToArray()), new("b"u8.ToArray())];
+        var originals = await WriteAllAsync();
+        await held.DisposeAsync();
+
+        Assert.Equal(originals.Select(original => original with { IsReplayed = true }), await WriteAllAsync());
+
+        // A different request with the same idempotency key is not a retry.
+        await AssertStaleAsync(sequence.NextAsync(4, "key", Cancellation).AsTask());
+        await AssertStaleAsync(register.NextAsync(2, "key", Cancellation).AsTask());
+        await AssertStaleAsync(topic.PublishAsync("other", "key", cancellationToken: Cancellation).AsTask());
+
+        async Task<IdRange[]> WriteAllAsync() =>
+            [
+                await sequence.NextAsync(3, "key", Cancellation),
+                await register.NextAsync(Date, "key", count: 2, Cancellation),
+                await topic.PublishAsync(messages, "key", expectedOffset: 1, Cancellation),
+            ];
+    }
+
+    [Fact]
+    public async Task A_retry_reports_a_voided_number_after_the_lock_is_lost()
+    {
+        var held = await AcquireAsync("voided");
+        var register = Client.GetSequence("voided").WithFence(held.Fence);
+        await register.CreateAsync(Format, Cancellation);
+        await register.VoidNumberAsync((await IssueAsync()).FormattedNumbers[0], "mistake", Cancellation);
+        var whileHeld = await Assert.ThrowsAsync<OrdoRejectedException>(IssueAsync);
+        await held.DisposeAsync();
+
+        var afterLoss = await Assert.ThrowsAsync<OrdoRejectedException>(IssueAsync);
+
+        Assert.Equal((OrdoErrorCode.NumberVoided, whileHeld.Message), (afterLoss.ErrorCode, afterLoss.Message));
+
+        Task<IdRange> IssueAsync() => register.NextAsync(Date, "key", cancellationToken: Cancellation).AsTask();
+    }
+
+    [Fact]
+    public async Task A_replica_applies_a_fenced_command_only_while_the_lock_is_held()
+    {
+        await using var replica = await Client.GetTopic("tally").JoinAsync<Tally>(cancellationToken: Cancellation);
+        var held = await AcquireAsync("tally");
+        Assert.Equal(1, await replica.SubmitAsync(1, held.Fence, "key", Cancellation));
+        Assert.Equal(3, await replica.SubmitAsync(2, held.Fence, cancellationToken: Cancellation));
+        await held.DisposeAsync();
+
+        await AssertStaleAsync(replica.SubmitAsync(10, held.Fence, cancellationToken: Cancellation));
+        await AssertStaleAsync(replica.SubmitAsync(10, held.Fence, "new-key", Cancellation));
+
+        Assert.Equal(1, await replica.SubmitAsync(1, held.Fence, "key", Cancellation));
+        Assert.Equal(7, await replica.SubmitAsync(4, Cancellation));
+    }
+
+    [Theory]
+    [InlineData("a=b", 1)]
+    [InlineData("job", 0)]
+    public void An_invalid_fence_is_rejected_at_once(string name, long token)
+    {
+        Assert.ThrowsAny<ArgumentException>(() => Client.GetSequence("a").WithFence(new LockFence(name, token)));
+        Assert.ThrowsAny<ArgumentException>(() => Client.GetTopic("a").WithFence(new LockFence(name, token)));
+    }
+
+    protected Task<IHeldLock> AcquireAsync(string name) =>
+        Client.Lock(name, new LockOptions { Ttl = TimeSpan.FromHours(1) }).AcquireAsync(Cancellation);
+
+    private static async Task AssertStaleAsync(Task write)
+    {
+        var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+            write.WaitAsync(Eventually.DefaultTimeout, Cancellation)
+        );
+        Assert.Equal(OrdoErrorCode.StaleFencingToken, rejection.ErrorCode);
+    }
+}

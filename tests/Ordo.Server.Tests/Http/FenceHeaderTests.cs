@@ -1,0 +1,108 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Ordo.Client;
+using Ordo.Protocol.V1;
+using Ordo.Server.Tests.Hosting;
+
+namespace Ordo.Server.Tests.Http;
+
+/// <summary>These tests use a real port, because the in-memory test server drops empty headers.</summary>
+public sealed class FenceHeaderTests(ListeningMemberFixture member) : IClassFixture<ListeningMemberFixture>
+{
+    private readonly TestApiClient _api = member.Api;
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Only_a_retry_succeeds_after_the_lock_is_released()
+    {
+        const string Next = "/v1/sequences/reports/next";
+        await using var client = new OrdoClient(
+            new OrdoClientOptions { Endpoints = { _api.BaseAddress.Authority }, Timeout = Eventually.DefaultTimeout }
+        );
+        var held = await client.Lock("job", new LockOptions { Ttl = TimeSpan.FromHours(1) }).AcquireAsync(Cancellation);
+        var fence = ("Ordo-Fence", $"job={held.Token}");
+        var original = await _api.PostAsync(Next, fence, ("Idempotency-Key", "key"));
+        var transfer = await _api.SendAsync("POST", "/v1/cluster/transfer-leader", """{"to":1}""", headers: fence);
+        Assert.Equal((HttpStatusCode.OK, HttpStatusCode.OK), (original.Status, transfer.Status));
+        await held.DisposeAsync();
+
+        var retry = await _api.PostAsync(Next, fence, ("Idempotency-Key", "key"));
+
+        Assert.Equal((original.BodyText, "true"), (retry.BodyText, retry.GetHeader("Ordo-Repeated")));
+        Assert.Equal(HttpStatusCode.PreconditionFailed, (await _api.PostAsync(Next, fence)).Status);
+        Assert.Equal(2, (long)(await _api.PostAsync(Next)).BodyJson["first"]!);
+    }
+
+    [Theory]
+    [InlineData("POST", "/v1/sequences/{name}/next", null)]
+    [InlineData("PUT", "/v1/sequences/{name}", "{}")]
+    [InlineData("POST", "/v1/topics/{name}/messages", "{}")]
+    [InlineData("GET", "/v1/topics/{name}/messages?consumer=audit", null)]
+    [InlineData("PUT", "/v1/topics/{name}/checkpoint?offset=1", "{}")]
+    [InlineData("DELETE", "/v1/topics/{name}", null)]
+    [InlineData("POST", "/v1/sessions", null)]
+    [InlineData("POST", "/v1/cluster/transfer-leader", "{}")]
+    [InlineData("POST", "/v1/cluster/members", """{"remove":2}""")]
+    public async Task A_stale_token_gets_the_412_that_OpenAPI_declares(string method, string route, string? body)
+    {
+        await _api.PutAsync("/v1/topics/stale", "{}");
+        var path = route.Replace("{name}", "stale", StringComparison.Ordinal);
+
+        var response = await _api.SendAsync(method, path, body, headers: ("Ordo-Fence", "free=1"));
+
+        Assert.Equal((HttpStatusCode.PreconditionFailed, "stale-fencing-token"), (response.Status, response.ErrorCode));
+        var document = (await _api.GetAsync("/openapi/v1.json")).BodyJson;
+        var operation = document["paths"]![route.Split('?')[0]]![method.ToLowerInvariant()]!;
+        Assert.Contains(operation["parameters"]!.AsArray(), parameter => (string?)parameter!["name"] == "Ordo-Fence");
+        Assert.NotNull(operation["responses"]!["412"]);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("job")]
+    [InlineData("job=")]
+    [InlineData("=1")]
+    [InlineData("job=0")]
+    [InlineData("job=-1")]
+    [InlineData("job=99999999999999999999")]
+    [InlineData("my job=1")]
+    [InlineData("job=1,job=1")]
+    [InlineData("job=1\r\nOrdo-Fence: job=1")]
+    [InlineData("job=1\r\nOrdo-Fence:")]
+    [InlineData("\r\nOrdo-Fence: job=1")]
+    public async Task A_malformed_empty_or_repeated_header_gets_400(string value)
+    {
+        using var connection = new TcpClient();
+        await connection.ConnectAsync(_api.BaseAddress.Host, _api.BaseAddress.Port, Cancellation);
+        var request =
+            "POST /v1/sequences/malformed/next HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
+            + $"Content-Length: 0\r\nOrdo-Fence: {value}\r\n\r\n";
+        await connection.GetStream().WriteAsync(Encoding.ASCII.GetBytes(request), Cancellation);
+        using var reader = new StreamReader(connection.GetStream());
+
+        var response = await reader.ReadToEndAsync(Cancellation);
+
+        Assert.StartsWith("HTTP/1.1 400", response, StringComparison.Ordinal);
+        Assert.Contains("fence", response, StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.NotFound, (await _api.GetAsync("/v1/sequences/malformed")).Status);
+    }
+
+    [Fact]
+    public async Task Empty_gRPC_metadata_is_rejected()
+    {
+        using var channel = GrpcChannel.ForAddress(_api.BaseAddress);
+        using var call = new Sequences.SequencesClient(channel).NextAsync(
+            new NextRequest { Name = "empty" },
+            new Metadata { { "ordo-fence", "" } },
+            cancellationToken: Cancellation
+        );
+
+        var failure = await Assert.ThrowsAsync<RpcException>(() => call.ResponseAsync);
+
+        Assert.Equal(StatusCode.InvalidArgument, failure.StatusCode);
+    }
+}

@@ -1,0 +1,109 @@
+using System.Diagnostics;
+using System.Net;
+using Ordo.Server.Tests.Hosting;
+using static Ordo.Server.Tests.Http.LockRequests;
+
+namespace Ordo.Server.Tests.Http;
+
+public sealed class LeaseEndpointsTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
+{
+    private readonly TestApiClient _api = member.Api;
+
+    [Fact]
+    public async Task Grant_and_keep_alive_return_the_ID_as_a_string_and_the_TTL()
+    {
+        var granted = await _api.RequestLeaseAsync(600);
+        var id = (string)AssertOk(granted)["id"]!;
+        Assert.Equal($$"""{"id":"{{id}}","ttlSeconds":600}""", granted.BodyText);
+
+        var renewed = await _api.PostAsync($"/v1/leases/{id}/keepalive");
+        Assert.Equal((HttpStatusCode.OK, granted.BodyText), (renewed.Status, renewed.BodyText));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("""{"ttlSeconds":0}""")]
+    [InlineData("""{"ttlSeconds":-1}""")]
+    [InlineData("""{"ttlSeconds":3601}""")]
+    [InlineData("""{"ttlSeconds":9223372036854775807}""")]
+    [InlineData("""{"ttlSeconds":0.5}""")]
+    [InlineData("""{"ttlSeconds":"10"}""")]
+    public async Task An_invalid_TTL_is_rejected_with_the_allowed_range(string body)
+    {
+        var response = await _api.SendAsync("POST", "/v1/leases", body);
+        AssertError(400, "invalid", response);
+        Assert.Contains("from 1 to 3600", response.BodyText, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("0")]
+    [InlineData("-1")]
+    [InlineData("123456789")]
+    [InlineData("99999999999999999999999")]
+    [InlineData("not-a-number")]
+    public async Task An_unknown_lease_is_not_found_and_gets_no_lock(string lease)
+    {
+        await _api.AssertLeaseNotFoundAsync(lease, "unknown");
+        AssertError(404, "lease-not-found", await _api.PostAsync($"/v1/leases/{lease}/revoke"));
+        Assert.Null((await _api.GetLockAsync("unknown"))["holder"]);
+    }
+
+    [Fact]
+    public async Task Closing_a_lease_releases_its_locks_at_once()
+    {
+        var holder = await _api.HoldLockAsync("closed");
+
+        AssertNoContent(await _api.DeleteAsync($"/v1/leases/{holder.Lease}"));
+
+        await _api.AssertLeaseNotFoundAsync(holder.Lease, "closed");
+        Assert.True((await _api.HoldLockAsync("closed")).Token > holder.Token);
+    }
+
+    [Fact]
+    public async Task Revoking_a_lease_ends_it_but_keeps_its_locks_blocked()
+    {
+        var holder = await _api.HoldLockAsync("revoked");
+
+        AssertNoContent(await _api.PostAsync($"/v1/leases/{holder.Lease}/revoke"));
+
+        await _api.AssertLeaseNotFoundAsync(holder.Lease, "revoked");
+        AssertError(409, "lock-held", await _api.PostAsync($"/v1/locks/revoked?lease={await _api.GrantLeaseAsync()}"));
+        var status = await _api.GetLockAsync("revoked");
+        Assert.Null(status["holder"]);
+        Assert.Equal(1, (int)status["revokedHolderCount"]!);
+    }
+
+    [Fact]
+    public async Task A_lease_expires_on_an_idle_cluster_and_its_lock_passes_to_the_waiter()
+    {
+        var successor = await _api.GrantLeaseAsync();
+        var lease = "";
+        var sinceGrant = new Stopwatch();
+        await Eventually.TrueAsync("a short lease gets the lock before it expires", async () =>
+        {
+            sinceGrant.Restart();
+            lease = (string)AssertOk(await _api.RequestLeaseAsync(1))["id"]!;
+            return (await _api.PostAsync($"/v1/locks/idle?lease={lease}")).Status == HttpStatusCode.OK;
+        });
+
+        // The member receives no other request during this wait.
+        AssertGranted(await _api.PostAsync($"/v1/locks/idle?lease={successor}&wait=1h"));
+
+        Assert.True(sinceGrant.ElapsedMilliseconds >= 1000, $"The lease expired after {sinceGrant.Elapsed}.");
+        await _api.AssertLeaseNotFoundAsync(lease, "idle");
+    }
+
+    [Fact]
+    public async Task The_list_continues_after_an_ID_and_omits_revoked_leases()
+    {
+        var previous = await _api.GrantLeaseAsync();
+        var holder = await _api.HoldLockAsync("listed");
+        await _api.PostAsync($"/v1/leases/{await _api.GrantLeaseAsync()}/revoke");
+
+        Assert.Equal(
+            $$"""{"leases":[{"id":"{{holder.Lease}}","ttlSeconds":3600,"user":null,"lockCount":1}]}""",
+            (await _api.GetAsync($"/v1/leases?after={previous}")).BodyText
+        );
+        AssertError(400, "invalid", await _api.GetAsync("/v1/leases?after=x"));
+    }
+}

@@ -1,0 +1,176 @@
+using Ordo.Server.Tests.Hosting;
+using Ordo.StateMachine;
+using static Ordo.Server.Tests.Http.LockRequests;
+
+namespace Ordo.Server.Tests.Http;
+
+public sealed class LockEndpointsTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
+{
+    private readonly TestApiClient _api = member.Api;
+
+    [Fact]
+    public async Task A_repeated_acquire_returns_the_name_and_the_same_token()
+    {
+        var (lease, token) = await _api.HoldLockAsync("repeated");
+        var response = await _api.PostAsync($"/v1/locks/repeated?lease={lease}");
+        Assert.Equal($$"""{"name":"repeated","token":{{token}}}""", response.BodyText);
+    }
+
+    [Theory]
+    [InlineData("no-wait", "")]
+    [InlineData("short-wait", "&wait=20ms")]
+    public async Task A_request_that_does_not_get_the_lock_leaves_no_waiter(string name, string wait)
+    {
+        await _api.HoldLockAsync(name);
+        var lease = await _api.GrantLeaseAsync();
+        AssertError(409, "lock-held", await _api.PostAsync($"/v1/locks/{name}?lease={lease}{wait}"));
+        Assert.Equal(0, await _api.CountWaitersAsync(name));
+    }
+
+    [Fact]
+    public async Task A_second_release_is_rejected_and_does_not_affect_the_next_holder()
+    {
+        var first = await _api.HoldLockAsync("twice");
+        AssertNoContent(await _api.DeleteAsync($"/v1/locks/twice?lease={first.Lease}"));
+        var second = await _api.HoldLockAsync("twice");
+
+        AssertError(409, "lock-not-held", await _api.DeleteAsync($"/v1/locks/twice?lease={first.Lease}"));
+
+        Assert.Equal(second.Lease, (string?)(await _api.GetLockAsync("twice"))["holder"]!["lease"]);
+    }
+
+    [Fact]
+    public async Task Waiters_are_served_in_order_with_rising_tokens()
+    {
+        var holder = await _api.HoldLockAsync("queue");
+        var first = await _api.JoinQueueAsync("queue");
+        var second = await _api.JoinQueueAsync("queue");
+
+        await _api.DeleteAsync($"/v1/locks/queue?lease={holder.Lease}");
+        var firstToken = AssertGranted(await first.Response);
+        Assert.True(firstToken > holder.Token);
+        Assert.Equal(
+            $$"""[{"lease":"{{second.Lease}}","value":""}]""",
+            (await _api.GetLockAsync("queue"))["waiters"]!.ToJsonString()
+        );
+
+        await _api.DeleteAsync($"/v1/locks/queue?lease={first.Lease}");
+        Assert.True(AssertGranted(await second.Response) > firstToken);
+    }
+
+    [Fact]
+    public async Task A_repeated_wait_replaces_the_earlier_request_and_keeps_its_place()
+    {
+        var holder = await _api.HoldLockAsync("replaced");
+        var first = await _api.JoinQueueAsync("replaced");
+        var second = await _api.JoinQueueAsync("replaced");
+
+        var repeated = _api.PostAsync($"/v1/locks/replaced?lease={first.Lease}&wait=1h");
+
+        AssertError(409, "lock-held", await first.Response);
+        await _api.DeleteAsync($"/v1/leases/{holder.Lease}");
+        AssertGranted(await repeated);
+        await _api.DeleteAsync($"/v1/leases/{first.Lease}");
+        AssertGranted(await second.Response);
+    }
+
+    [Fact]
+    public async Task A_release_cancels_a_wait()
+    {
+        await _api.HoldLockAsync("canceled");
+        var waiter = await _api.JoinQueueAsync("canceled");
+
+        AssertNoContent(await _api.DeleteAsync($"/v1/locks/canceled?lease={waiter.Lease}"));
+
+        AssertError(409, "lock-held", await waiter.Response);
+        Assert.Equal(0, await _api.CountWaitersAsync("canceled"));
+    }
+
+    [Fact]
+    public async Task A_wait_ends_when_the_lease_of_the_waiter_expires()
+    {
+        await _api.HoldLockAsync("expired");
+        var lease = (string)AssertOk(await _api.RequestLeaseAsync(1))["id"]!;
+        AssertError(404, "lease-not-found", await _api.PostAsync($"/v1/locks/expired?lease={lease}&wait=1h"));
+        Assert.Equal(0, await _api.CountWaitersAsync("expired"));
+    }
+
+    [Fact]
+    public async Task A_semaphore_admits_its_limit_and_shows_the_values_of_its_holders()
+    {
+        AssertGranted(await AcquireAsync("limit=2&value=host-a%3A80"));
+        AssertError(409, "configuration-mismatch", await AcquireAsync("limit=3"));
+        AssertGranted(await AcquireAsync("limit=2&value=host-b"));
+        AssertError(409, "lock-held", await AcquireAsync("limit=2"));
+
+        var status = await _api.GetLockAsync("pool");
+        Assert.Equal((2, 2), ((int)status["limit"]!, (int)status["holderCount"]!));
+        Assert.Equal("host-a:80", (string?)status["holder"]!["value"]);
+        Assert.Equal(["host-a:80", "host-b"], status["holders"]!.AsArray().Select(holder => (string)holder!["value"]!));
+
+        async Task<TestHttpResponse> AcquireAsync(string query) =>
+            await _api.PostAsync($"/v1/locks/pool?lease={await _api.GrantLeaseAsync()}&{query}");
+    }
+
+    [Fact]
+    public async Task An_unused_lock_has_no_holder() =>
+        Assert.Equal(
+            """{"name":"unused","limit":0,"holder":null,"holderCount":0,"waiterCount":0,"revokedHolderCount":0,"""
+                + "\"holders\":[],\"waiters\":[]}",
+            (await _api.GetAsync("/v1/locks/unused")).BodyText
+        );
+
+    [Fact]
+    public async Task A_long_poll_returns_when_the_holders_change_or_the_wait_ends()
+    {
+        var untilHeld = _api.GetAsync("/v1/locks/observed?wait=1h");
+        var (lease, token) = await _api.HoldLockAsync("observed");
+        Assert.Equal(token, (long)AssertOk(await untilHeld)["holder"]!["token"]!);
+
+        var untilChanged = _api.GetAsync($"/v1/locks/observed?wait=1h&tokens={token}");
+        Assert.NotNull(AssertOk(await _api.GetAsync($"/v1/locks/observed?wait=20ms&tokens={token}"))["holder"]);
+        await _api.DeleteAsync($"/v1/locks/observed?lease={lease}");
+        Assert.Null(AssertOk(await untilChanged)["holder"]);
+    }
+
+    [Fact]
+    public async Task The_list_is_paged_by_name_and_shows_the_holder()
+    {
+        await _api.HoldLockAsync("list.c");
+        await _api.HoldLockAsync("list.a");
+        var holder = await _api.HoldLockAsync("list.b");
+
+        var page = AssertOk(await _api.GetAsync("/v1/locks?after=list.a&limit=1"));
+
+        var listed = Assert.Single(page["locks"]!.AsArray())!;
+        Assert.Equal(("list.b", holder.Lease), ((string)listed["name"]!, (string)listed["holder"]!["lease"]!));
+    }
+
+    [Theory]
+    [InlineData("POST", "bad")]
+    [InlineData("POST", "bad?lease=LEASE&wait=30")]
+    [InlineData("POST", "bad?lease=LEASE&wait=-1s")]
+    [InlineData("POST", "bad?lease=LEASE&wait=61m")]
+    [InlineData("POST", "bad?lease=LEASE&limit=0")]
+    [InlineData("POST", "bad?lease=LEASE&limit=1001")]
+    [InlineData("POST", "bad%20name?lease=LEASE")]
+    [InlineData("DELETE", "bad")]
+    [InlineData("GET", "bad%20name")]
+    [InlineData("GET", "bad?wait=2h")]
+    [InlineData("GET", "bad?tokens=1,x")]
+    public async Task An_invalid_request_is_rejected_and_leaves_no_lock(string method, string target)
+    {
+        var path = $"/v1/locks/{target}".Replace("LEASE", await _api.GrantLeaseAsync(), StringComparison.Ordinal);
+        AssertError(400, "invalid", await _api.SendAsync(method, path));
+        Assert.Null((await _api.GetLockAsync("bad"))["holder"]);
+    }
+
+    [Fact]
+    public async Task The_size_of_a_value_is_limited_in_bytes()
+    {
+        var longestValue = new string('é', LockRules.MaxValueBytes / 2);
+        var path = $"/v1/locks/large?lease={await _api.GrantLeaseAsync()}&value={longestValue}";
+        AssertError(400, "invalid", await _api.PostAsync($"{path}x"));
+        AssertGranted(await _api.PostAsync(path));
+    }
+}

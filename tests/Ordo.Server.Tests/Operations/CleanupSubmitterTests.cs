@@ -1,0 +1,57 @@
+using Ordo.Server.Operations;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Tests.Operations;
+
+public sealed class CleanupSubmitterTests
+{
+    private static readonly Command Withdrawal = new WithdrawLockClaimCommand(
+        "nightly",
+        LeaseId: 1,
+        RequestPosition: 2
+    );
+
+    [Fact]
+    public async Task Command_is_retried_until_it_is_applied()
+    {
+        var attempts = 0;
+        var submitter = new CleanupSubmitter(_ => Task.FromResult(++attempts == 3), CancellationToken.None);
+
+        await submitter.SubmitUntilAppliedAsync(Withdrawal);
+
+        Assert.Equal(3, attempts);
+    }
+
+    [Fact]
+    public async Task Stopping_member_makes_one_attempt()
+    {
+        var attempts = 0;
+        var submitter = new CleanupSubmitter(_ => Task.FromResult(++attempts == 3), new CancellationToken(true));
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => submitter.SubmitUntilAppliedAsync(Withdrawal));
+
+        Assert.Equal(1, attempts);
+    }
+
+    [Fact]
+    public async Task Commands_beyond_the_limit_wait_for_earlier_ones()
+    {
+        var attempts = 0;
+        var applied = new TaskCompletionSource<bool>();
+        var submitter = new CleanupSubmitter(
+            _ =>
+            {
+                Interlocked.Increment(ref attempts);
+                return applied.Task;
+            },
+            CancellationToken.None
+        );
+
+        var all = Task.WhenAll(Enumerable.Repeat(Withdrawal, 1000).Select(submitter.SubmitUntilAppliedAsync));
+        Assert.Equal(CleanupSubmitter.MaxConcurrentCommands, attempts);
+
+        applied.SetResult(true);
+        await all;
+        Assert.Equal(1000, attempts);
+    }
+}

@@ -1,0 +1,165 @@
+using Ordo.Primitives;
+using Ordo.StateMachine;
+
+namespace Ordo.Simulation;
+
+/// <summary>
+/// Derives from the commands which leases must exist, and checks the results and the state against that. An ended lease
+/// cannot be used, a lease is resumed only with its password, and an expiry does nothing after a later renewal.
+/// </summary>
+internal sealed class LeaseChecker(FullTtlChecker fullTtlChecker, SimulationCounters counters)
+{
+    private readonly SortedDictionary<ulong, Lease> _leases = [];
+
+    public int Count => _leases.Count;
+
+    /// <summary>Returns whether a lease is valid, or was revoked and still blocks its locks.</summary>
+    public bool Exists(ulong id) => _leases.ContainsKey(id);
+
+    public bool IsValid(ulong id) => _leases.GetValueOrDefault(id) is { IsRevoked: false };
+
+    /// <summary>Records the leases of a backup as revoked at the start of the run.</summary>
+    public void OnRestore(IEnumerable<LeaseState> leasesInBackup, ulong restoredPosition)
+    {
+        foreach (var lease in leasesInBackup)
+        {
+            var position = lease.IsRevoked ? lease.RenewalPosition : restoredPosition;
+            _leases[lease.Id] = new Lease(
+                lease.TtlMs,
+                lease.PasswordHash,
+                new Renewal(position, default),
+                IsRevoked: true
+            );
+        }
+    }
+
+    public void OnCommandApplied(CommandExecution execution, Instant now)
+    {
+        var renewal = new Renewal(execution.Position, now);
+        switch (execution.Envelope.Command)
+        {
+            case GrantLeaseCommand grant:
+                var id = execution.Result.GetPayload<GrantedLease>().LeaseId;
+                _leases.Add(id, new Lease(grant.TtlMs, grant.PasswordHash, renewal));
+                break;
+            case RenewLeasesCommand renew:
+                OnRenew(renew, execution.Result.GetPayload<RenewedLeases>(), renewal);
+                break;
+            case ResumeLeaseCommand resume:
+                OnResume(resume, execution, renewal);
+                break;
+            case CloseLeaseCommand close:
+                CheckAcceptance(execution, IsValid(close.LeaseId));
+                if (IsValid(close.LeaseId))
+                {
+                    _leases.Remove(close.LeaseId);
+                }
+
+                break;
+            case RevokeLeaseCommand revoke:
+                CheckAcceptance(execution, IsValid(revoke.LeaseId));
+                if (IsValid(revoke.LeaseId))
+                {
+                    _leases[revoke.LeaseId] = _leases[revoke.LeaseId] with { IsRevoked = true, LastRenewal = renewal };
+                    counters.LeasesRevoked++;
+                }
+
+                break;
+            case AcquireLockCommand acquire:
+                CheckAcceptance(execution, IsValid(acquire.LeaseId));
+                break;
+            case ReleaseLockCommand release:
+                CheckAcceptance(execution, IsValid(release.LeaseId));
+                break;
+            case ExpireLeaseCommand expire when Exists(expire.LeaseId):
+                OnExpire(expire, execution.Envelope.Origin);
+                break;
+        }
+    }
+
+    /// <summary>Checks the leases of the state machine, which must be in ascending order.</summary>
+    public void CheckState(IEnumerable<LeaseState> leases)
+    {
+        var actual = leases.Select(lease => (lease.Id, lease.TtlMs, lease.IsRevoked)).ToList();
+        var expected = _leases.Select(pair => (pair.Key, pair.Value.TtlMs, pair.Value.IsRevoked)).ToList();
+        if (!actual.SequenceEqual(expected))
+        {
+            throw CreateViolation(
+                $"the state lacks the leases (ID, TTL, revoked) [{string.Join(", ", expected.Except(actual))}], "
+                    + $"and has the unexpected leases [{string.Join(", ", actual.Except(expected))}]"
+            );
+        }
+    }
+
+    private void OnRenew(RenewLeasesCommand command, RenewedLeases result, Renewal renewal)
+    {
+        foreach (var (id, ttlMs) in command.LeaseIds.Zip(result.TtlsMs))
+        {
+            var expectedTtlMs = IsValid(id) ? _leases[id].TtlMs : 0;
+            if (ttlMs != expectedTtlMs)
+            {
+                throw CreateViolation($"lease {id} was renewed for {ttlMs} ms instead of {expectedTtlMs} ms");
+            }
+
+            if (IsValid(id))
+            {
+                _leases[id] = _leases[id] with { LastRenewal = renewal };
+            }
+        }
+    }
+
+    private void OnResume(ResumeLeaseCommand command, CommandExecution execution, Renewal renewal)
+    {
+        var id = command.LeaseId;
+        var isAllowed = IsValid(id) && _leases[id].PasswordHash.Span.SequenceEqual(command.PasswordHash.Span);
+        CheckAcceptance(execution, isAllowed);
+        if (isAllowed)
+        {
+            _leases[id] = _leases[id] with { TtlMs = command.TtlMs, LastRenewal = renewal };
+        }
+        else if (IsValid(id))
+        {
+            counters.WrongLeasePasswords++;
+        }
+    }
+
+    private void OnExpire(ExpireLeaseCommand command, Origin proposer)
+    {
+        var lease = _leases[command.LeaseId];
+        if (lease.LastRenewal.Position != command.RenewalPosition)
+        {
+            counters.ExpiriesOvertakenByRenewal++;
+            return;
+        }
+
+        fullTtlChecker.OnExpired(
+            command.LeaseId,
+            TimeSpan.FromMilliseconds(lease.TtlMs),
+            lease.LastRenewal.AppliedAt,
+            proposer
+        );
+        _leases.Remove(command.LeaseId);
+        counters.LeasesExpired++;
+    }
+
+    private static void CheckAcceptance(CommandExecution execution, bool mayUseLease)
+    {
+        var wasAccepted = execution.Result.Status != CommandStatus.LeaseNotFound;
+        if (wasAccepted != mayUseLease)
+        {
+            throw CreateViolation($"{execution.Envelope.Command} wrongly returned {execution.Result.Status}");
+        }
+    }
+
+    private static InvariantViolationException CreateViolation(string description) =>
+        new(nameof(LeaseChecker), description);
+
+    private readonly record struct Renewal(ulong Position, Instant AppliedAt);
+
+    private sealed record Lease(
+        long TtlMs,
+        ReadOnlyMemory<byte> PasswordHash,
+        Renewal LastRenewal,
+        bool IsRevoked = false
+    );
+}
