@@ -12,7 +12,7 @@ namespace Ordo.Benchmarks;
 /// <summary>The benchmark commands that this tool offers in addition to <c>ordo bench next</c>.</summary>
 internal static class BenchmarkCommands
 {
-    private const string CommandLinePrefix = "dotnet run -c Release --project tools/Ordo.Benchmarks --";
+    public const string CommandLinePrefix = "dotnet run -c Release --project tools/Ordo.Benchmarks --";
     private const int MaxRestartBenchIdCount = 100_000_000;
 
     public static CliCommand CreateEmbeddedBenchCommand()

@@ -27,6 +27,12 @@ internal static class BenchmarkComparison
         write(allSeries);
     }
 
+    public static double Median(IEnumerable<double> values)
+    {
+        var sorted = values.Order().ToList();
+        return (sorted[(sorted.Count - 1) / 2] + sorted[sorted.Count / 2]) / 2;
+    }
+
     private static void WriteText(IReadOnlyList<BenchmarkSeries> allSeries)
     {
         foreach (var series in allSeries)
@@ -92,7 +98,7 @@ internal static class BenchmarkComparison
     /// ratios. Runs in the same round see similar background load. These ratios are therefore less noisy than a
     /// comparison of the fastest runs.
     /// </summary>
-    private static string FormatThroughputRatioQuartiles(
+    public static string FormatThroughputRatioQuartiles(
         IReadOnlyList<LoadResult> runs,
         IReadOnlyList<LoadResult> baseline
     )
@@ -102,8 +108,7 @@ internal static class BenchmarkComparison
             )
             .Order()
             .ToList();
-        var median = (ratios[(ratios.Count - 1) / 2] + ratios[ratios.Count / 2]) / 2;
-        return $"{median:F2} ({ratios[ratios.Count / 4]:F2} to {ratios[^(1 + (ratios.Count / 4))]:F2})";
+        return $"{Median(ratios):F2} ({ratios[ratios.Count / 4]:F2} to {ratios[^(1 + (ratios.Count / 4))]:F2})";
     }
 
     /// <summary>

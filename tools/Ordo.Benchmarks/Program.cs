@@ -1,6 +1,9 @@
 using Ordo.Benchmarks;
+using Ordo.Benchmarks.Locks;
 using Ordo.Benchmarks.Primary;
 using Ordo.Cli;
+
+HeapProbe.ListenIfEnabled();
 
 // This tool is `ordo` with additional commands. It starts members by running itself with `serve`.
 return OrdoProgram.Run(
@@ -16,5 +19,9 @@ return OrdoProgram.Run(
     ("primary", PrimaryBackupBench.CreateCommand),
     ("numbers", BenchmarkCommands.CreateRegisterNumberBenchCommand),
     ("register-memory", BenchmarkCommands.CreateRegisterMemoryBenchCommand),
+    ("compare-locks", LockBench.CreateCommand),
+    ("lease-failover", LeaseFailoverBench.CreateCommand),
+    ("leases", LeaseScaleBench.CreateCommand),
+    (LeaderProcess.CommandName, LeaderProcess.CreateCommand),
     ("tcp-ids", BenchmarkCommands.CreateTcpIdsBenchCommand)
 );
