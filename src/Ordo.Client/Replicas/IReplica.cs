@@ -152,7 +152,6 @@ public static class ReplicaExtensions
 
     /// <summary>Applies a command in every process, but only if a lock is still held.</summary>
     /// <param name="replica">The local replica.</param>
-    /// <param name="fence">The lock and token, from <see cref="IHeldLock.Fence"/>.</param>
     /// <inheritdoc cref="IReplica{TState}.SubmitAsync"/>
     public static Task<TResult> SubmitAsync<TCommand, TResult>(
         this IReplica<IReplicatedState<TCommand, TResult>> replica,

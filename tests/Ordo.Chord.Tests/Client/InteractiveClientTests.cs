@@ -325,7 +325,9 @@ public sealed class InteractiveClientTests : IDisposable
         await runTask;
         var lines = output.ToString().Split('\n');
         Assert.Equal("> Connected to node", lines[0]);
-        Assert.StartsWith($"> {fakePeer.Address}: Unavailable: ", lines[1], StringComparison.Ordinal);
+
+        // gRPC reports Internal if the request is sent before the client has noticed that the connection is closed.
+        Assert.Matches($"^> {fakePeer.Address}: (Unavailable|Internal): ", lines[1]);
         Assert.Equal("> Shutting down", lines[2]);
     }
 
