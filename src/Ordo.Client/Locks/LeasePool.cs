@@ -6,7 +6,7 @@ namespace Ordo.Client;
 /// <summary>Provides the leases of one client, and renews all leases of the same TTL together.</summary>
 /// <remarks>
 /// A lease serves one acquisition at a time. If the outcome of any request is in doubt, the client closes the lease. A
-/// delayed request therefore cannot acquire a lock that nobody will release. After a confirmed release, the lease is
+/// delayed request therefore cannot acquire a lock that is never released. After a confirmed release, the lease is
 /// reused, so that acquiring a lock usually takes a single command.
 /// </remarks>
 internal sealed class LeasePool(

@@ -126,7 +126,7 @@ internal static class LockOperations
         }
 
         // Only the latest request of a lease may report a grant, because only that request may undo it. Otherwise, one
-        // request could release the lock after another had told the client that it holds the lock.
+        // request could release the lock after another had reported the grant to the client.
         if (found.Error is { Code: LockNotHeld } || (!found.IsError && found.Value.RequestPosition != requestPosition))
         {
             return new OperationError(

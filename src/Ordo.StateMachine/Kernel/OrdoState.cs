@@ -307,7 +307,7 @@ public sealed class OrdoState : IStateView
             return registration.Execute(command, context);
         }
 
-        // An earlier attempt may have succeeded while the lock was held. A rejection would tell the client that its
+        // An earlier attempt may have succeeded while the lock was held. A rejection would wrongly imply that the
         // write had no effect, so return the result of that attempt instead.
         return registration.Module.FindResultByIdempotencyKey(command.ToCommand(), context.ClusterTimeMs) is { } stored
             ? stored with
