@@ -26,8 +26,6 @@ public static class TestPortAllocator
     /// </summary>
     private const int PortsPerBlock = 500;
 
-    private const int PortBlockCount = (MaxPortExclusive - MinPort) / PortsPerBlock;
-
     private static readonly Lock AllocationLock = new();
 
     /// <summary>
@@ -65,7 +63,7 @@ public static class TestPortAllocator
             {
                 if (_nextPairedPort + count > _pairedPortBlockEnd)
                 {
-                    _nextPairedPort = ClaimPortBlock(distance);
+                    _nextPairedPort = ClaimPortBlockPair(distance);
                     _pairedPortBlockEnd = _nextPairedPort + PortsPerBlock;
                 }
 
@@ -105,51 +103,63 @@ public static class TestPortAllocator
         }
     }
 
-    /// <param name="pairDistance">The distance to a second, lower block to reserve, or 0 for none.</param>
-    private static int ClaimPortBlock(int pairDistance = 0)
+    /// <summary>Reserves the lowest free block, and returns its first port.</summary>
+    /// <remarks>
+    /// Single blocks are reserved from the bottom of the range, and pairs from the top. If single blocks were scattered
+    /// over the range, no two of the free blocks might have the distance that a pair needs.
+    /// </remarks>
+    private static int ClaimPortBlock()
     {
-        var start = Random.Shared.Next(PortBlockCount);
-        for (var i = 0; i < PortBlockCount; i++)
+        for (var first = MinPort; first < MaxPortExclusive; first += PortsPerBlock)
         {
-            var first = MinPort + ((start + i) % PortBlockCount * PortsPerBlock);
-            if (
-                first - pairDistance >= MinPort
-                && TryClaimPortBlock(first)
-                && (pairDistance == 0 || TryClaimPortBlock(first - pairDistance))
-            )
+            if (TryLockPortBlock(first) is { } lockFile)
             {
-                // An earlier iteration may have reserved one block and then failed to reserve the second. That block is
-                // not released, because there are enough blocks.
+                PortBlockLockFiles.Add(lockFile);
                 return first;
             }
         }
 
-        throw new InvalidOperationException(
-            $"All port blocks from {MinPort} to {MaxPortExclusive} are reserved. "
-                + $"Check which processes hold the lock files in {PortBlockLockDirectory}."
-        );
+        throw CreateNoFreeBlockException();
     }
 
-    private static bool TryClaimPortBlock(int first)
+    /// <summary>Reserves two blocks at a distance, and returns the first port of the higher one.</summary>
+    private static int ClaimPortBlockPair(int distance)
+    {
+        for (var first = MaxPortExclusive - PortsPerBlock; first - distance >= MinPort; first -= PortsPerBlock)
+        {
+            var higher = TryLockPortBlock(first);
+            if (higher is not null && TryLockPortBlock(first - distance) is { } lower)
+            {
+                PortBlockLockFiles.AddRange(higher, lower);
+                return first;
+            }
+
+            higher?.Dispose();
+        }
+
+        throw CreateNoFreeBlockException();
+    }
+
+    /// <summary>Opens the lock file of a block. Returns null if the block is already reserved.</summary>
+    private static FileStream? TryLockPortBlock(int first)
     {
         try
         {
             Directory.CreateDirectory(PortBlockLockDirectory);
-            PortBlockLockFiles.Add(
-                new FileStream(
-                    Path.Combine(PortBlockLockDirectory, $"{first}"),
-                    FileMode.OpenOrCreate,
-                    FileAccess.ReadWrite,
-                    FileShare.None
-                )
-            );
-            return true;
+            var path = Path.Combine(PortBlockLockDirectory, $"{first}");
+            return new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
         catch (IOException)
         {
-            return false; // The block is already reserved.
+            return null;
         }
     }
+
+    private static InvalidOperationException CreateNoFreeBlockException() =>
+        new(
+            $"No suitable port block from {MinPort} to {MaxPortExclusive} is free. "
+                + $"Check which processes hold the lock files in {PortBlockLockDirectory}."
+        );
 
     private static bool CanBind(SocketType type, ProtocolType protocol, int port)
     {
