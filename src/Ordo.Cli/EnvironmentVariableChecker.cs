@@ -67,7 +67,7 @@ internal static class EnvironmentVariableChecker
     {
         var settings = Settings
             .In(SettingScope.Standalone)
-            .Select(setting => Prefix + setting.Key.Replace(":", "__", StringComparison.Ordinal).ToUpperInvariant());
+            .Select(setting => ServerConfiguration.GetVariableName(setting.Key));
         var closest = KnownCliVariableNames.Concat(settings).MinBy(DistanceTo)!;
         return DistanceTo(closest) <= MaxEditDistance ? closest : null;
 

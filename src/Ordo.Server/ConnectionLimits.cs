@@ -90,6 +90,7 @@ internal sealed partial class ConnectionLimits : IDisposable
     public long RejectedCount =>
         ApiLimiter.RejectedCount + PendingConnectionLimiter.RejectedCount + PeerLimiter.RejectedCount;
 
+    /// <summary>Limits the connections to the API port and the ZooKeeper port together.</summary>
     public ConnectionLimiter ApiLimiter { get; }
 
     /// <summary>

@@ -4,13 +4,15 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.DependencyInjection;
 using Ordo.Server.Multiplexing;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
+using Ordo.Server.ZooKeeper;
 
 namespace Ordo.Server;
 
-/// <summary>Configures Kestrel for the API port (HTTP/1.1 and HTTP/2) and the peer port (framed TCP).</summary>
+/// <summary>Configures Kestrel for the API port (HTTP/1.1 and HTTP/2), the peer port and the ZooKeeper port.</summary>
 internal static class KestrelSetup
 {
     /// <summary>Sets the endpoints and limits. A port whose number is 0 is not opened.</summary>
@@ -20,7 +22,7 @@ internal static class KestrelSetup
         IPAddress address,
         MemberHost host,
         MultiProtocolPort apiPort,
-        ConnectionLimiter peerLimiter
+        ConnectionLimits limits
     )
     {
         var certificate = options.Certificate;
@@ -40,11 +42,40 @@ internal static class KestrelSetup
         {
             ListenToPeers(
                 kestrel,
-                new ConnectionLimitedEndPoint(address, options.SelfMemberEntry.PeerPort, peerLimiter),
+                new ConnectionLimitedEndPoint(address, options.SelfMemberEntry.PeerPort, limits.PeerLimiter),
                 host,
                 certificate is { HasCa: true } ? certificate : null
             );
         }
+
+        if (options.SelfMemberEntry.ZooKeeperPort > 0)
+        {
+            ListenToZooKeeperClients(
+                kestrel,
+                new ConnectionLimitedEndPoint(address, options.SelfMemberEntry.ZooKeeperPort, limits.ApiLimiter),
+                certificate
+            );
+        }
+    }
+
+    /// <summary>Opens the ZooKeeper port. If the member has a certificate, the port accepts only TLS.</summary>
+    private static void ListenToZooKeeperClients(
+        KestrelServerOptions kestrel,
+        ConnectionLimitedEndPoint port,
+        ReloadingCertificateProvider? certificate
+    )
+    {
+        // Create the server now and not for the first connection, because it must exist before the member starts.
+        var server = kestrel.ApplicationServices.GetRequiredService<ZooKeeperServer>();
+        kestrel.Listen(port, listen =>
+        {
+            if (certificate is not null)
+            {
+                listen.UseHttps(certificate.CreateHandshakeOptions());
+            }
+
+            listen.Run(server.ServeAsync);
+        });
     }
 
     /// <summary>
@@ -129,13 +160,12 @@ internal static class KestrelSetup
                 failure
             ),
             SocketException { SocketErrorCode: SocketError.AccessDenied } => new ServerStartException(
-                $"Ports {options.SelfMemberEntry.ApiPort} and {options.SelfMemberEntry.PeerPort} of {address} cannot "
-                    + $"be opened by this user. Configure ports of 1024 or higher for member {options.MemberId}.",
+                $"Ports {FormatPorts(options)} of {address} cannot be opened by this user. "
+                    + $"Configure ports of 1024 or higher for member {options.MemberId}.",
                 failure
             ),
             _ => new ServerStartException(
-                $"Ports {options.SelfMemberEntry.ApiPort} and {options.SelfMemberEntry.PeerPort} of {address} cannot "
-                    + $"be opened: {failure.Message}",
+                $"Ports {FormatPorts(options)} of {address} cannot be opened: {failure.Message}",
                 failure
             ),
         };
@@ -166,15 +196,20 @@ internal static class KestrelSetup
         IPAddress address
     )
     {
-        var (key, port) = failure.Message.Contains($":{options.SelfMemberEntry.PeerPort}:", StringComparison.Ordinal)
-            ? ("peerPort", options.SelfMemberEntry.PeerPort)
-            : ("apiPort", options.SelfMemberEntry.ApiPort);
+        var ports = options.SelfMemberEntry.GetOpenPorts().ToList();
+        var (key, port) = ports.FirstOrDefault(
+            port => failure.Message.Contains($":{port.Number}:", StringComparison.Ordinal),
+            defaultValue: ports[0]
+        );
         return new ServerStartException(
             $"Port {port} of {address} is taken. Stop the process that uses it, or give member {options.MemberId} "
                 + $"another {key} in its configuration.",
             failure
         );
     }
+
+    private static string FormatPorts(OrdoMemberOptions options) =>
+        string.Join(", ", options.SelfMemberEntry.GetOpenPorts().Select(port => port.Number));
 
     private static string GetListenAddressSettingName(OrdoMemberOptions options) =>
         options.ListenAddress.Length > 0 ? "listen" : "address";

@@ -15,11 +15,12 @@ using Ordo.Server.Operations;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
 using Ordo.Server.WebConsole;
+using Ordo.Server.ZooKeeper;
 
 namespace Ordo.Server;
 
 /// <summary>
-/// Serves the API port and the peer port of a member with Kestrel. The caller starts and stops the member itself.
+/// Serves the ports of a member with Kestrel. The caller starts and stops the member itself.
 /// </summary>
 internal sealed class MemberWebHost(
     WebApplication webApp,
@@ -75,9 +76,7 @@ internal sealed class MemberWebHost(
         RestApi.AddServices(builder.Services, options.MaxBodyBytes);
         builder
             .WebHost.UseKestrelCore()
-            .ConfigureKestrel(kestrel =>
-                KestrelSetup.Configure(kestrel, options, address, host, apiPort, portLimits.PeerLimiter)
-            );
+            .ConfigureKestrel(kestrel => KestrelSetup.Configure(kestrel, options, address, host, apiPort, portLimits));
         // Let each idle connection keep a 4 KiB read buffer. By default, Kestrel allocates the buffer only after data
         // has arrived, which costs an extra system call for each message.
         builder.WebHost.UseSockets(sockets =>
@@ -90,6 +89,14 @@ internal sealed class MemberWebHost(
             host,
             options.RequestDeadline,
             services.GetRequiredService<RequestMemoryLimiter>(),
+            services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping
+        ));
+        builder.Services.AddSingleton(services => new ZooKeeperServer(
+            host,
+            options,
+            services.GetRequiredService<Authenticator>(),
+            services.GetRequiredService<RequestMemoryLimiter>(),
+            loggerFactory.CreateLogger<ZooKeeperServer>(),
             services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping
         ));
         GrpcServiceRegistration.AddServices(builder.Services);

@@ -7,7 +7,7 @@ using Ordo.Server.Runtime;
 
 namespace Ordo.Server;
 
-/// <summary>A standalone member together with the web host that serves its API port and peer port.</summary>
+/// <summary>A standalone member together with the web host that serves its ports.</summary>
 internal sealed class OrdoServer : IAsyncDisposable
 {
     private readonly MemberHost _memberHost;

@@ -6,7 +6,8 @@ using Ordo.Server.Options;
 namespace Ordo.Server;
 
 /// <summary>The addresses on which a member listens, each as HOST:PORT.</summary>
-internal sealed record ListenAddresses(int MemberId, string ApiAddress, string PeerAddress);
+/// <param name="ZooKeeperAddress">Null if the member has no ZooKeeper port.</param>
+internal sealed record ListenAddresses(int MemberId, string ApiAddress, string PeerAddress, string? ZooKeeperAddress);
 
 /// <summary>Runs a standalone member until it receives a signal to stop, or until it fails.</summary>
 internal static class ServerProcess
@@ -100,7 +101,8 @@ internal static class ServerProcess
                 new ListenAddresses(
                     options.MemberId,
                     $"{host}:{options.SelfMemberEntry.ApiPort}",
-                    $"{host}:{options.SelfMemberEntry.PeerPort}"
+                    $"{host}:{options.SelfMemberEntry.PeerPort}",
+                    options.SelfMemberEntry.ZooKeeperPort > 0 ? $"{host}:{options.SelfMemberEntry.ZooKeeperPort}" : null
                 )
             );
         }

@@ -40,6 +40,7 @@ internal static class ServeCommand
             HelpName = "BACKEND",
         };
         var etcd = new Option<string?>("--etcd") { Description = "The etcd servers that store Ordo's log." };
+        var superUser = ZooKeeperSuperUserOption.Create();
         var print = new Option<bool>("--print-config")
         {
             Description = "Print each effective setting and its source, and exit.",
@@ -66,6 +67,7 @@ internal static class ServeCommand
             insecure,
             backend,
             etcd,
+            superUser,
             print,
             set,
             json,
@@ -81,6 +83,7 @@ internal static class ServeCommand
                 Add("insecure", parsed.GetValue(insecure) ? "true" : null);
                 Add(SettingKeys.Backend, parsed.GetValue(backend));
                 Add(SettingKeys.EtcdServers, parsed.GetValue(etcd));
+                Add(SettingKeys.ZooKeeperSuperUser, parsed.GetValue(superUser));
                 foreach (var (key, value) in parsed.GetValue(set) ?? [])
                 {
                     Add(key, value);
@@ -161,11 +164,14 @@ internal static class ServeCommand
         }
     }
 
-    private static void PrintListenAddresses(ListenAddresses listening) =>
+    private static void PrintListenAddresses(ListenAddresses listening)
+    {
+        var zooKeeper = listening.ZooKeeperAddress is { } address ? $", {address} (ZooKeeper)" : "";
         Console.Error.WriteLine(
-            $"ordo: member {listening.MemberId} listens at {listening.ApiAddress} (API) and "
+            $"ordo: member {listening.MemberId} listens at {listening.ApiAddress} (API){zooKeeper} and "
                 + $"{listening.PeerAddress} (other members)"
         );
+    }
 
     private static void PrintListenAddressesAsJson(ListenAddresses listening) =>
         Console.Out.WriteLine(
@@ -176,6 +182,7 @@ internal static class ServeCommand
                     member = listening.MemberId,
                     api = listening.ApiAddress,
                     peers = listening.PeerAddress,
+                    zookeeper = listening.ZooKeeperAddress,
                 }
             )
         );

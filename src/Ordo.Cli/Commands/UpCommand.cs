@@ -60,6 +60,7 @@ internal static class UpCommand
             HelpName = "PREFIX",
         };
         backend.AcceptOnlyFromAmong("raft", "etcd");
+        var superUser = ZooKeeperSuperUserOption.Create();
         var processes = new Option<bool>("--processes") { Description = "Run each member in a process of its own." };
         var restart = new Option<bool>("--restart") { Description = "Restart a member automatically if it exits." };
         var json = CliOptions.JsonOption();
@@ -80,6 +81,7 @@ internal static class UpCommand
             backend,
             etcd,
             etcdPrefix,
+            superUser,
             processes,
             restart,
             json,
@@ -106,6 +108,13 @@ internal static class UpCommand
             }
 
             ValidateEtcdPrefix(parsed.GetValue(etcdPrefix), hasEtcd: parsed.GetValue(etcd) is not null);
+            if (parsed.GetValue(superUser) is { } credentials)
+            {
+                // Members read the environment, whether they run in this process or in a child. Unlike a child's
+                // command line, the environment is hidden from other users.
+                Environment.SetEnvironmentVariable(ZooKeeperSuperUserOption.VariableName, credentials);
+            }
+
             using var folder = LocalClusterDirectory.OpenOrCreate(
                 parsed.GetRequiredValue(data),
                 (int?)parsed.GetValue(members),

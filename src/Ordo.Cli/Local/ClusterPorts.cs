@@ -1,12 +1,13 @@
 using System.Net;
 using System.Net.Sockets;
 using Ordo.CommandLine;
+using Ordo.Server;
 using Ordo.Server.Options;
 
 namespace Ordo.Cli.Local;
 
 /// <summary>
-/// Checks the ports of a cluster before any member starts, so that a conflict causes one clear error.
+/// The ports of a local cluster. They are checked before any member starts, so that a conflict causes one clear error.
 /// </summary>
 internal static class ClusterPorts
 {
@@ -37,14 +38,26 @@ internal static class ClusterPorts
         }
     }
 
+    /// <summary>Returns the connection string for ZooKeeper clients, or null if no member opens that port.</summary>
+    public static string? GetZooKeeperConnectionString(IEnumerable<ClusterFileMember> members)
+    {
+        var addresses = members
+            .Where(member => member.ZooKeeperPort > 0)
+            .Select(member => $"{KestrelSetup.FormatHost(member)}:{member.ZooKeeperPort}")
+            .ToList();
+        return addresses.Count == 0 ? null : string.Join(',', addresses);
+    }
+
     private static IEnumerable<IPEndPoint> GetEndPoints(IReadOnlyList<ClusterFileMember> members)
     {
         foreach (var member in members)
         {
             if (IPAddress.TryParse(member.Address, out var address))
             {
-                yield return new IPEndPoint(address, member.ApiPort);
-                yield return new IPEndPoint(address, member.PeerPort);
+                foreach (var (_, port) in member.GetOpenPorts())
+                {
+                    yield return new IPEndPoint(address, port);
+                }
             }
         }
     }

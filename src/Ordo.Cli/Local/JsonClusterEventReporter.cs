@@ -19,6 +19,7 @@ internal sealed class JsonClusterEventReporter(string dataDirectory) : IClusterE
                 @event = "started",
                 data = dataDirectory,
                 url = $"http://{members[0].Member.Address}:{members[0].Member.ApiPort}/",
+                zookeeper = ClusterPorts.GetZooKeeperConnectionString(members.Select(entry => entry.Member)),
                 members = members.Select(entry => new
                 {
                     id = entry.Member.Id,

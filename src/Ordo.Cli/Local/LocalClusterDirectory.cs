@@ -178,8 +178,15 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
     private static bool DiffersFromOptions(ClusterFile cluster, int? members, int? basePort) =>
         (members ?? cluster.Members.Count) != cluster.Members.Count || HasDifferentPorts(cluster, basePort);
 
-    private static bool HasDifferentPorts(ClusterFile cluster, int? basePort) =>
-        basePort is { } port && !cluster.Members.SequenceEqual(ClusterFile.Create(cluster.Members.Count, port).Members);
+    private static bool HasDifferentPorts(ClusterFile cluster, int? basePort)
+    {
+        return basePort is { } port
+            && !GetEntries(cluster).SequenceEqual(GetEntries(ClusterFile.Create(cluster.Members.Count, port)));
+
+        // The ZooKeeper port is not compared, because the operator may move or close it at any time.
+        static IEnumerable<ClusterFileMember> GetEntries(ClusterFile file) =>
+            file.Members.Select(member => member with { ZooKeeperPort = 0 });
+    }
 
     /// <summary>
     /// Returns true if no member has ever started, for example because the first <c>ordo up</c> failed.

@@ -25,6 +25,10 @@ internal sealed class TextClusterEventReporter(string dataDirectory) : IClusterE
         }
 
         table.WriteToConsole();
+        if (ClusterPorts.GetZooKeeperConnectionString(_members) is { } connectionString)
+        {
+            WriteLine($"ZooKeeper connection string: {connectionString}");
+        }
     }
 
     public void OnQuorumReady(IReadOnlyList<ClusterFileMember> ready, IReadOnlyList<ClusterFileMember> late)

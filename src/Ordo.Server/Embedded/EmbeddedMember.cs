@@ -47,7 +47,7 @@ internal sealed partial class EmbeddedMember(
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
         var options = Options;
-        var opensPorts = options.SelfMemberEntry is not { ApiPort: 0, PeerPort: 0 };
+        var opensPorts = options.SelfMemberEntry.GetOpenPorts().Any();
         var address = opensPorts ? KestrelSetup.ResolveListenAddress(options) : null;
         options.Certificate = ReloadingCertificateProvider.Load(options.TlsFiles, loggerFactory);
         var host = openHost(options, loggerFactory);

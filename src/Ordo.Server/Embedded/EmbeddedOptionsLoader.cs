@@ -40,7 +40,7 @@ internal static class EmbeddedOptionsLoader
     {
         var members = options.Members.Count > 0 ? options.Members : [CreateSingleMember(Math.Max(1, options.MemberId))];
         var memberId = options.MemberId == 0 && members.Count == 1 ? members[0].Id : options.MemberId;
-        var resolved = options with { MemberId = memberId, Members = [.. members.Select(ApplyApiPort)] };
+        var resolved = (options with { MemberId = memberId, Members = members }).WithPortOverrides();
         new MemberOptionsValidator(SettingScope.Embedded, Errors).ThrowIfInvalid(resolved);
 
         var dataDirectory = string.IsNullOrWhiteSpace(options.DataDirectory)
@@ -53,9 +53,6 @@ internal static class EmbeddedOptionsLoader
             TlsFiles = options.TlsFiles.ToAbsolute(contentRoot),
             IsEmbedded = true,
         };
-
-        ClusterFileMember ApplyApiPort(ClusterFileMember member) =>
-            member.Id == memberId && options.ApiPort > 0 ? member with { ApiPort = options.ApiPort } : member;
     }
 
     private static ClusterFileMember CreateSingleMember(int id) =>

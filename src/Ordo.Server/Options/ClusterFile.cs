@@ -1,5 +1,6 @@
 using System.ComponentModel.DataAnnotations;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Ordo.Server.Backends.Etcd;
 
 namespace Ordo.Server.Options;
@@ -19,7 +20,25 @@ public sealed record ClusterFileMember(
     [property: Setting("apiPort"), Range(0, 65_535, ErrorMessage = "a port from 1 to {2}")] int ApiPort,
     [property: Setting("peerPort"), Range(0, 65_535, ErrorMessage = "a port from 1 to {2}")] int PeerPort,
     [property: Setting("data"), Required(ErrorMessage = "a directory")] string Data
-);
+)
+{
+    /// <summary>The port for ZooKeeper clients. The default, 0, means none.</summary>
+    [Setting(SettingKeys.ZooKeeperPort), Range(0, 65_535, ErrorMessage = "{1} to {2} (0 for none)")]
+    [JsonPropertyName(SettingKeys.ZooKeeperPort)]
+    public int ZooKeeperPort { get; init; }
+
+    /// <summary>Returns the ports that the member opens, each with the key of its setting.</summary>
+    internal IEnumerable<(string Key, int Number)> GetOpenPorts()
+    {
+        (string Key, int Number)[] ports =
+        [
+            ("apiPort", ApiPort),
+            (SettingKeys.ZooKeeperPort, ZooKeeperPort),
+            ("peerPort", PeerPort),
+        ];
+        return ports.Where(port => port.Number > 0);
+    }
+}
 
 /// <summary>The member list in an <c>ordo.json</c>. <c>ordo up</c> creates it and <c>ordo serve</c> reads it.</summary>
 internal sealed class ClusterFile(IEnumerable<ClusterFileMember> members)
@@ -38,7 +57,8 @@ internal sealed class ClusterFile(IEnumerable<ClusterFileMember> members)
 
     private const int PortRangeSizePerMember = 10;
 
-    // The peer port is the API port + 2. The port between them is reserved for the ZooKeeper protocol.
+    // The offsets are relative to the API port.
+    private const int ZooKeeperPortOffset = 1;
     private const int PeerPortOffset = 2;
 
     private const int MaxPort = 65_535;
@@ -47,8 +67,8 @@ internal sealed class ClusterFile(IEnumerable<ClusterFileMember> members)
     public IReadOnlyList<ClusterFileMember> Members { get; } = [.. members.OrderBy(member => member.Id)];
 
     /// <summary>
-    /// Creates a member list. Member i gets the API port <paramref name="basePort"/> + 10 × i. Its peer port is two
-    /// higher.
+    /// Creates the member list of a local cluster. Member i gets the API port <paramref name="basePort"/> + 10 × i. Its
+    /// ZooKeeper port is one higher, and its peer port is two higher.
     /// </summary>
     /// <exception cref="ConfigurationException">
     /// There are too few or too many members, or the ports do not fit below 65536.
@@ -70,14 +90,14 @@ internal sealed class ClusterFile(IEnumerable<ClusterFileMember> members)
 
         return new ClusterFile(Enumerable.Range(1, memberCount).Select(CreateMember));
 
-        ClusterFileMember CreateMember(int id) =>
-            new(
-                id,
-                address,
-                basePort + (PortRangeSizePerMember * id),
-                basePort + (PortRangeSizePerMember * id) + PeerPortOffset,
-                $"member-{id}"
-            );
+        ClusterFileMember CreateMember(int id)
+        {
+            var apiPort = basePort + (PortRangeSizePerMember * id);
+            return new(id, address, apiPort, apiPort + PeerPortOffset, $"member-{id}")
+            {
+                ZooKeeperPort = apiPort + ZooKeeperPortOffset,
+            };
+        }
     }
 
     /// <summary>Reads and validates the member list of a file.</summary>

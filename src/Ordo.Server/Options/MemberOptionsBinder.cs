@@ -46,7 +46,12 @@ internal sealed class MemberOptionsBinder(SettingScope scope, SettingErrorFormat
         foreach (var field in Settings.MemberFields)
         {
             var text = entry[field.Key];
-            var isOptional = scope == SettingScope.Embedded && field.Key is not ("id" or "address");
+            var isOptional = field.Key switch
+            {
+                "id" or "address" => false,
+                SettingKeys.ZooKeeperPort => true,
+                _ => scope == SettingScope.Embedded,
+            };
             var isValid = text is null ? isOptional : field.TryBind(entry, member);
             if (!isValid)
             {

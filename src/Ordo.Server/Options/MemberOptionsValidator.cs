@@ -62,9 +62,8 @@ internal sealed class MemberOptionsValidator(SettingScope scope, SettingErrorFor
 
         var endpoints =
             from member in members
-            from port in new[] { member.ApiPort, member.PeerPort }
-            where port > 0
-            select $"{member.Address}:{port}";
+            from port in member.GetOpenPorts()
+            select $"{member.Address}:{port.Number}";
         return FindDuplicate(endpoints) is { } endpoint
             ? errors.Invalid(
                 SettingKeys.Members,

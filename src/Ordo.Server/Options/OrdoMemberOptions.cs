@@ -87,6 +87,14 @@ public sealed record OrdoMemberOptions : MemberSettings
     [Setting("apiPort", Scope = SettingScope.Embedded), Range(0, 65_535, ErrorMessage = "{1} to {2} (0 for none)")]
     public int ApiPort { get; set; }
 
+    /// <summary>
+    /// The port for ZooKeeper clients (<c>zookeeperPort</c>). The default, 0, means the port of this member's entry in
+    /// <see cref="Members"/>, if it has one.
+    /// </summary>
+    /// <remarks>The port requires TLS if the member has a certificate.</remarks>
+    [Setting(SettingKeys.ZooKeeperPort), Range(0, 65_535, ErrorMessage = "{1} to {2}")]
+    public int ZooKeeperPort { get; set; }
+
     /// <summary>The address to listen on (<c>listen</c>): an IP address, a host name, or <c>*</c> for all.</summary>
     /// <remarks>The default is the address of this member's entry, or 127.0.0.1 if there is no member list.</remarks>
     [Setting(SettingKeys.Listen)]
@@ -117,7 +125,10 @@ public sealed record OrdoMemberOptions : MemberSettings
     [Setting("requests:maxBodyBytes"), Range(1 << 10, 1 << 20, ErrorMessage = "{1} to {2} bytes")]
     public int MaxBodyBytes { get; set; } = 64 * 1024;
 
-    /// <summary>The maximum number of open connections to the API port (<c>requests:maxConnections</c>).</summary>
+    /// <summary>
+    /// The maximum number of open connections to the API port and the ZooKeeper port together
+    /// (<c>requests:maxConnections</c>).
+    /// </summary>
     /// <remarks>10 to 1,000,000. The default is 10,000.</remarks>
     [Setting("requests:maxConnections"), Range(10, 1_000_000, ErrorMessage = "{1} to {2} connections")]
     public int MaxConnections { get; set; } = 10_000;
@@ -143,6 +154,27 @@ public sealed record OrdoMemberOptions : MemberSettings
     /// </remarks>
     [Setting(SettingKeys.AllowedOrigins), OriginList]
     public string AllowedOrigins { get; set; } = "";
+
+    /// <summary>
+    /// The maximum size of a ZooKeeper request or reply in bytes (<c>zookeeper:maxPacketBytes</c>).
+    /// </summary>
+    /// <remarks>64 KiB to 64 MiB. The default is 1,048,575, as for <c>jute.maxbuffer</c> in ZooKeeper.</remarks>
+    [Setting("zookeeper:maxPacketBytes"), Range(64 << 10, 64 << 20, ErrorMessage = "{1} to {2} bytes")]
+    public int ZooKeeperMaxPacketBytes { get; set; } = 1_048_575;
+
+    /// <summary>
+    /// The four-letter commands that anyone may send to the ZooKeeper port (<c>zookeeper:fourLetterCommands</c>),
+    /// separated by commas. <c>*</c> allows all of them. The default is <c>ruok,srvr,isro,envi</c>.
+    /// </summary>
+    /// <remarks>If the cluster has no users, a client on a loopback address may send every command.</remarks>
+    [Setting("zookeeper:fourLetterCommands")]
+    public string ZooKeeperFourLetterCommands { get; set; } = "ruok,srvr,isro,envi";
+
+    /// <summary>
+    /// The digest credentials with which a ZooKeeper client bypasses ACLs, as <c>name:password</c>. Empty for none.
+    /// </summary>
+    [Setting(SettingKeys.ZooKeeperSuperUser, IsSecret = true), OptionalUserAndPassword]
+    internal string ZooKeeperSuperUser { get; set; } = "";
 
     internal TlsFilePaths TlsFiles { get; set; } = new("", "", "");
 
@@ -193,6 +225,22 @@ public sealed record OrdoMemberOptions : MemberSettings
     internal bool IsEmbedded { get; init; }
 
     internal ClusterFileMember SelfMemberEntry => Members.Single(member => member.Id == MemberId);
+
+    /// <summary>
+    /// Returns a copy in which this member's entry has the ports from <see cref="ApiPort"/> and
+    /// <see cref="ZooKeeperPort"/>, if they are set.
+    /// </summary>
+    internal OrdoMemberOptions WithPortOverrides()
+    {
+        return this with { Members = [.. Members.Select(member => member.Id == MemberId ? Override(member) : member)] };
+
+        ClusterFileMember Override(ClusterFileMember self) =>
+            self with
+            {
+                ApiPort = ApiPort > 0 ? ApiPort : self.ApiPort,
+                ZooKeeperPort = ZooKeeperPort > 0 ? ZooKeeperPort : self.ZooKeeperPort,
+            };
+    }
 }
 
 /// <summary>The PEM files that a member uses for TLS. An empty path means that there is no such file.</summary>

@@ -63,11 +63,15 @@ internal sealed class ServerConfiguration
     /// <exception cref="ConfigurationException">The file cannot be read, or a value is not allowed.</exception>
     public static ServerConfiguration ReadFileWithoutOverrides(string path) => Build(CreateBuilder(path), path);
 
+    /// <summary>Returns the name of the environment variable for a setting.</summary>
+    public static string GetVariableName(string key) =>
+        EnvironmentPrefix + key.Replace(":", "__", StringComparison.Ordinal).ToUpperInvariant();
+
     /// <summary>Returns the validated options of the chosen member, with absolute paths.</summary>
     /// <exception cref="ConfigurationException">No member was specified, or settings contradict each other.</exception>
     public OrdoMemberOptions ToOptions()
     {
-        var options = _boundOptions;
+        var options = _boundOptions.WithPortOverrides();
         if (options.MemberId == 0)
         {
             var ids = string.Join(", ", ClusterFile.Members.Select(member => member.Id));
@@ -77,7 +81,7 @@ internal sealed class ServerConfiguration
         _validator.ThrowIfInvalid(options);
         return options with
         {
-            Members = [.. ClusterFile.Members],
+            Members = [.. options.Members.OrderBy(member => member.Id)],
             TlsFiles = options.TlsFiles.ToAbsolute(Environment.CurrentDirectory),
             DataDirectory =
                 options.DataDirectory.Length > 0
@@ -108,6 +112,11 @@ internal sealed class ServerConfiguration
                 (SettingKeys.Listen, null or "") => new(
                     setting.Key,
                     options.SelfMemberEntry.Address,
+                    "list of members"
+                ),
+                (SettingKeys.ZooKeeperPort, null or "0") => new(
+                    setting.Key,
+                    $"{options.SelfMemberEntry.ZooKeeperPort}",
                     "list of members"
                 ),
                 _ => new(setting.Key, setting.Format(options), GetSource(setting.Key)),

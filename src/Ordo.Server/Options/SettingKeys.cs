@@ -21,4 +21,6 @@ internal static class SettingKeys
     public const string TlsKey = "tls:key";
     public const string TlsCa = "tls:ca";
     public const string AdminToken = "access:admin";
+    public const string ZooKeeperPort = "zookeeperPort";
+    public const string ZooKeeperSuperUser = "zookeeper:super";
 }

@@ -60,6 +60,13 @@ public record MemberSettings
     [Setting("topics:maxBytes"), Range(1L << 20, 1L << 30, ErrorMessage = "{1} to {2} bytes")]
     public long MaxTopicBytes { get; set; } = 256L * 1024 * 1024;
 
+    /// <summary>
+    /// How often the cluster deletes empty container nodes and expired TTL nodes (<c>tree:sweepIntervalMs</c>).
+    /// </summary>
+    /// <remarks>100 ms to 60 s. Default 2 s.</remarks>
+    [Setting("tree:sweepIntervalMs"), Milliseconds(100, 60_000)]
+    public TimeSpan TreeSweepInterval { get; set; } = TimeSpan.FromSeconds(2);
+
     /// <summary>The heap size in bytes that this member plans for (<c>quotas:memoryBytes</c>).</summary>
     /// <remarks>
     /// The cluster calculates its quotas from the smallest heap size of any member. The default, 0, means the heap

@@ -11,9 +11,9 @@ internal sealed class TestCluster : IAsyncDisposable
     private readonly Dictionary<int, OrdoServer> _runningServers = [];
     private readonly List<HttpClient> _createdHttpClients = [];
 
-    public TestCluster(int memberCount)
+    public TestCluster(int memberCount, bool opensZooKeeperPorts = false)
     {
-        MemberConfigEntries = CreateMemberConfigEntries(_temporaryDataFolder, memberCount);
+        MemberConfigEntries = CreateMemberConfigEntries(_temporaryDataFolder, memberCount, opensZooKeeperPorts);
         DataDirectories.BootstrapCluster(MemberConfigEntries.ToDictionary(member => member.Id, member => member.Data));
     }
 
@@ -23,7 +23,11 @@ internal sealed class TestCluster : IAsyncDisposable
     /// Creates the configuration of members 1 to <paramref name="count"/>. Each member gets free ports and a data
     /// directory in <paramref name="folder"/>.
     /// </summary>
-    public static IReadOnlyList<ClusterFileMember> CreateMemberConfigEntries(TemporaryFolder folder, int count) =>
+    public static IReadOnlyList<ClusterFileMember> CreateMemberConfigEntries(
+        TemporaryFolder folder,
+        int count,
+        bool opensZooKeeperPorts = false
+    ) =>
         [
             .. Enumerable
                 .Range(1, count)
@@ -33,7 +37,10 @@ internal sealed class TestCluster : IAsyncDisposable
                     TestPortAllocator.AllocateTcp(),
                     TestPortAllocator.AllocateTcp(),
                     folder[$"member-{id}"]
-                )),
+                )
+                {
+                    ZooKeeperPort = opensZooKeeperPorts ? TestPortAllocator.AllocateTcp() : 0,
+                }),
         ];
 
     /// <summary>Customizes the options of every member that is started afterward.</summary>

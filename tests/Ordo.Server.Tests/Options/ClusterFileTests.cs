@@ -10,9 +10,9 @@ public sealed class ClusterFileTests
         var cluster = ClusterFile.Create(3);
         Assert.Equal(
             [
-                new ClusterFileMember(1, "127.0.0.1", 7410, 7412, "member-1"),
-                new ClusterFileMember(2, "127.0.0.1", 7420, 7422, "member-2"),
-                new ClusterFileMember(3, "127.0.0.1", 7430, 7432, "member-3"),
+                new ClusterFileMember(1, "127.0.0.1", 7410, 7412, "member-1") { ZooKeeperPort = 7411 },
+                new ClusterFileMember(2, "127.0.0.1", 7420, 7422, "member-2") { ZooKeeperPort = 7421 },
+                new ClusterFileMember(3, "127.0.0.1", 7430, 7432, "member-3") { ZooKeeperPort = 7431 },
             ],
             cluster.Members
         );
