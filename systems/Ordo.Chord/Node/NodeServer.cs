@@ -249,7 +249,7 @@ internal sealed class NodeServer : IAsyncDisposable
             _nodeHostStartedSource.SetResult(host);
             _registryPollTask = registry.PollTableAsync(host, _registryPollCancellation.Token);
             await WaitUntilJoinedAsync(host, cancellation);
-            await new LegacyKeyHandover(host, _protocolDetector, _warn).TakeOverKeysFromSuccessorAsync(cancellation);
+            await registry.TakeOverKeysAsync(host, cancellation);
         }
         catch (Exception failure) when (failure is OperationCanceledException or CommandException)
         {

@@ -20,14 +20,10 @@ internal sealed class LegacyKeyHandover(NodeHost host, PeerProtocolDetector peer
     /// <summary>How long other nodes need to see a table change. They poll the registry once a second.</summary>
     private static readonly TimeSpan TablePropagationDelay = TimeSpan.FromSeconds(1.5);
 
-    /// <summary>Fetches the keys of this node's range. The node must already be registered.</summary>
+    /// <summary>Fetches the keys in (from, to] if the successor is a non-Ordo node.</summary>
     /// <exception cref="CommandException">The range is too large. No keys were fetched.</exception>
-    public async Task TakeOverKeysFromSuccessorAsync(CancellationToken cancellation)
+    public async Task TakeOverKeysAsync(NodeRef successor, RingId from, RingId to, CancellationToken cancellation)
     {
-        var (successor, from, to) = await host.InvokeOnEventLoopAsync(
-            (nodes, _) => (nodes[0].RoutingTable.Successor, nodes[0].OwnedRange.Start, nodes[0].Self.Id),
-            cancellation
-        );
         if (GetLegacyAddress(successor) is not { } address)
         {
             return;

@@ -31,6 +31,7 @@ internal sealed class RegistryClient(
     private readonly LegacyProtocolClient _protocolClient = new(registry, CallTimeout);
     private readonly SemaphoreSlim _refreshLock = new(1);
     private bool _isRefreshFailing;
+    private PendingKeyTakeover? _keyTakeover;
 
     public int AssignedNodeId { get; private set; }
 
@@ -85,6 +86,7 @@ internal sealed class RegistryClient(
             while (!host.EventLoopExitTask.IsCompleted && await timer.WaitForNextTickAsync(stop))
             {
                 await RefreshTableAsync(host, null, stop);
+                await TakeOverKeysOrWarnAsync(host);
             }
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -148,10 +150,41 @@ internal sealed class RegistryClient(
         }
     }
 
+    /// <summary>Fetches the keys that a non-Ordo successor has held since before this node registered.</summary>
+    /// <exception cref="CommandException">The range is too large. No keys were fetched.</exception>
+    public async Task TakeOverKeysAsync(NodeHost host, CancellationToken cancellation)
+    {
+        await _refreshLock.WaitAsync(cancellation);
+        try
+        {
+            if (_keyTakeover is not null)
+            {
+                await _keyTakeover.ContinueAsync(new LegacyKeyHandover(host, peerDetector, warn), cancellation);
+            }
+        }
+        finally
+        {
+            _refreshLock.Release();
+        }
+    }
+
     public void Dispose()
     {
         _protocolClient.Dispose();
         _refreshLock.Dispose();
+    }
+
+    private async Task TakeOverKeysOrWarnAsync(NodeHost host)
+    {
+        try
+        {
+            // The successor deletes the keys that it hands over, so canceling the call could lose them.
+            await TakeOverKeysAsync(host, CancellationToken.None);
+        }
+        catch (CommandException failure)
+        {
+            warn(failure.Message);
+        }
     }
 
     /// <summary>Fetches the table, or returns null if this node is not listed in it.</summary>
@@ -235,11 +268,13 @@ internal sealed class RegistryClient(
             peerDetector.UnresponsiveNodes,
             cancellation
         );
+        _keyTakeover ??= new PendingKeyTakeover(table, peerDetector);
     }
 
     /// <summary>Registers again after the registry has declared this node dead or lost its table.</summary>
     private async Task RegisterAgainWithNewIdAsync(NodeHost host, CancellationToken cancellation)
     {
+        _keyTakeover = null;
         var previousId = AssignedNodeId;
         var space = host.Options.IdSpace;
         if (await RegisterAsync(cancellation) is var bits && bits != space.Bits)

@@ -13,17 +13,18 @@ internal sealed class RegistryView
     private const int MaxNodes = 64 * 1024;
 
     private readonly IdSpace _idSpace;
-    private readonly NodeRef _self;
     private readonly NodeRef[] _sortedNodes;
 
     private RegistryView(IdSpace space, NodeRef self, NodeRef? predecessor, IEnumerable<NodeRef> others)
     {
         _idSpace = space;
-        _self = self;
+        Self = self;
         OtherNodes = [.. others];
         Predecessor = predecessor;
         _sortedNodes = [.. OtherNodes.Append(self).OrderBy(node => node.Id)];
     }
+
+    public NodeRef Self { get; }
 
     /// <summary>
     /// This node's predecessor according to the registry, or null if that predecessor is not in
@@ -59,10 +60,14 @@ internal sealed class RegistryView
     public RegistryView FilterNodes(Func<NodeRef, bool> isKnown) =>
         new(
             _idSpace,
-            _self,
+            Self,
             Predecessor is not null && isKnown(Predecessor) ? Predecessor : null,
             OtherNodes.Where(isKnown)
         );
+
+    /// <summary>Returns the other nodes in ring order, starting with this node's successor.</summary>
+    public IEnumerable<NodeRef> GetSuccessors() =>
+        _sortedNodes.Where(node => node.Id > Self.Id).Concat(_sortedNodes.Where(node => node.Id < Self.Id));
 
     /// <summary>Returns the owner of an ID according to this table.</summary>
     public NodeRef FindOwner(RingId id) => _sortedNodes.FirstOrDefault(node => node.Id >= id) ?? _sortedNodes[0];
@@ -74,6 +79,6 @@ internal sealed class RegistryView
     public NodeRef? FindNodeById(int number)
     {
         var id = _idSpace.NumberToId(number);
-        return id == _self.Id ? _self : OtherNodes.FirstOrDefault(node => node.Id == id);
+        return id == Self.Id ? Self : OtherNodes.FirstOrDefault(node => node.Id == id);
     }
 }

@@ -27,6 +27,11 @@ internal sealed class FakePeer : ChordServices.ChordServicesBase, IAsyncDisposab
 
     public Func<remove_output>? RemoveHandler { get; init; }
 
+    public Func<deligate_input, deligate_output>? KeyHandoverHandler { get; init; }
+
+    /// <summary>Delays the response to protocol probes until this task completes.</summary>
+    public Task? ProtocolProbeGateTask { get; init; }
+
     /// <summary>Builds the response to the <c>Describe</c> gRPC call. The argument is this peer's address.</summary>
     public Func<string, NodeDescription>? DescribeHandler { get; init; }
 
@@ -36,6 +41,11 @@ internal sealed class FakePeer : ChordServices.ChordServicesBase, IAsyncDisposab
         if (DescribeHandler is not null)
         {
             _grpcServer.AddGrpcService(new FakeChordService(this), ChordGrpcHostFactory.MaxMessageBytes);
+        }
+
+        if (ProtocolProbeGateTask is { } gate)
+        {
+            _grpcServer.AddGrpcService(new SlowUnimplementedRingService(gate), ChordGrpcHostFactory.MaxMessageBytes);
         }
 
         await _grpcServer.StartAsync(TestContext.Current.CancellationToken);
@@ -59,10 +69,25 @@ internal sealed class FakePeer : ChordServices.ChordServicesBase, IAsyncDisposab
     public override Task<remove_output> remove(remove_input request, ServerCallContext context) =>
         RemoveHandler is null ? base.remove(request, context) : Task.FromResult(RemoveHandler());
 
+    public override Task<deligate_output> deligate_ids(deligate_input request, ServerCallContext context) =>
+        KeyHandoverHandler is null ? base.deligate_ids(request, context) : Task.FromResult(KeyHandoverHandler(request));
+
     public async ValueTask DisposeAsync()
     {
         await _grpcServer.StopAsync();
         await _grpcServer.DisposeAsync();
+    }
+
+    private sealed class SlowUnimplementedRingService(Task gate) : Ring.RingBase
+    {
+        public override async Task<GetRingInfoResponse> GetRingInfo(
+            GetRingInfoRequest request,
+            ServerCallContext context
+        )
+        {
+            await gate.WaitAsync(context.CancellationToken);
+            return await base.GetRingInfo(request, context);
+        }
     }
 
     private sealed class FakeChordService(FakePeer peer) : V1.Chord.ChordBase

@@ -6,7 +6,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Tests.Node;
 
-/// <summary>Tests handovers that cannot move every key between an Ordo node and its non-Ordo successor.</summary>
+/// <summary>Tests delayed and incomplete handovers between an Ordo node and its non-Ordo successor.</summary>
 [Tier(TestTier.Integration)]
 public sealed class LegacyKeyHandoverTests : IDisposable
 {
@@ -31,7 +31,7 @@ public sealed class LegacyKeyHandoverTests : IDisposable
         Assert.Contains("at most 20 bits", failure.Message, StringComparison.Ordinal);
         Assert.Equal($"{successor.Address}", Assert.Single(registry.CurrentRegistryTable.Nodes).Address);
 
-        // On a busy machine, a node may not detect its successor in time and then attempts no handover.
+        // On a busy machine, a node may not detect its successor in time and then postpones the handover.
         async Task<bool> JoinRequestsKeysAsync()
         {
             var node = await StartNodeAsync(registry);
@@ -67,6 +67,47 @@ public sealed class LegacyKeyHandoverTests : IDisposable
 
         Assert.Contains("accepted only 2 of 3", failure.Message, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task A_node_takes_over_keys_from_a_successor_whose_first_probe_timed_out()
+    {
+        var probeGate = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var registry = await RegistryHarness.StartAsync(_tempFolder["data"]);
+        await using var successor = new FakePeer
+        {
+            KeyHandoverHandler = HandOverEveryRequestedId,
+            ProtocolProbeGateTask = probeGate.Task,
+        };
+        await successor.StartAsync();
+        await registry.Client.RegisterAsync(successor.Address, CancellationToken);
+        await using var node = await StartNodeAsync(registry);
+
+        probeGate.SetResult();
+
+        await WaitForOwnedKeyCountAsync(node, 2); // The node owns (24, 26].
+    }
+
+    [Fact]
+    public async Task A_node_takes_over_the_keys_of_its_new_range_after_it_registers_again()
+    {
+        await using var registry = await RegistryHarness.StartAsync(_tempFolder["data"]);
+        await using var successor = await new FakePeer { KeyHandoverHandler = HandOverEveryRequestedId }.StartAsync();
+        await registry.Client.RegisterAsync(successor.Address, CancellationToken);
+        await using var node = await StartNodeAsync(registry);
+
+        await registry.Client.DeregisterAsync(26, CancellationToken);
+
+        await WaitForOwnedKeyCountAsync(node, 10); // The node now owns (24, 2] in a ring of 32 IDs.
+    }
+
+    private static deligate_output HandOverEveryRequestedId(deligate_input request) =>
+        new() { Key = { request.Ids }, Text = { request.Ids.Select(_ => "text") } };
+
+    private static Task<TimeSpan> WaitForOwnedKeyCountAsync(NodeHarness node, int count) =>
+        RingWait.UntilAsync(
+            async () => (await node.GetOwnedKeysAsync()).Length == count,
+            () => $"The node did not take over {count} keys."
+        );
 
     private static Task<NodeHarness> StartNodeAsync(RegistryHarness registry) =>
         NodeHarness.StartAsync(address => new NodeServerOptions(address) { RegistryAddress = registry.Address });
