@@ -219,4 +219,45 @@ public enum CommandStatus
 
     /// <summary>The token in the command's <see cref="CommandFence"/> does not hold the lock.</summary>
     StaleFencingToken = 99,
+
+    /// <summary>The lease has moved to another connection, or an earlier write of this connection is missing.</summary>
+    StaleConnection = 100,
+
+    // The payload of each of the following statuses is FailedTreeOperation.
+
+    /// <summary>The node does not exist. For a creation, its parent does not exist.</summary>
+    NodeNotFound = 112,
+
+    /// <summary>A node with this path already exists.</summary>
+    NodeExists = 113,
+
+    /// <summary>The node does not have the expected version.</summary>
+    NodeVersionMismatch = 114,
+
+    /// <summary>The node cannot be deleted, because it has children.</summary>
+    NodeNotEmpty = 115,
+
+    /// <summary>The user has no permission on the path, or an ACL forbids the operation.</summary>
+    NodeAccessDenied = 116,
+
+    /// <summary>An ephemeral node cannot have children.</summary>
+    ParentIsEphemeral = 117,
+
+    /// <summary>The path breaks the rules of <see cref="TreePath"/>.</summary>
+    InvalidPath = 118,
+
+    /// <summary>The ACL is empty or too large, or has an invalid entry.</summary>
+    InvalidAcl = 119,
+
+    /// <summary>The TTL does not suit the lifetime, or an ephemeral node has no lease.</summary>
+    InvalidNodeLifetime = 120,
+
+    /// <summary>The data exceeds <see cref="TreeRules.MaxDataBytes"/>.</summary>
+    NodeDataTooLarge = 121,
+
+    /// <summary>The node cannot be deleted, because every tree has it.</summary>
+    NodeIsBuiltIn = 122,
+
+    /// <summary>The lease already has <see cref="TreeRules.MaxEphemeralsPerLease"/> ephemeral nodes.</summary>
+    TooManyEphemerals = 123,
 }

@@ -27,6 +27,7 @@ public static class OrdoModules
             new TopicTable(services),
             leases,
             new LockTable(services, leases),
+            new TreeModule(services, leases),
         ];
     }
 }

@@ -33,15 +33,23 @@ public enum QuotaResource
 
     /// <summary>The holders and waiters of all locks.</summary>
     Locks,
+
+    /// <summary>The nodes of the tree. Only their bytes are counted.</summary>
+    Tree,
 }
 
 /// <summary>Divides the memory of the state among the resources.</summary>
-/// <remarks>The shares must add up to 100 percent, so they are listed here and not in the modules.</remarks>
+/// <remarks>
+/// The tree gets three eighths of <see cref="Quotas.MaxNonTopicStateBytes"/>. The shares of the rest must add up to 100
+/// percent, so they are listed here and not in the modules.
+/// </remarks>
 internal static class QuotaBudget
 {
     /// <summary>Returns how much of a resource the whole cluster may use.</summary>
     public static QuotaUsage GetLimit(QuotaResource resource, Quotas quotas, StateLimits limits)
     {
+        var treeBytes = quotas.MaxNonTopicStateBytes / 8 * 3;
+        var remainingBytes = quotas.MaxNonTopicStateBytes - treeBytes;
         return resource switch
         {
             QuotaResource.Sequences => Share(limits.MaxSequences, percent: 16),
@@ -53,11 +61,11 @@ internal static class QuotaBudget
             QuotaResource.Consumers => Share(limits.MaxTopics, percent: 1),
             QuotaResource.Leases => Share(limits.MaxLeases, percent: 8),
             QuotaResource.Locks => Share(limits.MaxLockClaims, percent: 6),
+            QuotaResource.Tree => new QuotaUsage(0, treeBytes),
             QuotaResource.Messages => new QuotaUsage(0, quotas.MaxTotalTopicBytes),
             _ => throw new UnreachableException(),
         };
 
-        QuotaUsage Share(int recordCount, int percent) =>
-            new(recordCount, quotas.MaxNonTopicStateBytes * percent / 100);
+        QuotaUsage Share(int recordCount, int percent) => new(recordCount, remainingBytes * percent / 100);
     }
 }

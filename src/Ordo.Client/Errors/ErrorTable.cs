@@ -91,6 +91,15 @@ internal static class ErrorTable
             OrdoErrorCode.LeaseQuotaExceeded => NotStored("lease-quota-exceeded", 503, ResourceExhausted),
             OrdoErrorCode.LockQuotaExceeded => NotStored("lock-quota-exceeded", 503, ResourceExhausted),
 
+            // The tree.
+            OrdoErrorCode.NodeNotFound => Stored("node-not-found", 404, NotFound),
+            OrdoErrorCode.NodeExists => Stored("node-exists", 409, AlreadyExists),
+            OrdoErrorCode.NodeVersionMismatch => Stored("node-version-mismatch", 412, FailedPrecondition),
+            OrdoErrorCode.NodeNotEmpty => Stored("node-not-empty", 409, FailedPrecondition),
+            OrdoErrorCode.NodeAccessDenied => Stored("node-access-denied", 403, PermissionDenied),
+            OrdoErrorCode.InvalidNodeOperation => Stored("invalid-node-operation", 400, InvalidArgument),
+            OrdoErrorCode.TreeQuotaExceeded => NotStored("tree-quota-exceeded", 503, ResourceExhausted),
+
             // Topics.
             OrdoErrorCode.TopicNotFound => Stored("topic-not-found", 404, NotFound),
             OrdoErrorCode.MessageNotFound => Stored("message-not-found", 404, NotFound),

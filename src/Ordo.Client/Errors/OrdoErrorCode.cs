@@ -232,4 +232,25 @@ public enum OrdoErrorCode
 
     /// <summary>The quota for the holders and waiters of locks is exhausted.</summary>
     LockQuotaExceeded = 63,
+
+    /// <summary>The node does not exist. For a creation, its parent does not exist.</summary>
+    NodeNotFound = 64,
+
+    /// <summary>A node with this path already exists.</summary>
+    NodeExists = 65,
+
+    /// <summary>The node does not have the expected version.</summary>
+    NodeVersionMismatch = 66,
+
+    /// <summary>The node cannot be deleted, because it has children.</summary>
+    NodeNotEmpty = 67,
+
+    /// <summary>The user has no permission on the path, or an ACL forbids the operation.</summary>
+    NodeAccessDenied = 68,
+
+    /// <summary>The operation breaks a rule or a limit of the tree, for example with an invalid path.</summary>
+    InvalidNodeOperation = 69,
+
+    /// <summary>The quota for the tree is exhausted.</summary>
+    TreeQuotaExceeded = 70,
 }

@@ -284,10 +284,24 @@ internal static class CommandErrors
             ),
 
             // Leases and locks.
-            CommandStatus.LeaseNotFound => LeaseNotFound,
+            CommandStatus.LeaseNotFound or CommandStatus.StaleConnection => LeaseNotFound,
             CommandStatus.LockHeld => LockHeld(name),
             CommandStatus.LockNotHeld => LockNotHeld(name),
             CommandStatus.StaleFencingToken => StaleFencingToken(command!.Fence),
+
+            // The tree.
+            CommandStatus.NodeNotFound
+            or CommandStatus.NodeExists
+            or CommandStatus.NodeVersionMismatch
+            or CommandStatus.NodeNotEmpty
+            or CommandStatus.NodeAccessDenied
+            or CommandStatus.ParentIsEphemeral
+            or CommandStatus.InvalidPath
+            or CommandStatus.InvalidAcl
+            or CommandStatus.InvalidNodeLifetime
+            or CommandStatus.NodeDataTooLarge
+            or CommandStatus.NodeIsBuiltIn
+            or CommandStatus.TooManyEphemerals => new(OrdoErrorCode.InvalidNodeOperation, $"{result.Status}"),
 
             // Topics.
             CommandStatus.TopicNotFound => TopicNotFound(name),
@@ -341,6 +355,7 @@ internal static class CommandErrors
             QuotaResource.Registers => OrdoErrorCode.RegisterQuotaExceeded,
             QuotaResource.Leases => OrdoErrorCode.LeaseQuotaExceeded,
             QuotaResource.Locks => OrdoErrorCode.LockQuotaExceeded,
+            QuotaResource.Tree => OrdoErrorCode.TreeQuotaExceeded,
             QuotaResource.Keys => OrdoErrorCode.KeyQuotaExceeded,
             QuotaResource.Sequences => OrdoErrorCode.SequenceQuotaExceeded,
             QuotaResource.Sessions => OrdoErrorCode.SessionQuotaExceeded,

@@ -27,7 +27,7 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
     /// The size limit of a request frame. The longest topic message fits within it. So does a full frame in which every
     /// name, idempotency key and fence has the maximum length.
     /// </summary>
-    public const int MaxRequestFrameBytes = CommandCodec.MaxCommandBytes;
+    public const int MaxRequestFrameBytes = 1024 * 1024;
 
     /// <summary>The stream stops reading while this many items are waiting for their reply to be sent.</summary>
     private const int MaxOutstandingItems = 8192;

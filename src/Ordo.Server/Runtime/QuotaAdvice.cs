@@ -29,6 +29,7 @@ internal static class QuotaAdvice
                     + "memory on all members.",
             QuotaResource.Leases => "End leases that are no longer needed. See 'ordo lease list'.",
             QuotaResource.Locks => "Release locks, or reduce the number of waiters. See 'ordo locks'.",
+            QuotaResource.Tree => "Delete nodes that are no longer needed. Use 'ordo tree rm PATH'.",
             _ => throw new UnreachableException(),
         };
 }

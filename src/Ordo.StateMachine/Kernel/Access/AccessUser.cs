@@ -28,7 +28,35 @@ public enum Permission : byte
 /// <summary>
 /// Grants a permission on every sequence or topic whose name starts with a prefix. An empty prefix matches every name.
 /// </summary>
-public readonly record struct AccessRule(Permission Permission, string NamePrefix);
+/// <remarks>
+/// A prefix that starts with a slash is a path in the tree. For example, <c>/app</c> matches <c>/app</c> and
+/// <c>/app/config</c>, but not <c>/apple</c>. An empty prefix also matches every path.
+/// </remarks>
+public readonly record struct AccessRule(Permission Permission, string NamePrefix)
+{
+    private bool IsPath => NamePrefix.StartsWith('/');
+
+    /// <summary>Returns an error message if the rule is invalid, and otherwise null.</summary>
+    public string? Validate()
+    {
+        if (Permission is Permission.None or > Permission.Admin)
+        {
+            return "A permission must be read, write or admin.";
+        }
+
+        if (IsPath)
+        {
+            return TreePath.IsValid(NamePrefix) && NamePrefix.Length <= ResourceNameRules.MaxLength
+                ? null
+                : "A path in a permission must have at most 200 characters and no trailing slash, such as /app/config.";
+        }
+
+        return NamePrefix.Length == 0 ? null : ResourceNameRules.Validate(NamePrefix, subject: "prefix");
+    }
+
+    internal bool Matches(ReadOnlySpan<char> name) =>
+        IsPath ? TreePath.IsInSubtree(name, NamePrefix) : name.StartsWith(NamePrefix, StringComparison.Ordinal);
+}
 
 /// <summary>A user of the cluster.</summary>
 /// <param name="TokenHash">The SHA-256 hash of the user's token, or empty if the user has only a certificate.</param>
@@ -94,7 +122,7 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IRe
     {
         for (var i = 0; i < Rules.Count; i++)
         {
-            if (Rules[i].Permission >= permission && name.StartsWith(Rules[i].NamePrefix, StringComparison.Ordinal))
+            if (Rules[i].Permission >= permission && Rules[i].Matches(name))
             {
                 return true;
             }
@@ -131,13 +159,7 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IRe
         )
         ?? (Rules.Count <= MaxRules ? null : $"A user can have at most {MaxRules} permissions, not {Rules.Count}.")
         ?? (QuotaPercent is >= 0 and <= 100 ? null : $"A user's quota must be 1 to 100 percent, not {QuotaPercent}.")
-        ?? Rules
-            .Select(rule =>
-                rule.Permission is Permission.None or > Permission.Admin ? "A permission must be read, write or admin."
-                : rule.NamePrefix.Length == 0 ? null
-                : ResourceNameRules.Validate(rule.NamePrefix, subject: "prefix")
-            )
-            .FirstOrDefault(error => error is not null);
+        ?? Rules.Select(rule => rule.Validate()).FirstOrDefault(error => error is not null);
 
     internal void WriteTo(ByteWriter writer)
     {

@@ -12,7 +12,8 @@ public static class CommandCodec
     /// <summary>
     /// The maximum size of an encoded command. Batches, log records and peer frames are sized for it.
     /// </summary>
-    public const int MaxCommandBytes = 1 << 20;
+    /// <remarks>A command can hold 1 MiB of user data and 64 KiB of other fields.</remarks>
+    public const int MaxCommandBytes = (1024 + 64) * 1024;
 
     /// <summary>
     /// The latest valid time, which is the end of the year 9999 in Unix milliseconds. The limit ensures that adding two

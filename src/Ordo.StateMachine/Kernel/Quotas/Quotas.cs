@@ -27,7 +27,7 @@ public readonly record struct Quotas(long MaxTotalTopicBytes, long MaxNonTopicSt
     /// With typical record sizes, these quotas are large enough for the maximum record counts in
     /// <see cref="StateLimits"/>.
     /// </remarks>
-    public static Quotas Default { get; } = new(MaxTotalTopicBytes: 256 * MiB, MaxNonTopicStateBytes: 640 * MiB);
+    public static Quotas Default { get; } = new(MaxTotalTopicBytes: 256 * MiB, MaxNonTopicStateBytes: 1024 * MiB);
 
     /// <summary>Returns the largest quotas that fit in a member's memory.</summary>
     /// <param name="memoryBytes">The size of the heap that the member may use.</param>

@@ -67,17 +67,37 @@ public sealed record RenewLeasesCommand(IReadOnlyList<ulong> LeaseIds) : Command
     }
 }
 
-/// <summary>Renews a lease and changes its TTL, if the password is correct.</summary>
+/// <summary>Moves a lease to a new connection, renews it and changes its TTL, if the password is correct.</summary>
 /// <remarks>
 /// This command is for protocols in which a client reconnects to its session with a password. The new TTL may take
 /// effect even if the reply is lost, so the client must assume the shorter of the two TTLs until it has the reply.
+/// A ZooKeeper client authenticates only after it has connected, so Ordo itself may resume the lease of any user. If a
+/// user resumes a lease that has no owner, that user becomes the owner.
 /// </remarks>
-public sealed record ResumeLeaseCommand(ulong LeaseId, ReadOnlyMemory<byte> PasswordHash, long TtlMs) : Command
+/// <param name="PreviousConnectionId">
+/// The connection that the lease must have, or 0 for any. This keeps a delayed command from undoing a later one.
+/// </param>
+public sealed record ResumeLeaseCommand(
+    ulong LeaseId,
+    ReadOnlyMemory<byte> PasswordHash,
+    long TtlMs,
+    ulong PreviousConnectionId = 0
+) : Command
 {
     internal static CommandDefinition<ResumeLeaseCommand> Definition { get; } =
         new(kind: 114, Permission.None, static (_, ref reader) =>
-            new(reader.ReadVarUInt64(), reader.ReadLengthPrefixedBytes().ToArray(), reader.ReadVarInt64())
-        );
+            new(
+                reader.ReadVarUInt64(),
+                reader.ReadLengthPrefixedBytes().ToArray(),
+                reader.ReadVarInt64(),
+                reader.ReadVarUInt64()
+            )
+        )
+        {
+            NotifiesAllMembers = true,
+        };
+
+    public override bool IsUrgent => true;
 
     public override string? Validate() =>
         LeaseRules.ValidateTtl(TtlMs) ?? LeaseRules.ValidatePasswordHash(PasswordHash);
@@ -92,6 +112,7 @@ public sealed record ResumeLeaseCommand(ulong LeaseId, ReadOnlyMemory<byte> Pass
         writer.WriteVarUInt64(LeaseId);
         writer.WriteLengthPrefixedBytes(PasswordHash.Span);
         writer.WriteVarInt64(TtlMs);
+        writer.WriteVarUInt64(PreviousConnectionId);
     }
 }
 
@@ -99,10 +120,13 @@ public sealed record ResumeLeaseCommand(ulong LeaseId, ReadOnlyMemory<byte> Pass
 /// <remarks>
 /// If a cluster admin closes the lease of another user, the effect is that of <see cref="RevokeLeaseCommand"/>.
 /// </remarks>
-public sealed record CloseLeaseCommand(ulong LeaseId) : Command
+/// <param name="ConnectionWrite">The command's place among the writes of the lease's connection, if it has one.</param>
+public sealed record CloseLeaseCommand(ulong LeaseId, ConnectionWrite? ConnectionWrite = null) : Command
 {
     internal static CommandDefinition<CloseLeaseCommand> Definition { get; } =
-        new(kind: 115, Permission.None, static (_, ref reader) => new(reader.ReadVarUInt64()))
+        new(kind: 115, Permission.None, static (_, ref reader) =>
+            new(reader.ReadVarUInt64(), StateMachine.ConnectionWrite.ReadOptional(ref reader))
+        )
         {
             NotifiesAllMembers = true,
         };
@@ -113,7 +137,11 @@ public sealed record CloseLeaseCommand(ulong LeaseId) : Command
 
     internal override CommandDefinition GetDefinition() => Definition;
 
-    internal override void WriteFields(ByteWriter writer) => writer.WriteVarUInt64(LeaseId);
+    internal override void WriteFields(ByteWriter writer)
+    {
+        writer.WriteVarUInt64(LeaseId);
+        StateMachine.ConnectionWrite.WriteOptional(writer, ConnectionWrite);
+    }
 }
 
 /// <summary>Ends a lease without the consent of its owner. See <see cref="LeaseState.IsRevoked"/>.</summary>

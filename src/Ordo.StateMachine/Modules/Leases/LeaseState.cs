@@ -1,4 +1,5 @@
 using System;
+using System.Security.Cryptography;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
@@ -18,8 +19,15 @@ public readonly record struct LeaseState(ulong Id, ulong OwnerUserId, long TtlMs
     /// </summary>
     public bool IsRevoked { get; init; }
 
+    /// <summary>The last write of the lease's current connection. Its number is 0 before the first write.</summary>
+    public ConnectionWrite LastWrite { get; init; }
+
     /// <summary>The hash that <see cref="ResumeLeaseCommand"/> must present, or empty if there is no password.</summary>
     internal ReadOnlyMemory<byte> PasswordHash { get; init; }
+
+    /// <summary>Returns whether the lease has not ended and has the password with this hash.</summary>
+    public bool CanBeResumedWith(ReadOnlySpan<byte> passwordHash) =>
+        !IsRevoked && CryptographicOperations.FixedTimeEquals(PasswordHash.Span, passwordHash);
 
     void IStateRecord.WriteTo(ByteWriter writer)
     {
@@ -30,6 +38,7 @@ public readonly record struct LeaseState(ulong Id, ulong OwnerUserId, long TtlMs
         writer.WriteVarUInt64(RenewalPosition);
         writer.WriteBool(IsRevoked);
         writer.WriteLengthPrefixedBytes(PasswordHash.Span);
+        LastWrite.WriteTo(writer);
     }
 
     internal static LeaseState Read(ref ByteReader reader) =>
@@ -37,6 +46,7 @@ public readonly record struct LeaseState(ulong Id, ulong OwnerUserId, long TtlMs
         {
             IsRevoked = reader.ReadBool(),
             PasswordHash = reader.ReadLengthPrefixedBytes().ToArray(),
+            LastWrite = ConnectionWrite.Read(ref reader),
         };
 }
 

@@ -1,7 +1,7 @@
 using System;
 using System.Collections.Generic;
 using System.Linq;
-using System.Security.Cryptography;
+using System.Runtime.InteropServices;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
@@ -46,6 +46,29 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
     /// <summary>Finds a lease that has not ended and that belongs to the sender of the command.</summary>
     public bool TryFindUsable(ulong id, CommandContext context, out LeaseState lease) =>
         _leasesById.TryGetValue(id, out lease) && !lease.IsRevoked && lease.OwnerUserId == context.OwnerUserId;
+
+    /// <summary>Checks that the sender may use a lease for a write, and counts the write. Returns null or a rejection.</summary>
+    /// <param name="write">The write's place in its connection, or null if the sender needs no order.</param>
+    public CommandResult? AdmitWrite(ulong id, ConnectionWrite? write, CommandContext context)
+    {
+        if (!TryFindUsable(id, context, out var lease))
+        {
+            return NotFound;
+        }
+
+        if (write is null)
+        {
+            return null;
+        }
+
+        if (write != lease.LastWrite.GetNext())
+        {
+            return CommandResult.FromStatus(CommandStatus.StaleConnection);
+        }
+
+        Replace(lease with { LastWrite = write.Value });
+        return null;
+    }
 
     public override void Register(ModuleRegistry registry)
     {
@@ -113,7 +136,13 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
         }
 
         var id = context.LogPosition;
-        Add(new LeaseState(id, context.OwnerUserId, command.TtlMs, id) { PasswordHash = command.PasswordHash });
+        Add(
+            new LeaseState(id, context.OwnerUserId, command.TtlMs, id)
+            {
+                PasswordHash = command.PasswordHash,
+                LastWrite = new ConnectionWrite(id, Number: 0),
+            }
+        );
         context.Emit(new LeaseChanged(id));
         return CommandResult.Ok(new GrantedLease(id));
     }
@@ -135,20 +164,45 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
 
     private CommandResult Resume(ResumeLeaseCommand command, CommandContext context)
     {
-        if (
-            !TryFindUsable(command.LeaseId, context, out var lease)
-            || !CryptographicOperations.FixedTimeEquals(lease.PasswordHash.Span, command.PasswordHash.Span)
-        )
+        if (Find(command.LeaseId) is not { } lease || !lease.CanBeResumedWith(command.PasswordHash.Span))
         {
             return NotFound;
         }
 
-        UpdateAndRestartTtl(lease with { TtlMs = command.TtlMs }, context);
+        if (command.PreviousConnectionId != 0 && command.PreviousConnectionId != lease.LastWrite.ConnectionId)
+        {
+            return CommandResult.FromStatus(CommandStatus.StaleConnection);
+        }
+
+        if (context.User is { } user && user.Id != lease.OwnerUserId)
+        {
+            if (lease.OwnerUserId != 0)
+            {
+                return NotFound;
+            }
+
+            if (services.Quotas.CheckUserQuota(QuotaResource.Leases, user, Footprint) is { } rejection)
+            {
+                return rejection;
+            }
+
+            services.Quotas.SubtractUsage(QuotaResource.Leases, lease.OwnerUserId, Footprint);
+            services.Quotas.AddUsage(QuotaResource.Leases, user.Id, Footprint);
+            lease = lease with { OwnerUserId = user.Id };
+        }
+
+        var newConnection = new ConnectionWrite(context.LogPosition, Number: 0);
+        UpdateAndRestartTtl(lease with { TtlMs = command.TtlMs, LastWrite = newConnection }, context);
         return CommandResult.Ok();
     }
 
     private CommandResult Close(CloseLeaseCommand command, CommandContext context)
     {
+        if (command.ConnectionWrite is { } write && AdmitWrite(command.LeaseId, write, context) is { } rejection)
+        {
+            return rejection;
+        }
+
         if (TryFindUsable(command.LeaseId, context, out var lease))
         {
             Remove(lease, context);
@@ -190,12 +244,15 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
 
     private void UpdateAndRestartTtl(in LeaseState lease, CommandContext context)
     {
-        var renewed = lease with { RenewalPosition = context.LogPosition };
-        services.ContentHash.Remove(_leasesById[lease.Id]);
-        services.ContentHash.Add(renewed);
-        _leasesById[lease.Id] = renewed;
+        Replace(lease with { RenewalPosition = context.LogPosition });
         context.Emit(new LeaseChanged(lease.Id));
     }
+
+    private void Replace(in LeaseState lease) =>
+        services.ContentHash.ReplaceRecordAndUpdateHash(
+            ref CollectionsMarshal.GetValueRefOrNullRef(_leasesById, lease.Id),
+            lease
+        );
 
     private void Remove(LeaseState lease, CommandContext context)
     {

@@ -1,0 +1,129 @@
+using System;
+using System.Collections.Generic;
+using System.Globalization;
+using System.Linq;
+using System.Text;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>What an ACL entry allows. The values are those of ZooKeeper.</summary>
+[Flags]
+public enum NodePermissions
+{
+    None = 0,
+
+    /// <summary>Read the data, the ACL and the names of the children.</summary>
+    Read = 1,
+
+    /// <summary>Set the data.</summary>
+    Write = 2,
+
+    /// <summary>Create children.</summary>
+    Create = 4,
+
+    /// <summary>Delete children.</summary>
+    Delete = 8,
+
+    /// <summary>Read and set the ACL.</summary>
+    Admin = 16,
+
+    All = Read | Write | Create | Delete | Admin,
+}
+
+/// <summary>One entry of an access control list (ZooKeeper Programmer's Guide, "Builtin ACL Schemes").</summary>
+public readonly record struct AclEntry(NodePermissions Permissions, string Scheme, string Id)
+{
+    /// <summary>The scheme whose only ID, <c>anyone</c>, matches every client.</summary>
+    public const string WorldScheme = "world";
+
+    /// <summary>The scheme whose IDs have the form <c>USER:HASH</c>.</summary>
+    public const string DigestScheme = "digest";
+
+    /// <summary>The scheme whose IDs are IPv4 addresses, or networks such as <c>10.0.0.0/8</c>.</summary>
+    public const string IpScheme = "ip";
+
+    /// <summary>A scheme for requests only. Such an entry is replaced with one for each digest ID of the sender.</summary>
+    public const string AuthScheme = "auth";
+
+    private const int AddressBits = 32;
+
+    /// <summary>The entry that allows every client to do everything.</summary>
+    public static AclEntry Open => new(NodePermissions.All, WorldScheme, "anyone");
+
+    /// <summary>Whether the entry can be stored in a node.</summary>
+    internal bool IsValid =>
+        Scheme switch
+        {
+            WorldScheme => Id == Open.Id,
+            DigestScheme => Id.Split(':') is [_, not ""],
+            IpScheme => TryParseNetwork(out _, out _),
+            _ => false,
+        };
+
+    internal static AclEntry[] ReadList(ref ByteReader reader)
+    {
+        var entries = new AclEntry[reader.ReadBoundedVarInt32(reader.RemainingBytes)];
+        for (var i = 0; i < entries.Length; i++)
+        {
+            entries[i] = new AclEntry((NodePermissions)reader.ReadVarInt64(), reader.ReadString(), reader.ReadString());
+        }
+
+        return entries;
+    }
+
+    internal static void WriteList(ByteWriter writer, IReadOnlyList<AclEntry> entries)
+    {
+        writer.WriteVarUInt64((ulong)entries.Count);
+        foreach (var entry in entries)
+        {
+            writer.WriteVarInt64((int)entry.Permissions);
+            writer.WriteString(entry.Scheme);
+            writer.WriteString(entry.Id);
+        }
+    }
+
+    /// <summary>Returns an upper bound for the bytes that <see cref="WriteList"/> needs for the entries.</summary>
+    internal static long MeasureList(IReadOnlyList<AclEntry> entries)
+    {
+        const long permissionsAndLengthsBytes = 11;
+        return entries.Sum(entry =>
+            permissionsAndLengthsBytes + Encoding.UTF8.GetByteCount(entry.Scheme) + Encoding.UTF8.GetByteCount(entry.Id)
+        );
+    }
+
+    internal bool Matches(AclIdentity identity) =>
+        Scheme switch
+        {
+            WorldScheme => true,
+            DigestScheme => identity.DigestIds.Contains(Id),
+            IpScheme => identity.Ipv4Address is { } address
+                && TryParseNetwork(out var network, out var mask)
+                && (address & mask) == (network & mask),
+            _ => false,
+        };
+
+    /// <remarks>
+    /// The framework's parser also accepts octal and shortened addresses, and its rules could change between the
+    /// versions that different members run.
+    /// </remarks>
+    private bool TryParseNetwork(out uint network, out uint mask)
+    {
+        network = 0;
+        mask = 0;
+        var parts = Id.Split('/', count: 2);
+        var octets = parts[0].Split('.');
+        var prefixLength = parts is [_, var suffix] ? ParseByte(suffix) : AddressBits;
+        if (prefixLength is not <= AddressBits || octets.Length != 4 || octets.Any(octet => ParseByte(octet) is null))
+        {
+            return false;
+        }
+
+        network = octets.Aggregate(0u, (address, octet) => (address << 8) | (uint)ParseByte(octet)!);
+        mask = unchecked((uint)(ulong.MaxValue << (AddressBits - prefixLength.Value)));
+        return true;
+
+        static int? ParseByte(string text) =>
+            byte.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var value) ? value : null;
+    }
+}

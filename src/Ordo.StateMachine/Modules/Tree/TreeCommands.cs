@@ -1,0 +1,103 @@
+using System.Collections.Generic;
+using System.Linq;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>Executes operations on the tree as one transaction. Either all of them take effect, or none does.</summary>
+/// <remarks>
+/// The payload of a success is <see cref="UpdatedTree"/>. If an operation fails, the payload is
+/// <see cref="FailedTreeOperation"/>. The command has no target name, because each path is authorized separately.
+/// </remarks>
+/// <param name="LeaseId">The lease that owns new ephemeral nodes, or 0. If the lease has ended, the command fails.</param>
+/// <param name="ConnectionWrite">The command's place among the writes of the lease's connection, if it has one.</param>
+public sealed record UpdateTreeCommand(
+    IReadOnlyList<TreeOperation> Operations,
+    AclIdentity Identity,
+    ulong LeaseId = 0,
+    ConnectionWrite? ConnectionWrite = null
+) : Command
+{
+    internal static CommandDefinition<UpdateTreeCommand> Definition { get; } =
+        new(kind: 144, Permission.None, Read) { NotifiesAllMembers = true };
+
+    public override long PayloadSizeBytes
+    {
+        get
+        {
+            long total = 0;
+            for (var i = 0; i < Operations.Count; i++)
+            {
+                total += Operations[i].MaxEncodedBytes;
+            }
+
+            return total;
+        }
+    }
+
+    public override string? Validate()
+    {
+        if (Operations.Count > TreeRules.MaxOperations)
+        {
+            return $"A transaction can have at most {TreeRules.MaxOperations} operations, not {Operations.Count}.";
+        }
+
+        if (PayloadSizeBytes > TreeRules.MaxTransactionBytes)
+        {
+            return "The paths, data and ACLs of the request exceed 1 MiB. Send less data in one request.";
+        }
+
+        return Operations.Count > 1 && Operations.Any(operation => operation is SetNodeAcl)
+            ? "An ACL cannot be set together with other operations. Set it in a separate request."
+            : Identity.Validate();
+    }
+
+    public override IEnumerable<(string Name, object Value)> DescribeFields() =>
+        [("operations", string.Join(", ", Operations.Select(Describe))), ("lease", (long)LeaseId)];
+
+    internal override CommandDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer)
+    {
+        writer.WriteVarUInt64((ulong)Operations.Count);
+        for (var i = 0; i < Operations.Count; i++)
+        {
+            Operations[i].WriteTo(writer);
+        }
+
+        Identity.WriteTo(writer);
+        writer.WriteVarUInt64(LeaseId);
+        StateMachine.ConnectionWrite.WriteOptional(writer, ConnectionWrite);
+    }
+
+    /// <remarks>An invalid path is left out, because it may contain control characters.</remarks>
+    private static string Describe(TreeOperation operation) =>
+        $"{operation.GetType().Name} {(TreePath.IsValid(operation.Path) ? operation.Path : "?")}";
+
+    private static UpdateTreeCommand Read(string targetName, ref ByteReader reader)
+    {
+        var operations = new TreeOperation[reader.ReadBoundedVarInt32(TreeRules.MaxOperations)];
+        for (var i = 0; i < operations.Length; i++)
+        {
+            operations[i] = TreeOperation.Read(ref reader);
+        }
+
+        return new UpdateTreeCommand(
+            operations,
+            AclIdentity.Read(ref reader),
+            reader.ReadVarUInt64(),
+            StateMachine.ConnectionWrite.ReadOptional(ref reader)
+        );
+    }
+}
+
+/// <summary>Deletes a batch of empty containers and expired TTL nodes. Only members propose this command.</summary>
+public sealed record SweepTreeCommand : Command
+{
+    internal static CommandDefinition<SweepTreeCommand> Definition { get; } =
+        new(kind: 145, Permission.Admin, static (_, ref _) => new()) { NotifiesAllMembers = true };
+
+    public override string? Validate() => null;
+
+    internal override CommandDefinition GetDefinition() => Definition;
+}

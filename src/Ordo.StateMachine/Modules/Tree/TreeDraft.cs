@@ -1,0 +1,162 @@
+using System;
+using System.Collections.Generic;
+using System.Collections.Immutable;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>A new version of the tree that is being built. It keeps the indexes, the hash and the usage up to date.</summary>
+/// <remarks>
+/// Nothing outside the draft changes until <see cref="TreeModule"/> commits it, so a failed transaction needs no
+/// rollback. The draft checks no preconditions. One instance is reused for all commands.
+/// </remarks>
+internal sealed class TreeDraft
+{
+    /// <summary>The memory of a record besides its bytes: the array's header and its share of a page.</summary>
+    private const int RecordOverheadBytes = 40;
+
+    /// <summary>The memory of a node's entry in an index, without the characters of the path.</summary>
+    private const int IndexEntryBytes = 80;
+
+    private readonly ByteWriter _scratch = new();
+
+    public TreeVersion Tree { get; private set; } = TreeVersion.Empty;
+
+    /// <summary>The changes to report to watches.</summary>
+    public List<TreeChange> Changes { get; } = [];
+
+    /// <summary>The quota usage of each record that was added (positive) or removed (negative).</summary>
+    public List<(ulong OwnerUserId, QuotaUsage Usage)> UsageChanges { get; } = [];
+
+    /// <summary>Discards the draft, and starts a new one from a version.</summary>
+    public void Begin(TreeVersion tree)
+    {
+        Tree = tree;
+        Changes.Clear();
+        UsageChanges.Clear();
+    }
+
+    public void Create(TreeNode node, TreeNode parent, CommandContext context)
+    {
+        Store(previous: null, node);
+        StoreChildren(parent, parent.Children.AfterCreation(context));
+        Report(TreeChangeKind.Created, node);
+    }
+
+    /// <summary>Deletes a node that has no children.</summary>
+    public void Delete(TreeNode node, CommandContext context)
+    {
+        Span<byte> key = stackalloc byte[TreeKey.GetLength(node.Path)];
+        TreeKey.Write(node.Path, key);
+        Tree = Tree with
+        {
+            NodeRecords = Tree.NodeRecords.Without(key, out var record),
+            ChildRecords = Tree.ChildRecords.Without(key, out var childRecord),
+            ContentHash = Tree.ContentHash - Hash(record) - Hash(childRecord),
+            NodeCount = Tree.NodeCount - 1,
+        };
+        CountNode(node, record!, sign: -1);
+        CountChildRecord(node, childRecord, sign: -1);
+        UpdateSweepQueue(node.Path, node.SweepAtMs, next: null);
+        if (node.Lifetime == NodeLifetime.Ephemeral)
+        {
+            SetEphemerals(node.LeaseId, Tree.GetEphemerals(node.LeaseId).Remove(node.Path));
+        }
+
+        var parent = Tree.Find(TreePath.GetParent(node.Path).ToString())!;
+        StoreChildren(parent, parent.Children.AfterDeletion(context));
+        Report(TreeChangeKind.Deleted, node);
+    }
+
+    /// <summary>Adds or replaces the record of a node. It changes neither the parent nor <see cref="Changes"/>.</summary>
+    /// <param name="previous">The node as it is in <see cref="Tree"/>, or null if the node is new.</param>
+    public void Store(TreeNode? previous, TreeNode node)
+    {
+        _scratch.Clear();
+        node.WriteTo(_scratch);
+        var record = _scratch.ToArray();
+        Tree = Tree with
+        {
+            NodeRecords = Tree.NodeRecords.With(record, out var replaced),
+            ContentHash = Tree.ContentHash + Hash(record) - Hash(replaced),
+            NodeCount = Tree.NodeCount + (previous is null ? 1 : 0),
+        };
+        CountNode(node, record, sign: 1);
+        UpdateSweepQueue(node.Path, previous?.SweepAtMs, node.SweepAtMs);
+        if (previous is not null)
+        {
+            CountNode(previous, replaced!, sign: -1);
+        }
+        else if (node.Lifetime == NodeLifetime.Ephemeral)
+        {
+            SetEphemerals(node.LeaseId, Tree.GetEphemerals(node.LeaseId).Add(node.Path));
+        }
+    }
+
+    /// <summary>Adds or replaces the child statistics of a node.</summary>
+    public void StoreChildren(TreeNode node, ChildStatistics children)
+    {
+        _scratch.Clear();
+        children.WriteTo(_scratch, node.Path);
+        var record = _scratch.ToArray();
+        Tree = Tree with
+        {
+            ChildRecords = Tree.ChildRecords.With(record, out var replaced),
+            ContentHash = Tree.ContentHash + Hash(record) - Hash(replaced),
+        };
+        CountChildRecord(node, record, sign: 1);
+        CountChildRecord(node, replaced, sign: -1);
+        if (node.Lifetime != NodeLifetime.Persistent)
+        {
+            UpdateSweepQueue(node.Path, node.SweepAtMs, (node with { Children = children }).SweepAtMs);
+        }
+    }
+
+    public void Report(TreeChangeKind kind, TreeNode node) =>
+        Changes.Add(new TreeChange(kind, node.Path, node.Acl.Copy()));
+
+    private static ulong Hash(byte[]? record) =>
+        record is null ? 0 : IncrementalStateHash.ComputeRecordHash(record, seed: 0);
+
+    private void CountNode(TreeNode node, byte[] record, int sign)
+    {
+        if (node.IsBuiltIn)
+        {
+            return;
+        }
+
+        var indexBytes =
+            node.Lifetime == NodeLifetime.Persistent ? 0 : IndexEntryBytes + (sizeof(char) * node.Path.Length);
+        UsageChanges.Add(
+            (node.OwnerUserId, new QuotaUsage(0, sign * (RecordOverheadBytes + record.Length + indexBytes)))
+        );
+    }
+
+    /// <summary>Counts child statistics against the quota of the cluster only, because many users may change them.</summary>
+    private void CountChildRecord(TreeNode node, byte[]? record, int sign)
+    {
+        if (record is not null && !node.IsBuiltIn)
+        {
+            UsageChanges.Add((OwnerUserId: 0, new QuotaUsage(0, sign * (RecordOverheadBytes + record.Length))));
+        }
+    }
+
+    private void SetEphemerals(ulong leaseId, ImmutableSortedSet<string> paths)
+    {
+        var index = Tree.EphemeralsByLease;
+        Tree = Tree with { EphemeralsByLease = paths.IsEmpty ? index.Remove(leaseId) : index.SetItem(leaseId, paths) };
+    }
+
+    private void UpdateSweepQueue(string path, long? previous, long? next)
+    {
+        if (previous is { } previousMs)
+        {
+            Tree = Tree with { SweepQueue = Tree.SweepQueue.Remove(new SweepEntry(previousMs, path)) };
+        }
+
+        if (next is { } nextMs)
+        {
+            Tree = Tree with { SweepQueue = Tree.SweepQueue.Add(new SweepEntry(nextMs, path)) };
+        }
+    }
+}

@@ -1,0 +1,25 @@
+namespace Ordo.StateMachine;
+
+/// <summary>The limits of the tree.</summary>
+public static class TreeRules
+{
+    public const int MaxDataBytes = 1024 * 1024;
+
+    /// <summary>The largest encoded ACL of a node. It holds about 80 digest entries.</summary>
+    public const int MaxAclBytes = 4096;
+
+    /// <summary>The most operations in a transaction. A transaction blocks the event loop while it is applied.</summary>
+    public const int MaxOperations = 10_000;
+
+    /// <summary>The size limit of a transaction's operations. It leaves space for the rest of the command.</summary>
+    public const int MaxTransactionBytes = MaxDataBytes + (32 * 1024);
+
+    /// <summary>The most ephemeral nodes of one lease. The command that ends the lease deletes all of them.</summary>
+    public const int MaxEphemeralsPerLease = 25_000;
+
+    /// <summary>The longest TTL of a node, about 35 years. ZooKeeper has the same limit.</summary>
+    public const long MaxTtlMs = (1L << 40) - 1;
+
+    /// <summary>The expected version that matches every version of a node.</summary>
+    public const int AnyVersion = -1;
+}
