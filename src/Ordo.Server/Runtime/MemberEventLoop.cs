@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Ordo.Primitives;
 using Ordo.Replication;
+using Ordo.StateMachine;
 
 namespace Ordo.Server.Runtime;
 
@@ -27,7 +28,11 @@ internal sealed class MemberEventLoop(
     private readonly MemberProgress _progress = supervisor.Lifecycle.Progress;
     private readonly MemberMetrics _metrics = services.Metrics;
     private readonly WaitingReads _waitingReads = services.WaitingReads;
-    private readonly StateListeners _listeners = new(services.Metrics.Features, services.WaitingReads);
+    private readonly StateListeners _listeners = new([
+        services.Metrics.Features,
+        .. services.AddedListeners,
+        services.WaitingReads,
+    ]);
     private readonly MemberEventLog _eventLog = new(services.Options, services.Logger);
     private Instant _timerDueAt = Instant.DistantFuture;
     private Instant _lastNotIsolatedAt = Instant.DistantFuture;
@@ -42,6 +47,9 @@ internal sealed class MemberEventLoop(
     public async Task RunAsync(CancellationToken stop)
     {
         await using var timer = new Timer(_ => inbox.Post(new WakeUpInput()));
+
+        // The recovered state comes from a snapshot, so the listeners have seen none of the events that led to it.
+        _listeners.OnEvents([new SnapshotInstalled(member.State.Position)], member.State);
         while (!stop.IsCancellationRequested)
         {
             var time = services.Clock.Read();

@@ -13,4 +13,8 @@ internal sealed record MemberServices(
     MemberMetrics Metrics,
     WaitingReads WaitingReads,
     ILogger Logger
-);
+)
+{
+    /// <summary>The listeners from <see cref="MemberHost.AddStateListener"/>.</summary>
+    public List<IStateListener> AddedListeners { get; } = [];
+}

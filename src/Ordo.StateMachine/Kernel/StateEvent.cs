@@ -22,7 +22,7 @@ public abstract record StateEvent
     public virtual string? WaitKey => null;
 }
 
-/// <summary>The member has replaced its state with a snapshot that it received from another member.</summary>
+/// <summary>The member has replaced its state with a snapshot, at startup or from another member.</summary>
 /// <remarks>
 /// The commands that the snapshot covers yield no events on this member, so anything may have changed. A listener must
 /// read the state again.
