@@ -27,8 +27,7 @@ internal sealed class Caller
     private readonly byte[]? _tokenDigest;
     private readonly X509Certificate2? _clientCertificate;
     private readonly IPAddress? _address;
-    private IReadOnlyList<AccessUser> _userListOfLastLookup = [];
-    private AccessUser? _cachedUser;
+    private UserLookup? _lastLookup;
 
     /// <summary>
     /// These two fields keep a request from waiting twice for the member's user list. The first is for local reads,
@@ -185,15 +184,16 @@ internal sealed class Caller
 
     private AccessUser? FindUser(IReadOnlyList<AccessUser> users)
     {
-        if (!ReferenceEquals(users, _userListOfLastLookup))
+        var lookup = _lastLookup;
+        if (lookup is null || !ReferenceEquals(users, lookup.Users))
         {
-            _cachedUser = _tokenDigest is { } digest
+            var found = _tokenDigest is { } digest
                 ? users.FirstOrDefault(user => CryptographicOperations.FixedTimeEquals(user.TokenHash.Span, digest))
                 : FindUserByCertificate(users);
-            _userListOfLastLookup = users;
+            _lastLookup = lookup = new UserLookup(users, found);
         }
 
-        return _cachedUser;
+        return lookup.User;
     }
 
     private OperationError CreateUnauthenticatedError(IReadOnlyList<AccessUser> users)
@@ -249,4 +249,7 @@ internal sealed class Caller
             .ToList();
         return names is [var name] ? users.FirstOrDefault(user => user.Name == name) : null;
     }
+
+    /// <summary>The user that was found in a list. Both are replaced together, because threads share a caller.</summary>
+    private sealed record UserLookup(IReadOnlyList<AccessUser> Users, AccessUser? User);
 }

@@ -170,7 +170,11 @@ internal sealed class MemberHost : IAsyncDisposable
     public void AddStateListener(IStateListener listener) => _services.AddedListeners.Add(listener);
 
     /// <inheritdoc cref="MemberLifecycle.Start"/>
-    public void Start() => _supervisor.Update(_lifecycle.Start);
+    public void Start()
+    {
+        _supervisor.Update(_lifecycle.Start);
+        _ = TreeSweeper.RunAsync(this, _options.TreeSweepInterval);
+    }
 
     public Task ServePeerAsync(ConnectionContext connection) => Peers.ServeAsync(connection);
 

@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 using Ordo.Server.Access;
@@ -6,9 +7,25 @@ using Ordo.Server.Runtime;
 
 namespace Ordo.Server.ZooKeeper;
 
-/// <summary>Serves the connections of the ZooKeeper port.</summary>
-internal sealed class ZooKeeperServer
+/// <summary>Serves the client protocol of ZooKeeper 3.8. See <c>docs/guides/zookeeper.md</c>.</summary>
+/// <remarks>
+/// This class performs the handshake. <see cref="ZooKeeperConnection"/> then executes the requests,
+/// <see cref="ReplySender"/> orders the replies and events, and <see cref="ZooKeeperSession"/> keeps the lease alive.
+/// </remarks>
+internal sealed partial class ZooKeeperServer : IDisposable
 {
+    /// <summary>The size limit of a connect request, which normally has 45 bytes.</summary>
+    private const int MaxConnectRequestBytes = 1024;
+
+    private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>How long a client has to read the last replies of a connection that has ended.</summary>
+    private static readonly TimeSpan LingerTime = TimeSpan.FromSeconds(5);
+
+    private readonly ZooKeeperServices _services;
+    private readonly ILogger _log;
+
+    /// <summary>Creates the server. The member must not have started yet.</summary>
     public ZooKeeperServer(
         MemberHost host,
         OrdoMemberOptions options,
@@ -16,7 +33,106 @@ internal sealed class ZooKeeperServer
         RequestMemoryLimiter memory,
         ILogger<ZooKeeperServer> log,
         CancellationToken stopping
-    ) { }
+    )
+    {
+        _services = new ZooKeeperServices(host, options, authenticator, memory, stopping);
+        _log = log;
 
-    public Task ServeAsync(ConnectionContext connection) => Task.CompletedTask;
+        // The order matters. After a snapshot is installed, clients must be disconnected before they can read from it.
+        host.AddStateListener(_services.Sessions);
+        host.AddStateListener(_services.Tree);
+    }
+
+    public async Task ServeAsync(ConnectionContext connection)
+    {
+        using var client = new ZooKeeperClient(_services, connection);
+        var transport = new PacketTransport(connection.Transport, client.Disconnected);
+        try
+        {
+            await HandshakeAndRunAsync(connection, client, transport);
+        }
+        catch (DisconnectException failure)
+        {
+            LogDisconnected(client.EndPoint, failure.Message);
+        }
+        catch (Exception failure) when (failure is IOException or TimeoutException or OperationCanceledException)
+        {
+            // The client has closed the connection or has sent nothing, or another thread has called Disconnect.
+            if (failure is OperationCanceledException && client.DisconnectReason is { } reason)
+            {
+                LogDisconnected(client.EndPoint, reason);
+            }
+        }
+        finally
+        {
+            _ = AbortAfterLingerAsync(connection);
+        }
+    }
+
+    public void Dispose() => _services.Dispose();
+
+    /// <summary>Kestrel closes a socket only after it has sent all output. A client that never reads would prevent that.</summary>
+    private static async Task AbortAfterLingerAsync(ConnectionContext connection)
+    {
+        var linger = Task.Delay(LingerTime, connection.ConnectionClosed);
+        await linger.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        connection.Abort();
+    }
+
+    private async Task HandshakeAndRunAsync(
+        ConnectionContext connection,
+        ZooKeeperClient client,
+        PacketTransport transport
+    )
+    {
+        ConnectRequest request;
+        ZooKeeperSession? session;
+
+        // A client that has given up on this member may be connected elsewhere by now, so its session must not move here.
+        using (var abandoned = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed))
+        {
+            abandoned.CancelAfter(HandshakeTimeout);
+            var length = await transport.ReadLengthAsync().AsTask().WaitAsync(HandshakeTimeout);
+            if (length is <= 0 or > MaxConnectRequestBytes)
+            {
+                throw new DisconnectException("The first packet is not a connect request.");
+            }
+
+            await using var registration = abandoned.Token.Register(() =>
+                client.Disconnect("The handshake was not completed.")
+            );
+            request = ConnectRequest.Read(new JuteReader(await transport.ReadAsync(length)));
+            if (await _services.Authenticator.WaitUntilUsersAreKnownAsync(isLocalRead: false) is { } unavailable)
+            {
+                throw new DisconnectException(unavailable.Message);
+            }
+
+            session = await ZooKeeperSession.OpenAsync(_services, client, request);
+        }
+
+        transport.WriteConnectReply(request.CreateReply(session).WrittenSpan);
+        await (session is null ? transport.FlushAsync().AsTask() : RunSessionAsync(session, transport));
+    }
+
+    private async Task RunSessionAsync(ZooKeeperSession session, PacketTransport transport)
+    {
+        // The task is not awaited. Its last renewal may wait for a quorum, and the connection must close without delay.
+        _ = session.KeepAliveAsync();
+        try
+        {
+            using var connection = new ZooKeeperConnection(_services, transport, session);
+            await connection.RunAsync();
+        }
+        finally
+        {
+            await session.DetachAsync();
+        }
+    }
+
+    [LoggerMessage(
+        EventId = 70,
+        Level = LogLevel.Information,
+        Message = "Disconnected the ZooKeeper client {Client}. {Reason}"
+    )]
+    private partial void LogDisconnected(IPEndPoint client, string reason);
 }

@@ -1,0 +1,58 @@
+using System.Threading.Channels;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.ZooKeeper;
+
+/// <summary>Owns the watches of a connection, and holds their events until the connection sends them.</summary>
+internal sealed class EventQueue(WatchedTree tree, ZooKeeperClient client) : IWatcher, IDisposable
+{
+    /// <summary>A client with more unsent events is disconnected. This is enough for the largest command's events.</summary>
+    private const int MaxEvents = 8 * TreeRules.MaxEphemeralsPerLease;
+
+    /// <summary>The limit that applies instead while the queues of all connections together use too much memory.</summary>
+    private const int MaxEventsWhenMemoryIsLow = 100;
+
+    private readonly Channel<WatchEvent> _events = Channel.CreateBounded<WatchEvent>(MaxEvents);
+    private Task _notEmpty = Task.CompletedTask;
+
+    public ZooKeeperClient Client => client;
+
+    public TreeAccess? Access => client.Access;
+
+    public void Notify(in WatchEvent watchEvent)
+    {
+        var hasMemory = tree.CountUnsentEvents(Measure(watchEvent)) || _events.Reader.Count < MaxEventsWhenMemoryIsLow;
+        if (!hasMemory || !_events.Writer.TryWrite(watchEvent))
+        {
+            tree.CountUnsentEvents(-Measure(watchEvent));
+            client.Disconnect("The client does not read its watch events fast enough.");
+        }
+    }
+
+    /// <summary>Takes the oldest event, unless it lies after the given log position.</summary>
+    public bool TryDequeue(ulong upToPosition, out WatchEvent watchEvent)
+    {
+        if (!_events.Reader.TryPeek(out watchEvent) || watchEvent.Position > upToPosition)
+        {
+            return false;
+        }
+
+        tree.CountUnsentEvents(-Measure(watchEvent));
+        return _events.Reader.TryRead(out _);
+    }
+
+    /// <summary>Returns a task that completes when the queue has an event. The caller may abandon the task.</summary>
+    public Task WaitForEventAsync() =>
+        _notEmpty = _notEmpty.IsCompleted ? _events.Reader.WaitToReadAsync().AsTask() : _notEmpty;
+
+    public void Dispose()
+    {
+        tree.UseWatches((watches, _) => watches.Remove(this));
+        while (_events.Reader.TryRead(out var unsent))
+        {
+            tree.CountUnsentEvents(-Measure(unsent));
+        }
+    }
+
+    private static long Measure(in WatchEvent watchEvent) => 64 + (sizeof(char) * watchEvent.Path.Length);
+}

@@ -1,0 +1,178 @@
+using Ordo.StateMachine;
+
+namespace Ordo.Server.ZooKeeper;
+
+/// <summary>What a read needs besides its own fields.</summary>
+/// <param name="MaxReplyBytes">A read may stop once its reply is longer than this, because the reply is then discarded.</param>
+internal readonly record struct ReadContext(TreeVersion Tree, TreeAccess Access, ulong SessionId, int MaxReplyBytes);
+
+/// <summary>A request that reads the tree. Its reply depends only on the <see cref="ReadContext"/>.</summary>
+internal abstract record ReadRequest
+{
+    /// <summary>Reads the body of a request. Returns null and reads nothing if this type of request is not a read.</summary>
+    public static ReadRequest? Read(OpCode type, JuteReader reader) =>
+        type switch
+        {
+            OpCode.Exists or OpCode.GetData or OpCode.GetChildren or OpCode.GetChildren2 => new NodeRead(
+                type,
+                reader.ReadString(),
+                SetsWatch: reader.ReadBool()
+            ),
+            OpCode.GetAcl or OpCode.GetAllChildrenNumber => new NodeRead(type, reader.ReadString(), SetsWatch: false),
+            OpCode.GetEphemerals => new EphemeralsRead(reader.ReadString()),
+            OpCode.MultiRead => ReadMulti(reader),
+            _ => null,
+        };
+
+    /// <summary>Writes the body of the reply, and returns the error for its header.</summary>
+    public abstract ZooKeeperError WriteReply(JuteWriter reply, in ReadContext context);
+
+    protected static void WriteStrings(JuteWriter reply, int count, IEnumerable<string> strings, int maxReplyBytes)
+    {
+        reply.WriteInt32(count);
+        foreach (var text in strings.TakeWhile(_ => reply.Length <= maxReplyBytes))
+        {
+            reply.WriteString(text);
+        }
+    }
+
+    private static MultiRead ReadMulti(JuteReader reader)
+    {
+        List<NodeRead> reads = [];
+        while (reader.ReadMultiHeader() is { } type)
+        {
+            if (type is not (OpCode.GetData or OpCode.GetChildren))
+            {
+                throw new DisconnectException($"A multiRead cannot contain the operation {type}.");
+            }
+
+            reads.Add(new NodeRead(type, reader.ReadString(), SetsWatch: reader.ReadBool()));
+        }
+
+        return new MultiRead(reads);
+    }
+}
+
+/// <summary>Reads one node.</summary>
+internal sealed record NodeRead(OpCode Type, string Path, bool SetsWatch) : ReadRequest
+{
+    /// <summary>Sets the request's watch, unless the read fails. Only <c>exists</c> can watch a missing node.</summary>
+    public void AddWatch(WatchTable watches, IWatcher watcher, TreeVersion tree, TreeAccess access)
+    {
+        if ((Find(tree, access, out _), Type) is (ZooKeeperError.Ok, _) or (ZooKeeperError.NoNode, OpCode.Exists))
+        {
+            watches.Add(watcher, Path, Type is OpCode.Exists or OpCode.GetData ? WatchKinds.Data : WatchKinds.Children);
+        }
+    }
+
+    public override ZooKeeperError WriteReply(JuteWriter reply, in ReadContext context)
+    {
+        var error = Find(context.Tree, context.Access, out var node);
+        if (node is not null)
+        {
+            WriteResult(reply, node, context);
+        }
+
+        return error;
+    }
+
+    /// <summary>Writes the reply as one result of a <see cref="MultiRead"/>.</summary>
+    public void WriteMultiResult(JuteWriter reply, in ReadContext context)
+    {
+        var error = Find(context.Tree, context.Access, out var node);
+        if (node is null)
+        {
+            reply.WriteMultiError(error);
+            return;
+        }
+
+        reply.WriteMultiSuccess(Type);
+        WriteResult(reply, node, context);
+    }
+
+    private static void WriteAcl(JuteWriter reply, IReadOnlyList<AclEntry> acl)
+    {
+        reply.WriteInt32(acl.Count);
+        foreach (var entry in acl)
+        {
+            reply.WriteInt32((int)entry.Permissions);
+            reply.WriteString(entry.Scheme);
+            reply.WriteString(entry.Id);
+        }
+    }
+
+    private ZooKeeperError Find(TreeVersion tree, TreeAccess access, out TreeNode? node)
+    {
+        if (Type != OpCode.Exists)
+        {
+            var permissions =
+                Type == OpCode.GetAcl ? NodePermissions.Read | NodePermissions.Admin : NodePermissions.Read;
+            return ZooKeeperErrors.FromStatus(access.Read(tree, Path, permissions, out node));
+        }
+
+        if (!access.MayReadStat(Path))
+        {
+            node = null;
+            return ZooKeeperError.NoAuth;
+        }
+
+        node = tree.Find(Path);
+        return node is null ? ZooKeeperError.NoNode : ZooKeeperError.Ok;
+    }
+
+    private void WriteResult(JuteWriter reply, TreeNode node, in ReadContext context)
+    {
+        switch (Type)
+        {
+            case OpCode.GetData when node.IsDataNull:
+                reply.WriteNull();
+                break;
+            case OpCode.GetData:
+                reply.WriteBuffer(node.Data.Span);
+                break;
+            case OpCode.GetChildren or OpCode.GetChildren2:
+                WriteStrings(reply, node.Stat.ChildCount, context.Tree.EnumerateChildren(Path), context.MaxReplyBytes);
+                break;
+            case OpCode.GetAcl:
+                WriteAcl(reply, context.Access.GetVisibleAcl(node));
+                break;
+            case OpCode.GetAllChildrenNumber:
+                reply.WriteInt32(context.Tree.CountDescendants(Path));
+                break;
+        }
+
+        if (Type is not (OpCode.GetChildren or OpCode.GetAllChildrenNumber))
+        {
+            reply.WriteStat(node.Stat);
+        }
+    }
+}
+
+/// <summary>Reads several nodes from one version of the tree. Each read can fail separately, and none sets a watch.</summary>
+internal sealed record MultiRead(List<NodeRead> Reads) : ReadRequest
+{
+    public override ZooKeeperError WriteReply(JuteWriter reply, in ReadContext context)
+    {
+        for (var i = 0; i < Reads.Count && reply.Length <= context.MaxReplyBytes; i++)
+        {
+            Reads[i].WriteMultiResult(reply, context);
+        }
+
+        reply.WriteMultiEnd();
+        return ZooKeeperError.Ok;
+    }
+}
+
+/// <summary>Lists the session's own ephemeral nodes whose paths begin with a prefix.</summary>
+internal sealed record EphemeralsRead(string Prefix) : ReadRequest
+{
+    public override ZooKeeperError WriteReply(JuteWriter reply, in ReadContext context)
+    {
+        var paths = context
+            .Tree.GetEphemerals(context.SessionId)
+            .Where(path => path.StartsWith(Prefix, StringComparison.Ordinal))
+            .ToList();
+        WriteStrings(reply, paths.Count, paths, context.MaxReplyBytes);
+        return ZooKeeperError.Ok;
+    }
+}

@@ -1,0 +1,117 @@
+namespace Ordo.Server.ZooKeeper;
+
+/// <summary>Sends a connection's replies and watch events in the order that ZooKeeper guarantees.</summary>
+/// <remarks>
+/// Every reply belongs to a log position. The events up to that position go out before the reply, so the client learns
+/// of a change before it sees the new state. Later events go out after the reply, because a client library registers a
+/// watch only when it gets the reply to the read that set it. Only the connection's own task uses this class.
+/// </remarks>
+internal sealed class ReplySender(PacketTransport transport, EventQueue events)
+{
+    private const int FlushThresholdBytes = RequestMemoryLimiter.MaxBytesWithoutReservation;
+    private const int MaxPendingWrites = 1000;
+    private const int MaxPendingWriteBytes = 256 * 1024;
+
+    // Every event has these values in its header and in its field for the state of the connection.
+    private const int EventXid = -1;
+    private const long EventZxid = -1;
+    private const int SyncConnectedState = 3;
+
+    private readonly Queue<PendingWrite> _pendingWrites = [];
+    private readonly JuteWriter _eventBody = new();
+    private int _pendingWriteBytes;
+
+    /// <summary>The highest zxid that has been sent. A failed write raises it without changing the tree.</summary>
+    private ulong _lastZxid;
+
+    /// <summary>The buffer for the body of the next reply.</summary>
+    public JuteWriter Body { get; } = new();
+
+    /// <summary>Queues the reply to a write, and waits if the connection has too many unanswered writes.</summary>
+    public async ValueTask AddPendingWriteAsync(PendingWrite write)
+    {
+        _pendingWrites.Enqueue(write);
+        _pendingWriteBytes += write.RequestBytes;
+        while (_pendingWrites.Count >= MaxPendingWrites || _pendingWriteBytes >= MaxPendingWriteBytes)
+        {
+            await FinishOldestWriteAsync();
+        }
+    }
+
+    /// <summary>Waits for all pending writes, and sends their replies.</summary>
+    public async ValueTask FinishWritesAsync()
+    {
+        while (_pendingWrites.Count > 0)
+        {
+            await FinishOldestWriteAsync();
+        }
+    }
+
+    /// <summary>Sends replies and events as they become ready, until a task has completed.</summary>
+    public async ValueTask SendUntilAsync(Task task)
+    {
+        while (!task.IsCompleted)
+        {
+            PendingWrite? oldest;
+            while (_pendingWrites.TryPeek(out oldest) && oldest.Task.IsCompleted)
+            {
+                await FinishOldestWriteAsync();
+            }
+
+            // While a write is pending, it is not known yet whether an event belongs before or after its reply.
+            if (oldest is null)
+            {
+                await SendEventsAsync(ulong.MaxValue);
+            }
+
+            await transport.FlushAsync();
+            await Task.WhenAny(task, oldest?.Task ?? events.WaitForEventAsync());
+        }
+    }
+
+    /// <summary>Sends the events up to a position, and then a reply with <see cref="Body"/>. The output may stay buffered.</summary>
+    public async ValueTask SendReplyAsync(int xid, ulong position, ZooKeeperError error)
+    {
+        await SendEventsAsync(position);
+        _lastZxid = Math.Max(_lastZxid, position);
+        await SendPacketAsync(xid, (long)_lastZxid, error, Body);
+    }
+
+    private async ValueTask FinishOldestWriteAsync()
+    {
+        var write = _pendingWrites.Dequeue();
+        _pendingWriteBytes -= write.RequestBytes;
+        if (!write.Task.IsCompleted)
+        {
+            await transport.FlushAsync();
+        }
+
+        var outcome = await write.Task;
+        if (outcome.Failure is { } failure)
+        {
+            throw new DisconnectException(failure.Reason);
+        }
+
+        await SendReplyAsync(write.Xid, outcome.Position, write.Request.WriteReply(Body, outcome.Result));
+    }
+
+    private async ValueTask SendEventsAsync(ulong upToPosition)
+    {
+        while (events.TryDequeue(upToPosition, out var watchEvent))
+        {
+            _eventBody.WriteInt32((int)watchEvent.Kind);
+            _eventBody.WriteInt32(SyncConnectedState);
+            _eventBody.WriteString(watchEvent.Path);
+            await SendPacketAsync(EventXid, EventZxid, ZooKeeperError.Ok, _eventBody);
+        }
+    }
+
+    private ValueTask SendPacketAsync(int xid, long zxid, ZooKeeperError error, JuteWriter body)
+    {
+        // A client is disconnected when an event for it is lost. It must not see anything that is newer than that event.
+        events.Client.Disconnected.ThrowIfCancellationRequested();
+        transport.WriteReply(xid, zxid, error, body.WrittenSpan);
+        body.Clear();
+        return transport.UnflushedBytes > FlushThresholdBytes ? transport.FlushAsync() : ValueTask.CompletedTask;
+    }
+}
