@@ -167,7 +167,7 @@ public sealed record OrdoMemberOptions : MemberSettings
     /// separated by commas. <c>*</c> allows all of them. The default is <c>ruok,srvr,isro,envi</c>.
     /// </summary>
     /// <remarks>If the cluster has no users, a client on a loopback address may send every command.</remarks>
-    [Setting("zookeeper:fourLetterCommands")]
+    [Setting("zookeeper:fourLetterCommands"), FourLetterCommandList]
     public string ZooKeeperFourLetterCommands { get; set; } = "ruok,srvr,isro,envi";
 
     /// <summary>

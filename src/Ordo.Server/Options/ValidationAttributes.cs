@@ -1,5 +1,6 @@
 using System.ComponentModel.DataAnnotations;
 using Ordo.Server.Backends.Etcd;
+using Ordo.Server.ZooKeeper;
 using Ordo.Shared;
 
 namespace Ordo.Server.Options;
@@ -39,6 +40,11 @@ internal sealed class OriginListAttribute()
     : TextRuleAttribute(
         "origins such as https://app.example.com (no path, no default port) or *, separated by commas",
         text => BrowserPolicy.SplitListSetting(text).All(BrowserPolicy.IsValidOriginEntry)
+    );
+
+internal sealed class FourLetterCommandListAttribute()
+    : TextRuleAttribute($"{string.Join(", ", FourLetterCommands.Names)} or *, separated by commas", text =>
+        BrowserPolicy.SplitListSetting(text).All(name => name == "*" || FourLetterCommands.Names.Contains(name))
     );
 
 internal sealed class OptionalTokenAttribute()

@@ -4,8 +4,8 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// The metrics about sequences, registers, topics, leases, locks and quotas: how much is stored now, and how many IDs
-/// and messages have been added.
+/// The metrics about sequences, registers, topics, leases, locks, the tree and quotas: how much is stored now, and how
+/// many IDs and messages have been added.
 /// </summary>
 /// <remarks>The event loop writes the values, and listeners of the meter read them on any thread.</remarks>
 internal sealed class FeatureMetrics : IStateListener
@@ -17,6 +17,7 @@ internal sealed class FeatureMetrics : IStateListener
     private long _topicBytes;
     private int _leaseCount;
     private int _lockCount;
+    private int _treeNodeCount;
     private long _highestQuotaUsedPercent;
     private long _issuedIdCount;
     private long _publishedMessageCount;
@@ -34,6 +35,8 @@ internal sealed class FeatureMetrics : IStateListener
     public int LeaseCount => Volatile.Read(ref _leaseCount);
 
     public int LockCount => Volatile.Read(ref _lockCount);
+
+    public int TreeNodeCount => Volatile.Read(ref _treeNodeCount);
 
     /// <summary>The usage of the fullest cluster quota, in percent.</summary>
     public long HighestQuotaUsedPercent => Volatile.Read(ref _highestQuotaUsedPercent);
@@ -60,6 +63,7 @@ internal sealed class FeatureMetrics : IStateListener
         Volatile.Write(ref _topicBytes, topics.TotalSizeBytes);
         Volatile.Write(ref _leaseCount, state.Leases.Count);
         Volatile.Write(ref _lockCount, state.Locks.Count);
+        Volatile.Write(ref _treeNodeCount, state.Tree.NodeCount);
         Volatile.Write(ref _highestQuotaUsedPercent, (long)(100 * state.Quotas.MaxFractionUsed));
     }
 

@@ -276,6 +276,7 @@ internal sealed class MemberMetrics : IDisposable
         AddGauge("ordo.topic.bytes", "Bytes of topic messages and checkpoints.", _ => Features.TopicBytes, "By");
         AddGauge("ordo.leases", "The number of leases.", _ => Features.LeaseCount);
         AddGauge("ordo.locks", "The number of locks that are in use.", _ => Features.LockCount);
+        AddGauge("ordo.tree.nodes", "The number of nodes in the tree.", _ => Features.TreeNodeCount);
         AddGauge(
             "ordo.quota.used_percent",
             "The usage, in percent, of the cluster quota that is closest to its limit.",

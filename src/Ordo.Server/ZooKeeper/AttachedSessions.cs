@@ -9,6 +9,10 @@ internal sealed class AttachedSessions : IStateListener
 {
     private readonly ConcurrentDictionary<ulong, ZooKeeperSession> _sessionsById = [];
 
+    public int Count => _sessionsById.Count;
+
+    public List<ZooKeeperSession> ToList() => [.. _sessionsById.Values];
+
     /// <summary>Adds a session, unless it has ended or moved already. Call this method on the event loop.</summary>
     public bool TryAdd(ZooKeeperSession session, IStateView state) =>
         IsAttached(session, state) && _sessionsById.TryAdd(session.Id, session);

@@ -74,6 +74,7 @@ internal sealed class ReplySender(PacketTransport transport, EventQueue events)
     {
         await SendEventsAsync(position);
         _lastZxid = Math.Max(_lastZxid, position);
+        events.Client.Statistics.OnReply();
         await SendPacketAsync(xid, (long)_lastZxid, error, Body);
     }
 
@@ -102,6 +103,7 @@ internal sealed class ReplySender(PacketTransport transport, EventQueue events)
             _eventBody.WriteInt32((int)watchEvent.Kind);
             _eventBody.WriteInt32(SyncConnectedState);
             _eventBody.WriteString(watchEvent.Path);
+            events.Client.Statistics.OnEvent();
             await SendPacketAsync(EventXid, EventZxid, ZooKeeperError.Ok, _eventBody);
         }
     }

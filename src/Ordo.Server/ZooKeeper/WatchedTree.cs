@@ -32,6 +32,15 @@ internal sealed class WatchedTree(long maxBytes) : IStateListener
         }
     }
 
+    /// <summary>Runs a short function that does not change the watches.</summary>
+    public T ReadWatches<T>(Func<WatchTable, T> read)
+    {
+        lock (_lock)
+        {
+            return read(_watches);
+        }
+    }
+
     /// <summary>Runs a short action while no watch can fire, and returns the version that the action saw.</summary>
     public PublishedTree UseWatches(Action<WatchTable, PublishedTree> action)
     {

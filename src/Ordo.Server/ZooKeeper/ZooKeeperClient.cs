@@ -25,6 +25,7 @@ internal sealed class ZooKeeperClient : IDisposable
     {
         _services = services;
         _stopRegistration = services.Stopping.Register(() => Disconnect("The member is stopping."));
+        Statistics = new ConnectionStatistics(services.Traffic);
         EndPoint = (IPEndPoint)connection.RemoteEndPoint!;
         Address = EndPoint.Address.IsIPv4MappedToIPv6 ? EndPoint.Address.MapToIPv4() : EndPoint.Address;
         var certificate = connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate;
@@ -38,6 +39,8 @@ internal sealed class ZooKeeperClient : IDisposable
     public IPEndPoint EndPoint { get; }
 
     public IPAddress Address { get; }
+
+    public ConnectionStatistics Statistics { get; }
 
     /// <summary>The credentials for Ordo's permissions.</summary>
     public Caller Caller { get; private set; }

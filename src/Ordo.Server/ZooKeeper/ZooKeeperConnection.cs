@@ -88,6 +88,7 @@ internal sealed class ZooKeeperConnection : IDisposable
     /// <summary>Executes one request. Returns false if its reply is the last one.</summary>
     private async ValueTask<bool> HandleAsync(JuteReader request)
     {
+        _client.Statistics.OnRequest();
         var xid = request.ReadInt32();
         var type = (OpCode)request.ReadInt32();
         if (type == OpCode.Auth)

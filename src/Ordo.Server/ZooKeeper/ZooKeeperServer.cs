@@ -1,5 +1,9 @@
+using System.Diagnostics.Metrics;
 using System.Net;
+using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 using Ordo.Server.Access;
 using Ordo.Server.Options;
@@ -23,6 +27,7 @@ internal sealed partial class ZooKeeperServer : IDisposable
     private static readonly TimeSpan LingerTime = TimeSpan.FromSeconds(5);
 
     private readonly ZooKeeperServices _services;
+    private readonly FourLetterCommands _commands;
     private readonly ILogger _log;
 
     /// <summary>Creates the server. The member must not have started yet.</summary>
@@ -36,7 +41,9 @@ internal sealed partial class ZooKeeperServer : IDisposable
     )
     {
         _services = new ZooKeeperServices(host, options, authenticator, memory, stopping);
+        _commands = new FourLetterCommands(_services);
         _log = log;
+        RegisterMetrics(host.Metrics.Meter);
 
         // The order matters. After a snapshot is installed, clients must be disconnected before they can read from it.
         host.AddStateListener(_services.Sessions);
@@ -65,18 +72,32 @@ internal sealed partial class ZooKeeperServer : IDisposable
         }
         finally
         {
-            _ = AbortAfterLingerAsync(connection);
+            _ = AbortAfterLingerAsync(connection.Features.GetRequiredFeature<IConnectionSocketFeature>().Socket);
         }
     }
 
     public void Dispose() => _services.Dispose();
 
     /// <summary>Kestrel closes a socket only after it has sent all output. A client that never reads would prevent that.</summary>
-    private static async Task AbortAfterLingerAsync(ConnectionContext connection)
+    /// <remarks>The delay applies even if the client has closed its side, because tools such as nc still read.</remarks>
+    private static async Task AbortAfterLingerAsync(Socket socket)
     {
-        var linger = Task.Delay(LingerTime, connection.ConnectionClosed);
-        await linger.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        connection.Abort();
+        await Task.Delay(LingerTime);
+        socket.Dispose();
+    }
+
+    private void RegisterMetrics(Meter meter)
+    {
+        meter.CreateObservableGauge(
+            "ordo.zookeeper.connections",
+            () => _services.Sessions.Count,
+            description: "The number of ZooKeeper sessions that are connected to this member."
+        );
+        meter.CreateObservableGauge(
+            "ordo.zookeeper.watches",
+            () => _services.Tree.ReadWatches(watches => watches.Count),
+            description: "The number of watches that ZooKeeper clients have set on this member."
+        );
     }
 
     private async Task HandshakeAndRunAsync(
@@ -93,6 +114,12 @@ internal sealed partial class ZooKeeperServer : IDisposable
         {
             abandoned.CancelAfter(HandshakeTimeout);
             var length = await transport.ReadLengthAsync().AsTask().WaitAsync(HandshakeTimeout);
+            if (FourLetterCommands.Parse(length) is { } command)
+            {
+                await _commands.ServeAsync(command, client.Address, connection.Transport.Output);
+                return;
+            }
+
             if (length is <= 0 or > MaxConnectRequestBytes)
             {
                 throw new DisconnectException("The first packet is not a connect request.");

@@ -20,5 +20,7 @@ internal sealed record ZooKeeperServices(
 
     public WriteLimiter Writes { get; } = new(Options);
 
+    public TrafficCounter Traffic { get; } = new();
+
     public void Dispose() => Writes.Dispose();
 }

@@ -10,12 +10,13 @@ public sealed class MemberStartAndStopTests
     [Fact]
     public async Task Port_in_use_fails_startup_with_an_actionable_error()
     {
-        await using var cluster = new TestCluster(1);
+        await using var cluster = new TestCluster(1, opensZooKeeperPorts: true);
         foreach (
             var (port, settingName) in new[]
             {
                 (cluster.MemberConfigEntries[0].ApiPort, "apiPort"),
                 (cluster.MemberConfigEntries[0].PeerPort, "peerPort"),
+                (cluster.MemberConfigEntries[0].ZooKeeperPort, "zookeeperPort"),
             }
         )
         {

@@ -39,7 +39,7 @@ public sealed class TwoMemberTlsFixture : IAsyncLifetime
         );
         File.WriteAllText(_folder["certificate.pem"], certificate.ExportCertificatePem());
         File.WriteAllText(_folder["key.pem"], key.ExportPkcs8PrivateKeyPem());
-        _cluster = new TestCluster(2)
+        _cluster = new TestCluster(2, opensZooKeeperPorts: true)
         {
             ConfigureOptions = options =>
                 options with

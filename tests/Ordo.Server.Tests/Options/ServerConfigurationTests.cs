@@ -43,6 +43,20 @@ public sealed class ServerConfigurationTests : IDisposable
         Assert.Equal(defaults, options);
     }
 
+    [Theory]
+    [InlineData("0", 7411)]
+    [InlineData("2181", 2181)]
+    public void ZooKeeper_port_is_optional_and_the_setting_overrides_only_the_own_entry(string setting, int expected)
+    {
+        var configuration = WriteAndReadConfiguration(
+            CreateConfigFileJson(""),
+            ("member", "1"),
+            ("cluster:members:0:zookeeperPort", "7411"),
+            ("zookeeperPort", setting)
+        );
+        Assert.Equal([expected, 0], configuration.ToOptions().Members.Select(member => member.ZooKeeperPort));
+    }
+
     [Fact]
     public void Reads_settings_from_the_file()
     {
@@ -171,6 +185,23 @@ public sealed class ServerConfigurationTests : IDisposable
         "7410",
         "cluster:members is 'a list with 127.0.0.1:7410 twice' (command line); allowed: a different combination of "
             + "address and port for every endpoint."
+    )]
+    [InlineData(
+        "zookeeperPort",
+        "7412",
+        "cluster:members is 'a list with 127.0.0.1:7412 twice' (file); allowed: a different combination of "
+            + "address and port for every endpoint."
+    )]
+    [InlineData(
+        "zookeeper:super",
+        "secret",
+        "zookeeper:super is '(set, and not shown)' (command line); allowed: name:password."
+    )]
+    [InlineData(
+        "zookeeper:fourLetterCommands",
+        "ruok,mnrt",
+        "zookeeper:fourLetterCommands is 'ruok,mnrt' (command line); allowed: conf, cons, crst, dirs, dump, envi, "
+            + "isro, mntr, ruok, srst, srvr, stat, wchc, wchp, wchs or *, separated by commas."
     )]
     public void Invalid_value_error_names_the_key_source_and_allowed_values(string key, string value, string message)
     {

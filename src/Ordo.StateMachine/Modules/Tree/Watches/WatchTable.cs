@@ -23,6 +23,9 @@ public sealed class WatchTable
     /// <summary>The number of pairs of a watcher and a path.</summary>
     public int Count { get; private set; }
 
+    /// <summary>The number of paths that have a watch.</summary>
+    public int PathCount => _watchersByPath.Count;
+
     /// <summary>The estimated memory of all watches.</summary>
     public long MemoryBytes { get; private set; }
 
@@ -120,6 +123,9 @@ public sealed class WatchTable
 
     /// <summary>Returns the watcher that uses the most memory. The table must not be empty.</summary>
     public IWatcher GetLargestWatcher() => _pathsByWatcher.MaxBy(entry => entry.Value.MemoryBytes).Key;
+
+    /// <summary>Counts the watchers that have at least one watch.</summary>
+    public int CountWatchers() => _pathsByWatcher.Values.Count(watched => watched.Paths.Count > 0);
 
     /// <summary>Returns all pairs of a watcher and a path, in no particular order.</summary>
     public IEnumerable<(IWatcher Watcher, string Path)> Enumerate() =>
