@@ -110,9 +110,14 @@ internal sealed record NodeRead(OpCode Type, string Path, bool SetsWatch) : Read
             return ZooKeeperErrors.FromStatus(access.Read(tree, Path, permissions, out node));
         }
 
+        node = null;
+        if (Path.Contains('\0', StringComparison.Ordinal))
+        {
+            return ZooKeeperError.BadArguments; // ZooKeeper makes this check for no other read.
+        }
+
         if (!access.MayReadStat(Path))
         {
-            node = null;
             return ZooKeeperError.NoAuth;
         }
 

@@ -67,7 +67,8 @@ internal sealed record WriteRequest(TreeOperation[] Operations, OpCode[] Types, 
         List<OpCode> types = [];
         while (reader.ReadMultiHeader() is { } type)
         {
-            types.Add(type);
+            // Inside a multi, ZooKeeper 3.8 answers create2 like create, without a stat.
+            types.Add(type == OpCode.Create2 ? OpCode.Create : type);
             operations.Add(
                 ReadOperation(type, reader, isInMulti: true)
                     ?? throw new DisconnectException($"A multi cannot contain the operation {type}.")

@@ -118,13 +118,18 @@ internal sealed class ZooKeeperClient : IDisposable
     /// <summary>Writes the reply to <c>whoAmI</c>, which lists a scheme and a name for each of the credentials.</summary>
     public void WriteNames(JuteWriter reply)
     {
-        reply.WriteInt32(1 + Identity.DigestIds.Count);
-        reply.WriteString(AclEntry.IpScheme);
-        reply.WriteString(Address.ToString());
-        foreach (var id in Identity.DigestIds)
+        List<(string Scheme, string Name)> names = [(AclEntry.IpScheme, Address.ToString())];
+        names.AddRange(Identity.DigestIds.Select(id => (AclEntry.DigestScheme, id.Split(':')[0])));
+        if (Identity.IsSuperUser)
         {
-            reply.WriteString(AclEntry.DigestScheme);
-            reply.WriteString(id.Split(':')[0]);
+            names.Add(("super", ""));
+        }
+
+        reply.WriteInt32(names.Count);
+        foreach (var (scheme, name) in names)
+        {
+            reply.WriteString(scheme);
+            reply.WriteString(name);
         }
     }
 

@@ -156,6 +156,11 @@ internal readonly struct TreeTransaction(TreeDraft draft, UpdateTreeCommand comm
 
     private CommandStatus SetData(SetNodeData set, ref TreeOperationResult result)
     {
+        if (!TreePath.IsValid(set.Path))
+        {
+            return CommandStatus.InvalidPath;
+        }
+
         if (FindAllowed(set.Path, NodePermissions.Write, out var error) is not { } node)
         {
             return error;
