@@ -72,9 +72,8 @@ internal sealed class ServerReport(
             }
         }
 
-        yield return Invariant(
-            $"Latency min/avg/max: {Math.Floor(_traffic.MinMs)}/{_traffic.AverageMs:0.0###}/{Math.Ceiling(_traffic.MaxMs)}"
-        );
+        var (min, max) = (Math.Floor(_traffic.MinMs), Math.Ceiling(_traffic.MaxMs));
+        yield return Invariant($"Latency min/avg/max: {min}/{_traffic.AverageMs:0.0###}/{max}");
         yield return $"Received: {_traffic.Requests}";
         yield return $"Sent: {_traffic.SentPackets}";
         yield return $"Connections: {_sessions.Count}";

@@ -79,7 +79,7 @@ internal sealed partial class ZooKeeperServer : IDisposable
     public void Dispose() => _services.Dispose();
 
     /// <summary>Kestrel closes a socket only after it has sent all output. A client that never reads would prevent that.</summary>
-    /// <remarks>The delay applies even if the client has closed its side, because tools such as nc still read.</remarks>
+    /// <remarks>The delay applies even if the client has closed its side, because it may still be reading.</remarks>
     private static async Task AbortAfterLingerAsync(Socket socket)
     {
         await Task.Delay(LingerTime);

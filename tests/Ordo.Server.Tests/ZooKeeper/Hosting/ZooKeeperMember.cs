@@ -1,0 +1,86 @@
+using System.Net.Security;
+using Ordo.Server.Access;
+using Ordo.Server.Options;
+using Ordo.Server.Tests.Hosting;
+using Ordo.StateMachine;
+using Ordo.ZooKeeper.TestKit;
+
+namespace Ordo.Server.Tests.ZooKeeper.Hosting;
+
+/// <summary>A single-member cluster with a ZooKeeper port, for tests that need their own settings or users.</summary>
+internal sealed class ZooKeeperMember(TestCluster cluster, OrdoServer server) : IAsyncDisposable
+{
+    private readonly List<ZkConnection> _connections = [];
+
+    public int Port => cluster.MemberConfigEntries[0].ZooKeeperPort;
+
+    public TestApiClient Api { get; } = cluster.CreateApiClient(1);
+
+    public static async Task<ZooKeeperMember> StartAsync(Func<OrdoMemberOptions, OrdoMemberOptions>? configure = null)
+    {
+        var cluster = new TestCluster(1, opensZooKeeperPorts: true)
+        {
+            ConfigureOptions = configure ?? (options => options),
+        };
+        var server = await cluster.StartMemberAsync(1);
+        await Eventually.TrueAsync("the member is ready", async () =>
+            await server.MemberHost.GetNotReadyReasonAsync() is null
+        );
+        return new ZooKeeperMember(cluster, server);
+    }
+
+    /// <summary>Creates or replaces a user, whose token is <c>token-of-NAME</c>.</summary>
+    public async Task SetUserAsync(string name, Permission permission, string prefix = "")
+    {
+        var command = new SetAccessCommand(
+            name,
+            Authenticator.HashToken($"token-of-{name}"),
+            [new AccessRule(permission, prefix)]
+        );
+        var outcome = await server.MemberHost.SubmitAsync(
+            Principal.System,
+            command,
+            session: null,
+            Eventually.DefaultTimeout
+        );
+        Assert.Null(outcome.Failure);
+        Assert.Equal(CommandStatus.Ok, outcome.Result.Status);
+    }
+
+    /// <summary>Opens a connection that sends no pings, so that tests can count its packets.</summary>
+    public async Task<ZkConnection> ConnectAsync(
+        ConnectRequest? request = null,
+        SslClientAuthenticationOptions? tls = null
+    )
+    {
+        var connection = await ZkConnection.ConnectAsync(
+            Port,
+            request,
+            ping: false,
+            tls,
+            TestContext.Current.CancellationToken
+        );
+        _connections.Add(connection);
+        return connection;
+    }
+
+    public async Task<ZkConnection> ConnectAsAsync(string user, ConnectRequest? request = null)
+    {
+        var connection = await ConnectAsync(request);
+        (await connection.SendAsync(ZkRequest.Auth("digest", $"{user}:token-of-{user}"))).EnsureSuccess();
+        return connection;
+    }
+
+    public Task<string> SendCommandAsync(string command, SslClientAuthenticationOptions? tls = null) =>
+        ZkConnection.SendCommandAsync(Port, command, tls, TestContext.Current.CancellationToken);
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var connection in _connections)
+        {
+            await connection.DisposeAsync();
+        }
+
+        await cluster.DisposeAsync();
+    }
+}

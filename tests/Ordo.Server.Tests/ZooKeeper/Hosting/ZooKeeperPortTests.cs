@@ -1,0 +1,131 @@
+using System.Net;
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Ordo.Server.Options;
+using Ordo.Server.Tests.Embedded;
+using Ordo.Server.Tests.ZooKeeper.Wire;
+using Ordo.StateMachine;
+using Ordo.ZooKeeper.TestKit;
+using static Ordo.ZooKeeper.TestKit.ZkRequest;
+
+namespace Ordo.Server.Tests.ZooKeeper.Hosting;
+
+public sealed class ZooKeeperPortTests
+{
+    private static readonly X509Certificate2 Ca = CreateCa();
+
+    [Fact]
+    public async Task Embedded_member_can_open_only_the_ZooKeeper_port()
+    {
+        var port = TestPortAllocator.AllocateTcp();
+        await using var harness = new EmbeddedHostHarness();
+        await harness.StartHostAsync(configure: options =>
+        {
+            options.ZooKeeperPort = port;
+            options.RequestDeadline = Eventually.DefaultTimeout;
+        });
+        await using var client = await ZkConnection.ConnectAsync(
+            port,
+            cancellationToken: TestContext.Current.CancellationToken
+        );
+        await client.SucceedsAsync(Create("/a"));
+    }
+
+    [Fact]
+    public async Task Connection_limit_is_shared_with_the_API_port()
+    {
+        await using var member = await ZooKeeperMember.StartAsync(options => options with { MaxConnections = 1 });
+        await member.ConnectAsync();
+        await Assert.ThrowsAsync<HttpRequestException>(() => member.Api.GetAsync("/health/live"));
+    }
+
+    [Fact]
+    public async Task Member_with_a_certificate_accepts_only_TLS()
+    {
+        using var folder = new TemporaryFolder();
+        var files = WriteTlsFiles(folder) with { CaPath = "" };
+        await using var member = await ZooKeeperMember.StartAsync(options => options with { TlsFiles = files });
+
+        await (await member.ConnectAsync(tls: CreateTlsOptions())).SucceedsAsync(Create("/a"));
+        Assert.StartsWith(
+            $"clientPort=-1\nsecureClientPort={member.Port}\n",
+            await member.SendCommandAsync("conf", CreateTlsOptions()),
+            StringComparison.Ordinal
+        );
+        await Assert.ThrowsAsync<IOException>(() => member.ConnectAsync());
+    }
+
+    [Fact]
+    public async Task Client_certificate_from_the_CA_is_optional_and_identifies_a_user()
+    {
+        using var folder = new TemporaryFolder();
+        var files = WriteTlsFiles(folder);
+        await using var member = await ZooKeeperMember.StartAsync(options => options with { TlsFiles = files });
+        await member.SetUserAsync("root", Permission.Admin);
+        await member.SetUserAsync("app", Permission.Write, "/app");
+
+        var app = await member.ConnectAsync(tls: CreateTlsOptions(Issue(Ca, "app")));
+        await app.SucceedsAsync(Create("/app"));
+        await app.FailsAsync(ZkError.NoAuth, Create("/other"));
+
+        foreach (var certificate in new[] { null, Issue(Ca, "stranger") })
+        {
+            var client = await member.ConnectAsync(tls: CreateTlsOptions(certificate));
+            await client.FailsAsync(ZkError.NoAuth, GetData("/app"));
+            await client.SucceedsAsync(Auth("digest", "app:token-of-app"), GetData("/app"));
+        }
+
+        // The TLS version decides whether the client learns of the rejection during the handshake or after it.
+        var forged = CreateTlsOptions(Issue(CreateCa(), "root"));
+        var failure = await Record.ExceptionAsync(() => member.ConnectAsync(tls: forged));
+        Assert.True(failure is IOException or AuthenticationException, $"The failure was '{failure}'.");
+    }
+
+    private static TlsFilePaths WriteTlsFiles(TemporaryFolder folder)
+    {
+        using var certificate = Issue(Ca, "member");
+        using var key = certificate.GetECDsaPrivateKey()!;
+        var files = new TlsFilePaths(folder["member.pem"], folder["member.key"], folder["ca.pem"]);
+        File.WriteAllText(files.CertificatePath, certificate.ExportCertificatePem());
+        File.WriteAllText(files.PrivateKeyPath, key.ExportPkcs8PrivateKeyPem());
+        File.WriteAllText(files.CaPath, Ca.ExportCertificatePem());
+        return files;
+    }
+
+    private static SslClientAuthenticationOptions CreateTlsOptions(X509Certificate2? certificate = null) =>
+        new()
+        {
+            TargetHost = "127.0.0.1",
+            AllowTlsResume = false,
+            ClientCertificateContext = certificate is null
+                ? null
+                : SslStreamCertificateContext.Create(certificate, [], offline: true),
+            CertificateChainPolicy = new X509ChainPolicy
+            {
+                TrustMode = X509ChainTrustMode.CustomRootTrust,
+                CustomTrustStore = { Ca },
+                RevocationMode = X509RevocationMode.NoCheck,
+            },
+        };
+
+    private static X509Certificate2 CreateCa()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=Test CA", key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
+        return request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+    }
+
+    private static X509Certificate2 Issue(X509Certificate2 ca, string name)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddIpAddress(IPAddress.Loopback);
+        request.CertificateExtensions.Add(names.Build());
+        using var certificate = request.Create(ca, ca.NotBefore, ca.NotAfter, RandomNumberGenerator.GetBytes(8));
+        return certificate.CopyWithPrivateKey(key);
+    }
+}
