@@ -1,6 +1,7 @@
 using Ordo.Benchmarks;
 using Ordo.Benchmarks.Locks;
 using Ordo.Benchmarks.Primary;
+using Ordo.Benchmarks.Tree;
 using Ordo.Cli;
 
 HeapProbe.ListenIfEnabled();
@@ -22,6 +23,10 @@ return OrdoProgram.Run(
     ("compare-locks", LockBench.CreateCommand),
     ("lease-failover", LeaseFailoverBench.CreateCommand),
     ("leases", LeaseScaleBench.CreateCommand),
+    ("compare-zookeeper", TreeThroughputBench.CreateCommand),
+    ("tree-memory", TreeMemoryBench.CreateCommand),
+    ("tree-watchers", TreeWatchersBench.CreateCommand),
+    ("zookeeper-failover", SessionFailoverBench.CreateCommand),
     (LeaderProcess.CommandName, LeaderProcess.CreateCommand),
     ("tcp-ids", BenchmarkCommands.CreateTcpIdsBenchCommand)
 );

@@ -15,12 +15,13 @@ internal sealed class MemberCommandLine(
     /// Starts the member as a child process, and forwards its output to standard error. In quiet mode, the child's own
     /// standard error is hidden.
     /// </summary>
-    public ChildProcess StartProcess(ClusterFileMember member, bool isQuiet) =>
+    public ChildProcess StartProcess(ClusterFileMember member, bool isQuiet, string? executable) =>
         ChildProcess.Start(
             shouldBootstrap ? [.. GetArguments(member), "--bootstrap"] : GetArguments(member),
             Console.Error.WriteLine,
             isQuiet,
-            SetRuntimeEnvironmentVariables
+            SetRuntimeEnvironmentVariables,
+            executable
         );
 
     /// <summary>Returns the shell command that restarts the member.</summary>

@@ -28,11 +28,16 @@ internal sealed class MemberProcess : IRunningMember
 
     /// <summary>Starts the child.</summary>
     /// <exception cref="LocalMemberStartException">The program cannot be started.</exception>
-    public static MemberProcess Start(MemberCommandLine commandLine, ClusterFileMember member, bool isQuiet = false)
+    public static MemberProcess Start(
+        MemberCommandLine commandLine,
+        ClusterFileMember member,
+        bool isQuiet = false,
+        string? executable = null
+    )
     {
         try
         {
-            return new MemberProcess(commandLine.StartProcess(member, isQuiet), isQuiet);
+            return new MemberProcess(commandLine.StartProcess(member, isQuiet, executable), isQuiet);
         }
         catch (CommandException failure)
         {

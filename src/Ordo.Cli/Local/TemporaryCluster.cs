@@ -7,7 +7,7 @@ namespace Ordo.Cli.Local;
 /// <summary>
 /// A new cluster of child processes. They stop on disposal, or when this process exits for any reason.
 /// </summary>
-internal sealed class TemporaryCluster(LocalClusterDirectory folder) : IAsyncDisposable
+internal sealed class TemporaryCluster(LocalClusterDirectory folder, string? executable = null) : IAsyncDisposable
 {
     /// <summary>How long a member may take to become ready. On an idle machine, it needs about 0.3 seconds.</summary>
     private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(60);
@@ -21,16 +21,19 @@ internal sealed class TemporaryCluster(LocalClusterDirectory folder) : IAsyncDis
     /// Starts all members in an empty or missing directory on free ports, and waits until they are ready.
     /// </summary>
     /// <param name="etcd">The etcd endpoints, or null for the Raft backend.</param>
+    /// <param name="executable">The build of <c>ordo</c> that the members run, or null for this program.</param>
     /// <exception cref="CommandException">A member does not start.</exception>
     public static async Task<TemporaryCluster> StartAsync(
         string directory,
         int members,
         CancellationToken stop,
-        string? etcd = null
+        string? etcd = null,
+        string? executable = null
     )
     {
         var cluster = new TemporaryCluster(
-            LocalClusterDirectory.OpenOrCreate(directory, members, ClusterPorts.FindFreeBasePort(members), etcd: etcd)
+            LocalClusterDirectory.OpenOrCreate(directory, members, ClusterPorts.FindFreeBasePort(members), etcd: etcd),
+            executable
         );
         try
         {
@@ -59,7 +62,7 @@ internal sealed class TemporaryCluster(LocalClusterDirectory folder) : IAsyncDis
     {
         try
         {
-            _processes[member.Id] = MemberProcess.Start(_commandLine, member, isQuiet: true);
+            _processes[member.Id] = MemberProcess.Start(_commandLine, member, isQuiet: true, executable);
         }
         catch (LocalMemberStartException failure)
         {

@@ -90,15 +90,17 @@ public sealed class ChildProcess : IDisposable
     /// <param name="onOutput">Receives each line of standard output.</param>
     /// <param name="captureStandardError">Whether to hide standard error and keep only its last line.</param>
     /// <param name="configureEnvironment">Changes the environment variables of the child.</param>
+    /// <param name="executable">The path of another build of this program, or null for the running one.</param>
     /// <exception cref="CommandException">The process cannot be started.</exception>
     public static ChildProcess Start(
         IReadOnlyList<string> arguments,
         Action<string>? onOutput = null,
         bool captureStandardError = false,
-        Action<IDictionary<string, string?>>? configureEnvironment = null
+        Action<IDictionary<string, string?>>? configureEnvironment = null,
+        string? executable = null
     )
     {
-        var program = SelfLaunchCommand;
+        var program = executable is null ? SelfLaunchCommand : [executable];
         var startInfo = new ProcessStartInfo(
             program[0],
             [.. program.Skip(1), .. arguments, ParentWatcher.ExitOnStdinCloseArgument]

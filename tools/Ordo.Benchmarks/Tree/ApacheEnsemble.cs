@@ -1,0 +1,61 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Globalization;
+using Ordo.Cli.Local;
+using Ordo.CommandLine;
+using Ordo.Server.Options;
+using Ordo.ZooKeeper.TestKit;
+
+namespace Ordo.Benchmarks.Tree;
+
+/// <summary>Servers of Apache ZooKeeper with the JVM's default JIT compiler and garbage collector.</summary>
+internal sealed class ApacheEnsemble(ApacheZooKeeper servers) : Ensemble
+{
+    public const string SystemName = "zookeeper";
+
+    public override string Name => SystemName;
+
+    public override IReadOnlyList<int> Ports { get; } = [.. servers.Ports.Select(ports => ports.Client)];
+
+    public override IReadOnlyList<int> ProcessIds { get; } = [.. servers.Processes.Select(process => process.Id)];
+
+    public static async Task<ApacheEnsemble> StartAsync(string directory, long heapMebibytes, CancellationToken stop)
+    {
+        if (!File.Exists(ApacheZooKeeper.JarPath))
+        {
+            throw new CommandException(
+                "ZooKeeper was not found. Install Debian's package zookeeper, or pass --only ordo."
+            );
+        }
+
+        var ports = ClusterFile
+            .Create(MemberCount, ClusterPorts.FindFreeBasePort(MemberCount))
+            .Members.Select(member => new ZkPorts(member.ZooKeeperPort, member.PeerPort, Election: member.ApiPort));
+        var heapFlag = $"-Xmx{heapMebibytes}m";
+        var ensemble = new ApacheEnsemble(await ApacheZooKeeper.StartAsync(directory, [.. ports], [heapFlag], stop));
+        Console.Out.WriteLine($"ZooKeeper runs as processes {string.Join(", ", ensemble.ProcessIds)} with {heapFlag}.");
+        return ensemble;
+    }
+
+    public override async Task<long?> MeasureLiveHeapAsync(int processId, CancellationToken stop)
+    {
+        var startInfo = new ProcessStartInfo("jcmd", [$"{processId}", "GC.class_histogram"])
+        {
+            RedirectStandardOutput = true,
+        };
+        try
+        {
+            using var jcmd = Process.Start(startInfo)!;
+            var histogram = await jcmd.StandardOutput.ReadToEndAsync(stop);
+            return histogram.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries) is [.., "Total", _, var bytes]
+                ? long.Parse(bytes, CultureInfo.InvariantCulture)
+                : null;
+        }
+        catch (Win32Exception failure)
+        {
+            throw new CommandException($"jcmd cannot be started: {failure.Message}. Install a JDK and try again.");
+        }
+    }
+
+    public override ValueTask DisposeAsync() => servers.DisposeAsync();
+}
