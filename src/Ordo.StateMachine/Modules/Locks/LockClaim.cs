@@ -3,7 +3,7 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>The record of a lease that holds a lock or waits for it. A lease has at most one claim per lock.</summary>
-/// <param name="OwnerUserId">The owner of the lease. The claim counts against this user's quota.</param>
+/// <param name="OwnerUserId">The owner of the lease when the claim was made, whose quota it counts against.</param>
 /// <param name="Limit">How many leases may hold the lock at once. It is equal in all claims on one lock.</param>
 /// <param name="Value">The text that the client has attached for observers.</param>
 /// <param name="QueuePosition">The log position at which the claim was made, which orders the queue.</param>

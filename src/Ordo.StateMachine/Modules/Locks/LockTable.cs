@@ -94,7 +94,9 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
             && services.Quotas.GetUsage(QuotaResource.Locks).RecordCount < services.Limits.MaxLockClaims
             && claim.QueuePosition <= claim.RequestPosition
             && Math.Max(claim.RequestPosition, claim.Token) <= context.LogPosition
-            && leases.Find(claim.LeaseId)?.OwnerUserId == claim.OwnerUserId
+            && leases.Find(claim.LeaseId) is { } lease
+            // A lease can get its owner after it has made a claim. See ResumeLeaseCommand.
+            && (claim.OwnerUserId == 0 || claim.OwnerUserId == lease.OwnerUserId)
             && (claim.IsGranted || HasValidLease(claim))
             && FindNode(claim.LockName, claim.LeaseId) is null
             && (_locks.TryGet(claim.LockName, out var state) ? state.CanAppend(claim) : claim.IsGranted);
