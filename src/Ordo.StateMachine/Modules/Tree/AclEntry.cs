@@ -111,19 +111,28 @@ public readonly record struct AclEntry(NodePermissions Permissions, string Schem
     {
         network = 0;
         mask = 0;
-        var parts = Id.Split('/', count: 2);
-        var octets = parts[0].Split('.');
-        var prefixLength = parts is [_, var suffix] ? ParseByte(suffix) : AddressBits;
-        if (prefixLength is not <= AddressBits || octets.Length != 4 || octets.Any(octet => ParseByte(octet) is null))
+        var slash = Id.IndexOf('/', StringComparison.Ordinal);
+        var address = slash < 0 ? Id : Id.AsSpan(0, slash);
+        var prefixLength = slash < 0 ? AddressBits : ParseByte(Id.AsSpan(slash + 1));
+        if (prefixLength is not <= AddressBits || address.Count('.') != 3)
         {
             return false;
         }
 
-        network = octets.Aggregate(0u, (address, octet) => (address << 8) | (uint)ParseByte(octet)!);
+        foreach (var range in address.Split('.'))
+        {
+            if (ParseByte(address[range]) is not { } octet)
+            {
+                return false;
+            }
+
+            network = (network << 8) | (uint)octet;
+        }
+
         mask = unchecked((uint)(ulong.MaxValue << (AddressBits - prefixLength.Value)));
         return true;
 
-        static int? ParseByte(string text) =>
+        static int? ParseByte(ReadOnlySpan<char> text) =>
             byte.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var value) ? value : null;
     }
 }
