@@ -6,6 +6,8 @@
   href: http-api.md
 - name: Lock commands
   href: lock-commands.md
+- name: Tree limits
+  href: tree-limits.md
 - name: Error codes
   href: errors.md
 - name: Metrics

@@ -22,7 +22,7 @@ public static class PeerFrameCodec
     public const int HeaderBytes = 8; // The header holds the payload's length and checksum.
 
     /// <summary>
-    /// The maximum payload size of a frame. It allows for a 512 KiB batch, a final 1 MiB command and all headers.
+    /// The maximum payload size of a frame. It allows for a 512 KiB batch, a final 1,088 KiB command and all headers.
     /// </summary>
     public const int MaxPayloadBytes = (2 * 1024 * 1024) + (64 * 1024);
 

@@ -6,7 +6,7 @@ namespace Ordo.Storage;
 public sealed record WalOptions
 {
     /// <summary>
-    /// The default size limit of a record's payload. Such a payload holds several commands of the maximum size, 1 MiB,
+    /// The default size limit of a record's payload. Such a payload holds several commands of the maximum size,
     /// and still fits in one segment.
     /// </summary>
     public const int DefaultMaxPayloadBytes = 8 * 1024 * 1024;

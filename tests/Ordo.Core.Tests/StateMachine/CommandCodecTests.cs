@@ -142,10 +142,11 @@ public sealed class CommandCodecTests
         AssertEncodingAfterHeader("7000" + "D00F" + "00", new GrantLeaseCommand(1000));
         AssertEncodingAfterHeader("7100" + "02" + "0708", new RenewLeasesCommand([7, 8]));
         AssertEncodingAfterHeader(
-            "7200" + "07" + "20" + new string('0', 64) + "D00F",
-            new ResumeLeaseCommand(7, new byte[32], 1000)
+            "7200" + "07" + "20" + new string('0', 64) + "D00F" + "09",
+            new ResumeLeaseCommand(7, new byte[32], 1000, PreviousConnectionId: 9)
         );
-        AssertEncodingAfterHeader("7300" + "07", new CloseLeaseCommand(7));
+        AssertEncodingAfterHeader("7300" + "07" + "00", new CloseLeaseCommand(7));
+        AssertEncodingAfterHeader("7300" + "07" + "010902", new CloseLeaseCommand(7, new ConnectionWrite(9, 2)));
         AssertEncodingAfterHeader("7400" + "07", new RevokeLeaseCommand(7));
         AssertEncodingAfterHeader("7500" + "07" + "09", new ExpireLeaseCommand(7, 9));
         AssertEncodingAfterHeader(
@@ -154,6 +155,56 @@ public sealed class CommandCodecTests
         );
         AssertEncodingAfterHeader("81" + "0161" + "07", new ReleaseLockCommand("a", 7));
         AssertEncodingAfterHeader("82" + "0161" + "07" + "09", new WithdrawLockClaimCommand("a", 7, 9));
+    }
+
+    [Fact]
+    public void Tree_command_encoding_matches_the_documented_format()
+    {
+        AssertEncodingAfterHeader("9100", new SweepTreeCommand());
+        AssertEncodingAfterHeader(
+            "9000" + "00" + "01" + "03753A68" + "01" + "0100007F" + "01" + "07" + "010902",
+            new UpdateTreeCommand([], new AclIdentity(["u:h"], 0x7F000001, true), 7, new ConnectionWrite(9, 2))
+        );
+
+        AclEntry[] acl = [new(NodePermissions.Create, "s", "i")];
+        const string aclHex = "01" + "08" + "0173" + "0169";
+        AssertOperation("01" + "00" + "00" + "00" + "00" + "00", new CreateNode("/a", null));
+        AssertOperation(
+            "01" + "010109" + "03" + "01" + "0A" + "01" + aclHex,
+            new CreateNode("/a", [9], NodeLifetime.Ttl, IsSequential: true, TtlMs: 5, acl)
+        );
+        AssertOperation("02" + "01", new DeleteNode("/a"));
+        AssertOperation("03" + "0100" + "04", new SetNodeData("/a", [], 2));
+        AssertOperation("04" + aclHex + "04", new SetNodeAcl("/a", acl, 2));
+        AssertOperation("05" + "04", new CheckNode("/a", 2));
+
+        static void AssertOperation(string hex, TreeOperation operation) =>
+            AssertEncodingAfterHeader(
+                "9000" + "01" + "022F61" + hex + "000000" + "0000",
+                new UpdateTreeCommand([operation], AclIdentity.Anyone)
+            );
+    }
+
+    [Fact]
+    public void Tree_result_encoding_matches_the_documented_format()
+    {
+        var stat = new NodeStat(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11);
+        AssertResult(
+            "010050" + "01" + "010206080A0C0E0812140B" + "18",
+            CommandResult.Ok(new UpdatedTree([new(stat, 12)]))
+        );
+        AssertResult("700051" + "03", CommandResult.FromStatus(CommandStatus.NodeNotFound, new FailedTreeOperation(3)));
+
+        static void AssertResult(string hex, CommandResult result)
+        {
+            var codec = new OrdoState().Registry.Results;
+            var writer = new ByteWriter();
+            codec.Write(writer, result);
+            Assert.Equal(hex, Convert.ToHexString(writer.WrittenSpan));
+
+            var reader = new ByteReader(writer.WrittenSpan);
+            Assert.Equal(result, codec.Read(ref reader));
+        }
     }
 
     [Fact]
@@ -263,6 +314,9 @@ public sealed class CommandCodecTests
     [InlineData("0102030000" + "00" + "33" + "0161" + "00" + "01" + "00" + "00")] // empty consumer name
     [InlineData("0102030000" + "00" + "34" + "0161" + "00" + "00")] // offset 0
     [InlineData("0102030000" + "00" + "10" + "0161")] // a name on a command kind that takes no name
+    [InlineData("0102030000" + "00" + "9000" + "01" + "012F" + "06" + "0000000000")] // unknown tree operation
+    [InlineData("0102030000" + "00" + "9000" + "FFFFFFFF07")] // 2^31 - 1 tree operations
+    [InlineData("0102030000" + "00" + "9000" + "01" + "012F" + "04" + "FFFFFFFF07")] // 2^31 - 1 ACL entries
     public void Rejects_malformed_bytes(string hex) =>
         Assert.False(CommandCodec.TryRead(Convert.FromHexString(hex), out _));
 

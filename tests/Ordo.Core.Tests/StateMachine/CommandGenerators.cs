@@ -25,7 +25,12 @@ internal static class CommandGenerators
         SessionRequestId? session = random.NextBool(0.5)
             ? new SessionRequestId(NextPositiveUInt64(random), lowestPending + (ulong)random.Next(2000), lowestPending)
             : null;
-        var command = random.NextBool(0.25) ? NextLeaseOrLockCommand(random) : NextCommand(random);
+        var command = random.Next(5) switch
+        {
+            0 => NextLeaseOrLockCommand(random),
+            1 => NextTreeCommand(random),
+            _ => NextCommand(random),
+        };
         if (random.NextBool(0.2))
         {
             command = command with { Fence = new CommandFence(NextName(random), NextPositiveUInt64(random)) };
@@ -214,8 +219,8 @@ internal static class CommandGenerators
         {
             0 => new GrantLeaseCommand(ttlMs, random.NextBool(0.5) ? passwordHash : null),
             1 => new RenewLeasesCommand([.. Enumerable.Range(0, 1 + random.Next(5)).Select(_ => random.NextUInt64())]),
-            2 => new ResumeLeaseCommand(lease, passwordHash, ttlMs),
-            3 => new CloseLeaseCommand(lease),
+            2 => new ResumeLeaseCommand(lease, passwordHash, ttlMs, random.NextUInt64()),
+            3 => new CloseLeaseCommand(lease, NextConnectionWrite(random)),
             4 => new RevokeLeaseCommand(lease),
             5 => new ExpireLeaseCommand(lease, NextPositiveUInt64(random)),
             6 => new ReleaseLockCommand(NextName(random), lease),
@@ -229,6 +234,55 @@ internal static class CommandGenerators
             ),
         };
     }
+
+    private static Command NextTreeCommand(SeededRandom random)
+    {
+        if (random.NextBool(0.1))
+        {
+            return new SweepTreeCommand();
+        }
+
+        TreeOperation[] operations = random.NextBool(0.2)
+            ? [new SetNodeAcl("/" + NextName(random), NextAcl(random), (int)random.NextUInt64())]
+            : [.. Enumerable.Range(0, random.Next(4)).Select(_ => NextTreeOperation(random))];
+        var identity = new AclIdentity(
+            [.. Enumerable.Range(0, random.Next(3)).Select(_ => NextName(random))],
+            random.NextBool(0.5) ? (uint)random.NextUInt64() : null,
+            random.NextBool(0.5)
+        );
+        return new UpdateTreeCommand(operations, identity, NextPositiveUInt64(random) - 1, NextConnectionWrite(random));
+    }
+
+    private static TreeOperation NextTreeOperation(SeededRandom random)
+    {
+        var path = "/Zürich/" + NextName(random);
+        var data = random.NextBool(0.8) ? NextBytes(random) : null;
+        var version = (int)random.NextUInt64();
+        return random.Next(4) switch
+        {
+            0 => new DeleteNode(path, version),
+            1 => new SetNodeData(path, data, version),
+            2 => new CheckNode(path, version),
+            _ => new CreateNode(
+                path,
+                data,
+                (NodeLifetime)random.Next(4),
+                random.NextBool(0.5),
+                (long)random.NextUInt64(),
+                random.NextBool(0.5) ? NextAcl(random) : null
+            ),
+        };
+    }
+
+    private static AclEntry[] NextAcl(SeededRandom random) =>
+        [
+            .. Enumerable
+                .Range(0, random.Next(3))
+                .Select(_ => new AclEntry((NodePermissions)random.Next(32), NextName(random), NextName(random))),
+        ];
+
+    private static ConnectionWrite? NextConnectionWrite(SeededRandom random) =>
+        random.NextBool(0.5) ? new ConnectionWrite(NextPositiveUInt64(random), NextPositiveUInt64(random)) : null;
 
     private static long NextPositiveInt64(SeededRandom random) =>
         (long)Math.Min(NextPositiveUInt64(random), long.MaxValue);

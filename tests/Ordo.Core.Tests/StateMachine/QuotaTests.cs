@@ -6,7 +6,7 @@ namespace Ordo.StateMachine.Tests;
 /// <summary>Tests the quotas of the cluster and of each user.</summary>
 public sealed class QuotaTests
 {
-    private static readonly Quotas SmallQuotas = new(MaxTotalTopicBytes: 400_000, MaxNonTopicStateBytes: 2_000_000);
+    private static readonly Quotas SmallQuotas = new(MaxTotalTopicBytes: 400_000, MaxNonTopicStateBytes: 3_200_000);
     private static readonly DateOnly SampleDocumentDate = new(2026, 1, 1);
 
     private readonly StateMachineDriver _driver = new();
@@ -53,6 +53,10 @@ public sealed class QuotaTests
             ["sessions"] = (QuotaResource.Sessions, _ => new OpenSessionCommand()),
             ["leases"] = (QuotaResource.Leases, _ => new GrantLeaseCommand(1000)),
             ["leases with passwords"] = (QuotaResource.Leases, _ => new GrantLeaseCommand(1000, new byte[32])),
+            ["nodes"] = (QuotaResource.Tree, n => new UpdateTreeCommand(
+                [new CreateNode($"/{n:D6}", new byte[100])],
+                AclIdentity.Anyone
+            )),
             ["topics"] = (QuotaResource.Topics, n => CreatePublishCommand($"t{n}", bytes: 1)),
             ["checkpoint parts"] = (QuotaResource.Topics, n => new CheckpointPartCommand("events", 1, n - 1, default)),
             ["consumers"] = (QuotaResource.Consumers, n => new SetConsumerOffsetCommand("events", $"c{n}", 1)),
@@ -115,6 +119,68 @@ public sealed class QuotaTests
 
         var heap = MeasureHeapBytes(_driver.State) - heapBefore;
         Assert.InRange((double)heap / _driver.State.Quotas.GetUsage(QuotaResource.Locks).MemoryBytes, 0.7, 1.2);
+    }
+
+    [Fact]
+    public void The_shares_of_the_resources_add_up_to_the_quotas() =>
+        Assert.Equal(
+            SmallQuotas.MaxTotalTopicBytes + SmallQuotas.MaxNonTopicStateBytes,
+            Enum.GetValues<QuotaResource>().Sum(resource => _driver.State.Quotas.GetLimit(resource).MemoryBytes)
+        );
+
+    [Theory]
+    [InlineData(NodeLifetime.Persistent, 8)]
+    [InlineData(NodeLifetime.Persistent, 1000)]
+    [InlineData(NodeLifetime.Ephemeral, 8)]
+    [InlineData(NodeLifetime.Ttl, 1000)]
+    public void Size_estimate_of_nodes_is_close_to_actual_memory(NodeLifetime lifetime, int nameLength)
+    {
+        var lease = _driver.GrantLease();
+        var ttlMs = lifetime == NodeLifetime.Ttl ? 1000 : 0;
+
+        FloodUntilRejected(Principal.System, n =>
+        {
+            var parent = $"/{n}".PadRight(nameLength, 'x');
+            var child = new CreateNode($"{parent}/child", null, lifetime, TtlMs: ttlMs);
+            return new UpdateTreeCommand([new CreateNode(parent, null), child], AclIdentity.Anyone, lease);
+        });
+
+        var heap = MeasureHeapBytes(_driver.State.Tree);
+        Assert.InRange((double)heap / _driver.State.Quotas.GetUsage(QuotaResource.Tree).MemoryBytes, 0.85, 1.1);
+    }
+
+    [Fact]
+    public void A_node_counts_against_the_user_who_last_wrote_it()
+    {
+        var first = _driver.CreateOrUpdateUserWithPermission("first", Permission.Write);
+        var second = _driver.CreateOrUpdateUserWithPermission("second", Permission.Write, quotaPercent: 1);
+        _driver.SenderPrincipal = first.TokenPrincipal;
+        _driver.ChangeTree(new CreateNode("/a", new byte[50_000]));
+        _driver.SenderPrincipal = second.TokenPrincipal;
+
+        Assert.Equal(QuotaScope.User, _driver.UpdateTree(new SetNodeData("/a", new byte[40_000])).ExhaustedScope);
+        _driver.ChangeTree(new SetNodeData("/a", new byte[1000]));
+
+        Assert.Equal(default, _driver.State.Quotas.GetUsage(QuotaResource.Tree, first));
+        Assert.InRange(_driver.State.Quotas.GetUsage(QuotaResource.Tree, second).MemoryBytes, 1000, 1100);
+    }
+
+    [Fact]
+    public void A_full_tree_rejects_growth_but_can_shrink()
+    {
+        _driver.ChangeTree(new CreateNode("/a", new byte[100]), new CreateNode("/a/b", null));
+        _driver.Apply(new SetQuotasCommand(default));
+        _driver.SenderPrincipal = _driver.CreateOrUpdateUserWithPermission("writer", Permission.Write).TokenPrincipal;
+        var tree = _driver.State.Tree;
+
+        Assert.Equal(QuotaResource.Tree, _driver.UpdateTree(new CreateNode("/c", null)).ExhaustedResource);
+        Assert.Same(tree, _driver.State.Tree);
+
+        _driver.ChangeTree(new DeleteNode("/a/b"));
+        _driver.SenderPrincipal = Principal.System;
+        _driver.ChangeTree(new SetNodeData("/a", new byte[50]));
+        _driver.ChangeTree(new DeleteNode("/a"));
+        Assert.Equal(default, _driver.State.Quotas.GetUsage(QuotaResource.Tree));
     }
 
     [Fact]
@@ -279,7 +345,8 @@ public sealed class QuotaTests
     [Theory]
     [InlineData(384, 28, 36)]
     [InlineData(1536, 144, 180)]
-    [InlineData(16_384, 256, 640)]
+    [InlineData(8288, 256, 1024)]
+    [InlineData(16_384, 256, 1024)]
     public void The_quotas_follow_the_documented_sizing_rule(long heapMiB, long topicMiB, long tableMiB)
     {
         var quotas = Quotas.FromAvailableMemory(heapMiB << 20, Quotas.Default.MaxTotalTopicBytes);

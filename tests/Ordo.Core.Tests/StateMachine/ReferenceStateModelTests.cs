@@ -22,7 +22,13 @@ public sealed class ReferenceStateModelTests
             Assert.Contains(seen, entry => entry.Result.Status == status)
         );
         Assert.Contains(seen, entry => entry.Result is { Status: CommandStatus.Ok, IsReplayed: true });
-        QuotaResource[] outsideModel = [QuotaResource.Registers, QuotaResource.Leases, QuotaResource.Locks];
+        QuotaResource[] outsideModel =
+        [
+            QuotaResource.Registers,
+            QuotaResource.Leases,
+            QuotaResource.Locks,
+            QuotaResource.Tree,
+        ];
         Assert.All(Enum.GetValues<QuotaResource>().Except(outsideModel), resource =>
             Assert.Contains(seen, entry => entry.Result.Payload is ExceededQuota quota && quota.Resource == resource)
         );
@@ -30,7 +36,7 @@ public sealed class ReferenceStateModelTests
 
     /// <summary>
     /// Returns whether the reference model can never produce this status. The model has no users, restores, leases,
-    /// locks or registers. Its commands are small and carry no topic IDs.
+    /// locks, registers or tree. Its commands are small and carry no topic IDs.
     /// </summary>
     private static bool IsOutsideModel(CommandStatus status) =>
         status
@@ -40,7 +46,7 @@ public sealed class ReferenceStateModelTests
                 or CommandStatus.TopicReplaced
                 or (>= CommandStatus.UserNotFound and < CommandStatus.SequenceNotFound)
                 or (>= CommandStatus.FencedAfterRestore and < CommandStatus.TopicNotFound)
-                or (>= CommandStatus.LeaseNotFound and <= CommandStatus.StaleFencingToken);
+                or (>= CommandStatus.LeaseNotFound and <= CommandStatus.TooManyEphemerals);
 
     private static void RunWorkloadAndCompareWithModel(
         RandomCommandWorkload workload,

@@ -5,7 +5,7 @@ namespace Ordo.StateMachine.Tests;
 public sealed class StateSnapshotTests
 {
     private const int CommandsPerSeed = 2000;
-    private const string DefaultQuotasRecordHex = "01 8080808001 808080C002";
+    private const string DefaultQuotasRecordHex = "01 8080808001 8080808004";
 
     [Fact]
     public void Same_commands_produce_identical_snapshots()
@@ -341,11 +341,41 @@ public sealed class StateSnapshotTests
             SectionHeaderHex("quotas"),
             DefaultQuotasRecordHex,
             SectionHeaderHex("leases"),
-            "01 01 00 904E 06 01 00",
-            $"01 02 00 904E 02 00 20 {new string('0', 64)}",
+            "01 01 00 904E 06 01 00 01 00",
+            $"01 02 00 904E 02 00 20 {new string('0', 64)} 02 00",
             SectionHeaderHex("locks"),
             "01 0161 01 00 01 0176 03 03 03",
             "01 0161 02 00 01 00 04 05 00"
+        );
+    }
+
+    [Fact]
+    public void Tree_encoding_matches_the_documented_format()
+    {
+        var driver = new StateMachineDriver { ClusterTimeMs = 1000, WallClockMs = 5 };
+        driver.ChangeTree(new CreateNode("/a", null, NodeLifetime.Ttl, TtlMs: 7));
+        driver.WallClockMs = 8;
+        driver.ChangeTree(new SetNodeData("/a", [0xAB]));
+
+        var zooKeeper = Convert.ToHexString("/zookeeper"u8);
+        const string readOnlyAcl = "01 02 05776F726C64 06616E796F6E65";
+        const string emptyFields = "00 00 00 00 00 00 00 00 00 00";
+        AssertSnapshotRecordsHex(
+            driver.State,
+            SectionHeaderHex("core"),
+            $"01 0200000000000000 E803000000000000 {FormatUInt64AsHex(driver.State.Hash.ResultChainHash)}",
+            "02 01",
+            "03 01000000 0100000000000000 0200000000000000",
+            SectionHeaderHex("quotas"),
+            DefaultQuotasRecordHex,
+            SectionHeaderHex("tree"),
+            $"01 0300 0000 2F 00 00 00 {emptyFields}",
+            "01 0400 0001 2F61 01 0A 00 01 06 02 00 00 03 00 0E DE0F 00 AB",
+            $"01 0C00 0001 {zooKeeper} 00 00 00 {emptyFields}",
+            $"01 1300 0002 {zooKeeper}2F636F6E666967 00 00 0F {readOnlyAcl} {emptyFields}",
+            $"01 1200 0002 {zooKeeper}2F71756F7461 00 00 00 {emptyFields}",
+            "02 0300 0000 2F 02 02 01 D00F",
+            $"02 0C00 0001 {zooKeeper} 02 00 00 00"
         );
     }
 

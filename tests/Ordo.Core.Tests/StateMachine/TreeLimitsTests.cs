@@ -1,0 +1,159 @@
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine.Tests;
+
+/// <summary>Tests the limits of the tree, and that everything within them fits in the log and in a snapshot.</summary>
+public sealed class TreeLimitsTests
+{
+    private static readonly string LongestPath = "/" + new string('€', (TreePath.MaxBytes - 1) / 3);
+    private static readonly AclIdentity LargestIdentity = new([.. Enumerable.Repeat(new string('€', 256), 16)], 1);
+
+    /// <summary>An entry that fills an ACL. Everything but its ID takes 11 bytes.</summary>
+    private static readonly AclEntry LargestEntry = new(
+        NodePermissions.All,
+        AclEntry.DigestScheme,
+        "user:".PadRight(TreeRules.MaxAclBytes - 11, 'x')
+    );
+
+    /// <summary>The ways to fill a command to a size. All numbers have their longest encoding.</summary>
+    private static readonly Dictionary<string, Func<int, TreeOperation[]>> Transactions = new()
+    {
+        ["data"] = size => [new SetNodeData("/", new byte[size], int.MinValue)],
+        ["path"] = size => [new DeleteNode(new string('€', size), int.MinValue)],
+        ["unpaired surrogates"] = size => [new CheckNode(new string('\uD800', size), int.MinValue)],
+        ["ACL entries"] = size => [new SetNodeAcl("/", CreateAcl(size), int.MinValue)],
+        ["creations"] = size =>
+            [.. Enumerable.Repeat(new CreateNode("", new byte[128], TtlMs: long.MinValue, Acl: CreateAcl(1)), size)],
+    };
+
+    private readonly StateMachineDriver _driver = new();
+
+    public static TheoryData<string> TransactionNames => [.. Transactions.Keys];
+
+    [Theory]
+    [MemberData(nameof(TransactionNames))]
+    public void The_largest_valid_command_fits_in_the_log(string name)
+    {
+        const ulong max = ulong.MaxValue;
+        var size = 0;
+        for (var step = 1 << 20; step > 0; step /= 2)
+        {
+            size += CreateCommand(size + step).Validate() is null ? step : 0;
+        }
+
+        var writer = new ByteWriter();
+        CommandCodec.Encode(
+            writer,
+            new Origin(new MemberId(MemberId.MaxValue), max, max),
+            CommandCodec.MaxUnixTimeMs,
+            new SessionRequestId(max, max, max),
+            CreateCommand(size),
+            CommandCodec.MaxUnixTimeMs,
+            new Principal(PrincipalKind.Token, max)
+        );
+
+        Assert.InRange(writer.Length, CommandCodec.MaxCommandBytes / 2, CommandCodec.MaxCommandBytes);
+        Assert.True(CommandCodec.TryRead(writer.WrittenSpan, out _));
+
+        UpdateTreeCommand CreateCommand(int n) =>
+            new(Transactions[name](n), LargestIdentity, max, new ConnectionWrite(max, max))
+            {
+                Fence = new CommandFence(new string('x', ResourceNameRules.MaxLength), long.MaxValue),
+            };
+    }
+
+    [Fact]
+    public void A_command_beyond_a_limit_is_invalid()
+    {
+        var check = new CheckNode("/");
+        UpdateTreeCommand[] commands =
+        [
+            new([.. Enumerable.Repeat(check, TreeRules.MaxOperations + 1)], AclIdentity.Anyone),
+            new([check, new SetNodeAcl("/", [AclEntry.Open])], AclIdentity.Anyone),
+            new([check], new AclIdentity([.. LargestIdentity.DigestIds, "a:b"])),
+            new([check], new AclIdentity([LargestIdentity.DigestIds[0] + "x"])),
+        ];
+
+        Assert.All(commands, command => Assert.NotNull(command.Validate()));
+    }
+
+    [Fact]
+    public void The_largest_node_loads_from_a_snapshot()
+    {
+        _driver.ChangeTree(new CreateNode(LongestPath, new byte[TreeRules.MaxDataBytes], Acl: [LargestEntry]));
+
+        var node = _driver.Restart().State.Tree.Find(LongestPath)!;
+
+        Assert.Equal(TreeRules.MaxDataBytes, node.Data.Length);
+        Assert.Equal([LargestEntry], node.Acl.GetEntries());
+    }
+
+    [Fact]
+    public void A_node_beyond_a_limit_is_rejected()
+    {
+        var data = new byte[TreeRules.MaxDataBytes + 1];
+
+        AssertStatus(CommandStatus.NodeDataTooLarge, new CreateNode("/a", data));
+        AssertStatus(CommandStatus.NodeDataTooLarge, new SetNodeData("/", data));
+        AssertStatus(CommandStatus.InvalidPath, new CreateNode(LongestPath + "x", null));
+        AssertStatus(CommandStatus.InvalidPath, new CreateNode(LongestPath, null, IsSequential: true));
+        AssertStatus(CommandStatus.InvalidAcl, new SetNodeAcl("/", [LargestEntry with { Id = LargestEntry.Id + "x" }]));
+        AssertStatus(CommandStatus.InvalidAcl, new SetNodeAcl("/", []));
+
+        void AssertStatus(CommandStatus status, TreeOperation operation) =>
+            Assert.Equal(status, _driver.UpdateTree(operation).Status);
+    }
+
+    [Fact]
+    public void The_largest_stored_result_loads_from_a_snapshot()
+    {
+        // No test can reach such positions and versions with commands, so the result is stored directly.
+        const ulong position = ulong.MaxValue;
+        const long time = CommandCodec.MaxUnixTimeMs;
+        const int count = int.MaxValue;
+        var stat = new NodeStat(position, position, time, time, count, count, count, position, count, count, position);
+        var entry = new TreeOperationResult(stat, long.MaxValue);
+        var result = CommandResult.Ok(new UpdatedTree([.. Enumerable.Repeat(entry, TreeRules.MaxOperations)]));
+        var request = new SessionRequestId(_driver.OpenSession(), 1, 1);
+        var sessions = (SessionTable)_driver.State.Sessions;
+        var context = new CommandContext(_driver.State.Position, _driver.ClusterTimeMs);
+        sessions.StoreResult(sessions.AdmitOrReplayRequest(request, digest: 0, context, out _)!, 1, digest: 0, result);
+
+        Assert.True(_driver.Restart().State.TryGetStoredSessionResult(request.SessionId, 1, out var loaded));
+        Assert.Equal(result, loaded);
+    }
+
+    [Fact]
+    public void The_deepest_tree_loads_from_a_snapshot()
+    {
+        for (var path = "/a"; path.Length <= TreePath.MaxBytes; path += "/a")
+        {
+            _driver.ChangeTree(new CreateNode(path, null));
+        }
+
+        Assert.Equal(2047, _driver.Restart().State.Tree.CountDescendants("/a"));
+    }
+
+    [Fact]
+    public void The_ephemeral_nodes_of_a_lease_are_limited()
+    {
+        var lease = _driver.GrantLease();
+        var create = new CreateNode("/", null, NodeLifetime.Ephemeral, IsSequential: true);
+        foreach (var batch in Enumerable.Repeat(create, TreeRules.MaxEphemeralsPerLease).Chunk(TreeRules.MaxOperations))
+        {
+            Assert.Equal(
+                CommandStatus.Ok,
+                _driver.Apply(new UpdateTreeCommand(batch, AclIdentity.Anyone, lease)).Status
+            );
+        }
+
+        Assert.Equal(CommandStatus.TooManyEphemerals, _driver.CreateEphemeral("/a", lease));
+        Assert.Equal(CommandStatus.Ok, _driver.CreateEphemeral("/a", _driver.GrantLease()));
+
+        _driver.ExpireLease(lease);
+        Assert.Equal(["a", "zookeeper"], _driver.State.Tree.EnumerateChildren("/"));
+    }
+
+    private static AclEntry[] CreateAcl(int count) =>
+        [.. Enumerable.Repeat(new AclEntry((NodePermissions)int.MinValue, "€", "€"), count)];
+}
