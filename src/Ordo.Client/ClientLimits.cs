@@ -11,6 +11,9 @@ internal static class ClientLimits
     /// <summary>The client uploads a checkpoint in parts of this many bytes.</summary>
     public const int CheckpointPartBytes = 512 * 1024;
 
+    /// <summary>The size limit of a gRPC request, minus space for the client session.</summary>
+    public const int MaxTreeUpdateBytes = (1024 * 1024) - 64;
+
     private const int MaxFormattedNumbersPerRequest = 1000;
     private const int MaxMessagesPerBatch = 1000;
     private const int MaxMessageBytes = 1_000_000;

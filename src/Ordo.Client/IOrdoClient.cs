@@ -1,6 +1,6 @@
 namespace Ordo.Client;
 
-/// <summary>Provides access to the sequences, topics and locks of an Ordo cluster.</summary>
+/// <summary>Provides access to the sequences, topics, locks and tree of an Ordo cluster.</summary>
 /// <remarks>
 /// Use one instance for the whole process. It is thread-safe, and concurrent calls share one connection. It caches no
 /// state of the cluster.
@@ -16,6 +16,9 @@ public interface IOrdoClient : IAsyncDisposable
     /// Gets the admin operations, which manage users, quotas, members, backups and recovery from a backup.
     /// </summary>
     OrdoAdmin Admin { get; }
+
+    /// <summary>Gets the tree of nodes, which holds small data such as configuration.</summary>
+    ITree Tree { get; }
 
     /// <summary>Returns a handle to a sequence, without contacting the cluster.</summary>
     /// <remarks>By default, the first <c>NextAsync</c> creates a missing sequence with start 1 and step 1.</remarks>

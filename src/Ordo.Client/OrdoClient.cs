@@ -45,12 +45,8 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
     internal OrdoClient(ClientSettings settings, IClientTransport transport, ILoggerFactory? loggerFactory = null)
     {
         _settings = settings;
-        ConnectionManager = new MemberConnectionManager(
-            settings,
-            transport,
-            (ILogger?)loggerFactory?.CreateLogger<OrdoClient>() ?? NullLogger.Instance,
-            _closingTokenSource.Token
-        );
+        Logger = (ILogger?)loggerFactory?.CreateLogger<OrdoClient>() ?? NullLogger.Instance;
+        ConnectionManager = new MemberConnectionManager(settings, transport, Logger, _closingTokenSource.Token);
         StreamPool = new SessionStreamPool(ConnectionManager, settings, _closingTokenSource.Token);
         UnaryInvoker = new UnaryCallInvoker(ConnectionManager, settings, _closingTokenSource.Token);
         SessionlessInvoker = new SessionlessWriteInvoker(UnaryInvoker, ConnectionManager, settings);
@@ -59,10 +55,16 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         LongPollInvoker = new LongPollInvoker(UnaryInvoker, settings);
         Leases = new LeasePool(UnaryInvoker, ConnectionManager, settings, _closingTokenSource.Token);
         Admin = new OrdoAdmin(this);
+        Tree = new TreeHandle(this);
     }
 
     /// <inheritdoc/>
     public OrdoAdmin Admin { get; }
+
+    /// <inheritdoc/>
+    public ITree Tree { get; }
+
+    internal ILogger Logger { get; }
 
     internal ClientSettings Settings => _settings;
 

@@ -21,6 +21,7 @@ internal sealed class MemberChannel : IDisposable
         TopicsClient = new Topics.TopicsClient(invoker);
         LeasesClient = new Leases.LeasesClient(invoker);
         LocksClient = new Locks.LocksClient(invoker);
+        TreeClient = new Tree.TreeClient(invoker);
     }
 
     public AccessControl.AccessControlClient AccessControlClient { get; }
@@ -34,6 +35,7 @@ internal sealed class MemberChannel : IDisposable
     public Leases.LeasesClient LeasesClient { get; }
 
     public Locks.LocksClient LocksClient { get; }
+    public Tree.TreeClient TreeClient { get; }
 
     /// <summary>Makes one attempt of a unary call.</summary>
     /// <exception cref="MemberCallException">The attempt failed, or the channel was already closed.</exception>

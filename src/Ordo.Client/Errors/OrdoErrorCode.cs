@@ -248,7 +248,7 @@ public enum OrdoErrorCode
     /// <summary>The user has no permission on the path, or an ACL forbids the operation.</summary>
     NodeAccessDenied = 68,
 
-    /// <summary>The operation breaks a rule or a limit of the tree, for example with an invalid path.</summary>
+    /// <summary>The operation breaks a rule or a limit of the tree, for example with an invalid ACL.</summary>
     InvalidNodeOperation = 69,
 
     /// <summary>The quota for the tree is exhausted.</summary>

@@ -29,7 +29,7 @@ internal sealed class ClientLease
 
     public TimeSpan Ttl { get; }
 
-    /// <summary>Whether the application has received a lock of this lease, and has not released it.</summary>
+    /// <summary>Whether the application holds a lock or an ephemeral node of this lease.</summary>
     public bool IsProtectingWork { get; private set; }
 
     public bool IsValid

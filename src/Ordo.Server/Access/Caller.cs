@@ -75,7 +75,10 @@ internal sealed class Caller
     /// Whether this caller may read state that no quorum has confirmed. This is false for network clients once the
     /// cluster has users, because a lagging member may have missed the client's revocation.
     /// </summary>
-    public bool MayReadStaleState => _authenticator is null || _authenticator.Users.Count == 0;
+    public bool MayReadStaleState => !MustAuthenticate;
+
+    /// <summary>Whether this is a network client of a cluster that has users.</summary>
+    public bool MustAuthenticate => _authenticator is { Users.Count: > 0 };
 
     private bool HasCredentials => _tokenDigest is not null || _clientCertificate is not null;
 

@@ -301,7 +301,7 @@ internal static class CommandErrors
             or CommandStatus.InvalidNodeLifetime
             or CommandStatus.NodeDataTooLarge
             or CommandStatus.NodeIsBuiltIn
-            or CommandStatus.TooManyEphemerals => new(OrdoErrorCode.InvalidNodeOperation, $"{result.Status}"),
+            or CommandStatus.TooManyEphemerals => TreeErrors.FromResult(result, command),
 
             // Topics.
             CommandStatus.TopicNotFound => TopicNotFound(name),

@@ -16,6 +16,7 @@ internal static class OperationCatalog
         typeof(CheckpointOperations),
         typeof(LeaseOperations),
         typeof(LockOperations),
+        typeof(TreeOperations),
         typeof(ClusterOperations),
         typeof(BackupOperations),
         typeof(AccessOperations),

@@ -64,6 +64,7 @@ internal sealed class MemberHost : IAsyncDisposable
         Metrics = new MemberMetrics(options.SelfId);
         var log = loggerFactory.CreateLogger<MemberHost>();
         _services = new MemberServices(options, directory, new StepClock(clock), Metrics, new WaitingReads(), log);
+        AddStateListener(TreeHistory);
         _supervisor = new MemberSupervisor(_lifecycle, _services, loggerFactory, time);
         _gateway = new RequestGateway(_supervisor, Metrics);
         _membershipRequests = new MembershipRequests(_gateway, Peers, options, time);
@@ -79,6 +80,8 @@ internal sealed class MemberHost : IAsyncDisposable
     public Guid ClusterId => _lifecycle.Status.Identity.Configuration?.ClusterId ?? Guid.Empty;
 
     public MemberMetrics Metrics { get; }
+
+    public TreeHistory TreeHistory { get; } = new();
 
     public PeerHost Peers => _supervisor.Peers;
 

@@ -151,6 +151,10 @@ public sealed class EndpointAuthorizationTests
                 "Sequences.NextStream",
                 "Sequences.OpenSession",
                 "Topics.PublishStream",
+                "Tree.Get",
+                "Tree.ListChildren",
+                "Tree.ReadChanges",
+                "Tree.Update",
             ],
             permittedMethods.Order(StringComparer.Ordinal)
         );

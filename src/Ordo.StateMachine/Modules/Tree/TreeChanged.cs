@@ -1,4 +1,6 @@
+using System;
 using System.Collections.Generic;
+using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
@@ -12,7 +14,27 @@ public enum TreeChangeKind
 
 /// <summary>A change of one node.</summary>
 /// <param name="Acl">The ACL that the node had at the time.</param>
-public readonly record struct TreeChange(TreeChangeKind Kind, string Path, NodeAcl Acl);
+public readonly record struct TreeChange(TreeChangeKind Kind, string Path, NodeAcl Acl)
+{
+    /// <summary>Decodes the bytes from <see cref="WriteTo"/>.</summary>
+    public static TreeChange Read(ReadOnlySpan<byte> bytes)
+    {
+        var reader = new ByteReader(bytes);
+        return new TreeChange(
+            (TreeChangeKind)reader.ReadByte(),
+            reader.ReadString(),
+            new NodeAcl(reader.ReadBytes(reader.RemainingBytes).ToArray())
+        );
+    }
+
+    /// <summary>Encodes the change for a history in memory. The format is never stored or sent.</summary>
+    public void WriteTo(ByteWriter writer)
+    {
+        writer.WriteByte((byte)Kind);
+        writer.WriteString(Path);
+        writer.WriteBytes(Acl.Encoded.Span);
+    }
+}
 
 /// <summary>A command has produced a new version of the tree.</summary>
 /// <param name="Changes">The changes in the order in which they were made. Setting an ACL is not listed.</param>

@@ -1,0 +1,169 @@
+using Google.Protobuf;
+using Ordo.Protocol.V1;
+using Ordo.Server.Access;
+using Ordo.StateMachine;
+using static Ordo.Client.OrdoErrorCode;
+
+namespace Ordo.Server.Operations;
+
+/// <summary>Updates, reads and watches the tree.</summary>
+/// <remarks>The operations admit any user, because <see cref="TreeAccess"/> authorizes each path.</remarks>
+internal static class TreeOperations
+{
+    public const long MaxWaitMs = 60_000;
+
+    public static readonly CommandOperation<UpdateTreeRequest, UpdateTreeReply> Update = new(
+        Tree.Descriptor,
+        nameof(Update)
+    )
+    {
+        Validate = request =>
+            request.Operations.Count == 0
+                ? "The transaction is empty. Send at least one operation."
+                : request.Operations.Select(ValidateUpdate).FirstOrDefault(violation => violation is not null),
+        ToCommand = request => new UpdateTreeCommand(
+            [.. request.Operations.Select(TreeMessages.ToOperation)],
+            AclIdentity.Anyone,
+            request.Lease
+        ),
+        Session = request => request.Session,
+        ToReply = (request, result) =>
+            new UpdateTreeReply
+            {
+                Results = { request.Operations.Zip(result.GetPayload<UpdatedTree>().Results, TreeMessages.ToResult) },
+            },
+        Errors =
+        [
+            NodeNotFound,
+            NodeExists,
+            NodeVersionMismatch,
+            NodeNotEmpty,
+            NodeAccessDenied,
+            InvalidNodeOperation,
+            TreeQuotaExceeded,
+            LeaseNotFound,
+        ],
+    };
+
+    public static readonly ActionOperation<GetNodeRequest, GetNodeReply> Get = new(
+        Tree.Descriptor,
+        nameof(Get),
+        Permission.None
+    )
+    {
+        Target = _ => "",
+        Validate = request =>
+            Enum.IsDefined(request.Scope)
+                ? ValidatePath(request.Path)
+                : $"Invalid scope {(int)request.Scope}. Use 0 (node), 1 (stat) or 2 (subtree).",
+        Run = (request, call) => ReadAsync(call, read => read.Get(request)),
+        Errors = [NodeAccessDenied, InvalidNodeOperation],
+    };
+
+    public static readonly ActionOperation<ListChildrenRequest, ListChildrenReply> ListChildren = new(
+        Tree.Descriptor,
+        nameof(ListChildren),
+        Permission.None
+    )
+    {
+        Target = _ => "",
+        Validate = request =>
+            request.Limit <= RequestFields.MaxPageSize
+                ? ValidatePath(request.Path)
+                : $"Invalid limit {request.Limit}. Use 1 to {RequestFields.MaxPageSize}.",
+        Run = (request, call) => ReadAsync(call, read => read.ListChildren(request)),
+        Errors = [NodeNotFound, NodeAccessDenied],
+    };
+
+    public static readonly ActionOperation<ReadChangesRequest, ReadChangesReply> ReadChanges = new(
+        Tree.Descriptor,
+        nameof(ReadChanges),
+        Permission.None
+    )
+    {
+        Target = _ => "",
+        Validate = request =>
+            request.WaitMs is >= 0 and <= MaxWaitMs
+                ? ValidatePath(request.Path)
+                : "The time to wait for a change must be from 0 to 60 seconds.",
+        Run = ReadChangesAsync,
+        Errors = [NodeAccessDenied],
+    };
+
+    private static string? ValidatePath(string path) =>
+        TreePath.IsValid(path) ? null : TreeErrors.DescribeInvalidPath(path);
+
+    /// <remarks>The state machine also rejects invalid paths, but like ZooKeeper, it reports some as missing.</remarks>
+    private static string? ValidateUpdate(TreeUpdate update) =>
+        update switch
+        {
+            { KindCase: TreeUpdate.KindOneofCase.None } =>
+                "An operation has no kind. Set create, set_data, delete, check or set_acl.",
+            { Create.Mode: var mode } when !Enum.IsDefined(mode) =>
+                $"Invalid mode {(int)mode}. Use 0 (persistent), 1 (ephemeral), 2 (container) or 3 (TTL).",
+            _ => ValidatePath(TreeMessages.GetFinalPath(update, sequenceNumber: 0)),
+        };
+
+    /// <summary>Fetches the current tree on the event loop, and builds the reply outside of it.</summary>
+    private static async Task<OperationResult<TReply>> ReadAsync<TReply>(
+        OperationCall call,
+        Func<TreeRead, OperationResult<TReply>> createReply
+    )
+        where TReply : IMessage
+    {
+        var current = await call.ReadAsync<(TreeVersion Tree, ulong Position)>(
+            Permission.None,
+            name: "",
+            ReadLevel.Linearizable,
+            state => (state.Tree, state.Position)
+        );
+        if (current.IsError)
+        {
+            return current.Error;
+        }
+
+        // The user may have been revoked since the read checked it, and TreeAccess does not restrict a null user.
+        var user = call.Caller.User;
+        if (user is null && call.Caller.MustAuthenticate)
+        {
+            return Caller.UnauthenticatedError;
+        }
+
+        var access = new TreeAccess(user, AclIdentity.Anyone);
+        var reply = createReply(new TreeRead(current.Value.Tree, current.Value.Position, access));
+        return !reply.IsError && call.ReserveMemory(reply.Value) is { } busy ? busy : reply;
+    }
+
+    private static async Task<OperationResult<ReadChangesReply>> ReadChangesAsync(
+        ReadChangesRequest request,
+        OperationCall call
+    )
+    {
+        var history = call.Member.TreeHistory;
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(call.Cancellation, call.Host.Stopping);
+        ending.CancelAfter(TimeSpan.FromMilliseconds(request.WaitMs));
+
+        // The wait begins before the read, so that no change can fall between them.
+        var wait = history.WaitAsync(request.Path, request.Recursive, ending.Token);
+        try
+        {
+            var reply = await ReadAfterAsync(request.HasAfter ? request.After : null);
+            if (request.WaitMs == 0 || reply.Value is not { Missed: false, Changes.Count: 0 })
+            {
+                return reply;
+            }
+
+            var unchangedUntil = Math.Max(reply.Value.Position, await wait);
+            return call.Host.Stopping.IsCancellationRequested
+                ? OperationError.MemberStopping
+                : await ReadAfterAsync(unchangedUntil);
+        }
+        finally
+        {
+            await ending.CancelAsync();
+        }
+
+        Task<OperationResult<ReadChangesReply>> ReadAfterAsync(ulong? after) =>
+            ReadAsync(call, read => read.ReadChanges(history, request.Path, request.Recursive, after));
+    }
+}
