@@ -6,6 +6,8 @@
   href: document-numbers.md
 - name: Locks and leader election
   href: locks.md
+- name: The tree
+  href: tree.md
 - name: Embedding a member
   href: embedding.md
 - name: Testing your application

@@ -61,10 +61,18 @@ internal sealed partial class TreeConfigurationProvider(ITree tree, string path,
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to load the configuration from {Path}. Retrying.")]
+    [LoggerMessage(
+        EventId = 30,
+        Level = LogLevel.Warning,
+        Message = "Failed to load the configuration from {Path}. Retrying."
+    )]
     private static partial void LogLoadFailed(ILogger logger, string path, Exception failure);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "A callback failed after the configuration in {Path} changed.")]
+    [LoggerMessage(
+        EventId = 31,
+        Level = LogLevel.Error,
+        Message = "A callback failed after the configuration in {Path} changed."
+    )]
     private static partial void LogCallbackFailed(ILogger logger, string path, Exception failure);
 
     private async Task WatchUntilDisposedAsync(CancellationToken stopping)

@@ -133,7 +133,7 @@ public interface ITree
         CancellationToken cancellationToken = default
     );
 
-    /// <summary>Reports the changes of a node or a subtree in order, and continues after failovers and outages.</summary>
+    /// <summary>Reports the changes of a node or a subtree in order, across failovers and outages.</summary>
     /// <remarks>
     /// Each transaction is reported once. If the member no longer knows some changes, one item with
     /// <see cref="TreeChangeSet.HasMissedChanges"/> replaces them. The watch omits changes of ACLs, and changes of
@@ -156,7 +156,7 @@ public interface ITree
     );
 }
 
-/// <summary>An ephemeral node whose lease the client renews. Disposing it ends the lease and deletes the node.</summary>
+/// <summary>An ephemeral node whose lease the client renews. Disposing it deletes the node.</summary>
 public interface IEphemeralNode : IAsyncDisposable
 {
     /// <summary>Gets the path, including the number of a sequential node.</summary>

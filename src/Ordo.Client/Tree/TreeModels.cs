@@ -9,7 +9,7 @@ public sealed record CreateNodeOptions
     /// <summary>Whether the cluster deletes the node some time after its last child was deleted.</summary>
     public bool IsContainer { get; init; }
 
-    /// <summary>If set, the node is deleted once it has no children and its data has not been set for this long.</summary>
+    /// <summary>The node is deleted once it has no children and its data has not been set for this long.</summary>
     /// <remarks>
     /// For an ephemeral node, this is the TTL of its lease, from 1 second to 1 hour and by default 10 seconds. A
     /// container cannot have a TTL.

@@ -1,0 +1,95 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Primitives;
+using Ordo.Client;
+using Ordo.Testing;
+using static Ordo.Server.Tests.ClientContract.TreeAssertions;
+
+namespace Ordo.Server.Tests.Integrations;
+
+public sealed class TreeConfigurationTests : IAsyncLifetime
+{
+    private readonly ConfigurationManager _configuration = new();
+    private OrdoTestMember _member = null!;
+
+    private ITree Tree => _member.Client.Tree;
+
+    public async ValueTask InitializeAsync()
+    {
+        _member = await OrdoTestMember.StartAsync();
+        await Tree.CreateAllAsync("/shop", "/shop/Mail", "/shop/Mail/Host", "/shop/Mail/User");
+        await SetBothAsync("first");
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        _configuration.Dispose();
+        return _member.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Reload_shows_only_whole_transactions()
+    {
+        _configuration.AddOrdoTree(_member.Client, "/shop");
+        Assert.Equal(("first", null), (_configuration["mail:host"], _configuration["Mail"]));
+        var seen = new ConcurrentQueue<(string? Host, string? User)>();
+        using var subscription = OnReload(() =>
+            seen.Enqueue((_configuration["Mail:Host"], _configuration["Mail:User"]))
+        );
+        for (var i = 1; i <= 50; i++)
+        {
+            await SetBothAsync($"v{i}");
+        }
+
+        await Eventually.TrueAsync("the last change is seen", () => seen.Contains(("v50", "v50")));
+        Assert.All(seen, pair => Assert.Equal(pair.Host, pair.User));
+        await Tree.DeleteRecursiveAsync("/shop", Cancellation);
+        await WaitForHostAsync(null);
+    }
+
+    [Fact]
+    public async Task Reloading_continues_after_a_failed_callback_and_a_restart()
+    {
+        _configuration.AddOrdoTree(_member.Client, "/shop");
+        using var subscription = OnReload(() => throw new InvalidOperationException("The options are invalid."));
+        await SetBothAsync("second");
+        await WaitForHostAsync("second");
+
+        await _member.RestartAsync();
+        await SetBothAsync("third");
+        await WaitForHostAsync("third");
+    }
+
+    [Fact]
+    public async Task Only_an_optional_source_starts_during_an_outage()
+    {
+        _member.Faults.LoseLeader();
+        Assert.Throws<OrdoUnavailableException>(new ConfigurationBuilder().AddOrdoTree(_member.Client, "/shop").Build);
+        _configuration.AddOrdoTree(_member.Client, "/shop", optional: true);
+        Assert.Empty(_configuration.GetChildren());
+
+        _member.Faults.Reset();
+        await WaitForHostAsync("first");
+    }
+
+    [Fact]
+    public async Task Only_an_optional_source_starts_without_its_node()
+    {
+        Assert.Throws<OrdoRejectedException>(new ConfigurationBuilder().AddOrdoTree(_member.Client, "/new").Build);
+        _configuration.AddOrdoTree(_member.Client, "/new", optional: true);
+        await Tree.CreateAsync("/new/Mail/Host", Utf8("late"), WithParents, Cancellation);
+        await WaitForHostAsync("late");
+    }
+
+    private IDisposable OnReload(Action callback) =>
+        ChangeToken.OnChange(((IConfiguration)_configuration).GetReloadToken, callback);
+
+    private Task WaitForHostAsync(string? value) =>
+        Eventually.TrueAsync($"the host is '{value}'", () => _configuration["Mail:Host"] == value);
+
+    private async Task SetBothAsync(string value) =>
+        await Tree.CommitAsync(
+            [NodeOperation.Set("/shop/Mail/Host", Utf8(value)), NodeOperation.Set("/shop/Mail/User", Utf8(value))],
+            Cancellation
+        );
+}
