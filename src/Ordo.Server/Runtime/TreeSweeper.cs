@@ -1,7 +1,6 @@
-using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 
-namespace Ordo.Server;
+namespace Ordo.Server.Runtime;
 
 /// <summary>Proposes the deletion of empty containers and expired TTL nodes.</summary>
 /// <remarks>
