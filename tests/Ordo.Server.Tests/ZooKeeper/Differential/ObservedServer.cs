@@ -6,7 +6,7 @@ namespace Ordo.Server.Tests.ZooKeeper.Differential;
 
 /// <summary>
 /// Connects several clients to one server and describes what they observe, in a form that is the same for every correct
-/// server. Zxids and session IDs are numbered in order of appearance, unordered lists are sorted, and times are omitted.
+/// server. Zxids and session IDs are numbered in order of appearance, lists are sorted, and times are omitted.
 /// </summary>
 internal sealed class ObservedServer(int port) : IAsyncDisposable
 {

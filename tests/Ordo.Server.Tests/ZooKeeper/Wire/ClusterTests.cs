@@ -1,3 +1,4 @@
+using Ordo.Server.Options;
 using Ordo.Server.Tests.Hosting;
 using Ordo.ZooKeeper.TestKit;
 using static Ordo.ZooKeeper.TestKit.ZkRequest;
@@ -130,7 +131,7 @@ public sealed class ClusterTests(ClusterTests.Fixture fixture) : IClassFixture<C
         var created = await client.SucceedsAsync(Create2(_path, new byte[100_000], CreateMode.Ephemeral));
 
         // The limit stays in effect. The other tests send only small packets.
-        _cluster.ConfigureOptions = options => options with { ZooKeeperMaxPacketBytes = 65_536 };
+        _cluster.ConfigureOptions = options => TolerateStalls(options) with { ZooKeeperMaxPacketBytes = 65_536 };
         await RestartAsync(MemberIds);
 
         await using var resumed = await ConnectAsync(Follower, client.ResumeRequest);
@@ -158,6 +159,13 @@ public sealed class ClusterTests(ClusterTests.Fixture fixture) : IClassFixture<C
         Assert.IsType<IOException>(failure);
     }
 
+    /// <summary>A member disconnects its writers when a flush takes twice the maximum election timeout.</summary>
+    private static OrdoMemberOptions TolerateStalls(OrdoMemberOptions options) =>
+        options with
+        {
+            ElectionTimeoutMax = TimeSpan.FromSeconds(8),
+        };
+
     private int GetPort(int member) => _cluster.MemberConfigEntries[member - 1].ZooKeeperPort;
 
     private Task<ZkConnection> ConnectAsync(int member, ConnectRequest? request = null) =>
@@ -171,7 +179,8 @@ public sealed class ClusterTests(ClusterTests.Fixture fixture) : IClassFixture<C
 
     public sealed class Fixture : IAsyncLifetime
     {
-        internal TestCluster Cluster { get; } = new(MemberIds.Length, opensZooKeeperPorts: true);
+        internal TestCluster Cluster { get; } =
+            new(MemberIds.Length, opensZooKeeperPorts: true) { ConfigureOptions = TolerateStalls };
 
         public async ValueTask InitializeAsync() => await Task.WhenAll(MemberIds.Select(Cluster.StartMemberAsync));
 
