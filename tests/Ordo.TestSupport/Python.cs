@@ -9,7 +9,7 @@ public static class Python
     /// <summary>
     /// The distribution's interpreter, which sees the packages that <c>eng/install-test-deps</c> installs.
     /// </summary>
-    private const string InterpreterPath = "/usr/bin/python3";
+    public const string InterpreterPath = "/usr/bin/python3";
 
     private static readonly ConcurrentDictionary<string, bool> CanImportCache = new();
 
@@ -27,17 +27,22 @@ public static class Python
         params IReadOnlyList<string> arguments
     )
     {
-        Prerequisite.Require(File.Exists(InterpreterPath), InterpreterPath);
-        foreach (var package in packages)
-        {
-            Prerequisite.Require(CanImportCache.GetOrAdd(package, CanImport), $"the Python module {package}");
-        }
-
+        RequirePackages(packages);
         return TestChildProcess.Start(
             AppContext.BaseDirectory,
             InterpreterPath,
             ["-u", Path.Combine(AppContext.BaseDirectory, script), .. arguments]
         );
+    }
+
+    /// <summary>Declares Python and the given modules as a <see cref="Prerequisite"/> of the current test.</summary>
+    public static void RequirePackages(params IReadOnlyList<string> packages)
+    {
+        Prerequisite.Require(File.Exists(InterpreterPath), InterpreterPath);
+        foreach (var package in packages)
+        {
+            Prerequisite.Require(CanImportCache.GetOrAdd(package, CanImport), $"the Python module {package}");
+        }
     }
 
     private static bool CanImport(string package)

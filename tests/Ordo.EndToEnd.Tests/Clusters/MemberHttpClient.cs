@@ -40,6 +40,8 @@ internal sealed class MemberHttpClient(int id, string address) : IDisposable
 
     public int ApiPort => _http.BaseAddress!.Port;
 
+    public int ZooKeeperPort => ApiPort + 1;
+
     public int PeerPort => ApiPort + 2;
 
     /// <summary>Sends a request. Returns null if the connection fails or the request times out.</summary>

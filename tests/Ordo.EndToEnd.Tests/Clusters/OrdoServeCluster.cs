@@ -104,6 +104,18 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
         File.WriteAllText(ConfigPath, file.ToJsonString());
     }
 
+    /// <summary>Gives every member a ZooKeeper port from its next start.</summary>
+    public void EnableZooKeeperPorts()
+    {
+        var file = JsonNode.Parse(File.ReadAllText(ConfigPath))!;
+        foreach (var (entry, member) in file["cluster"]!["members"]!.AsArray().Zip(MemberClients))
+        {
+            entry!["zookeeperPort"] = member.ZooKeeperPort;
+        }
+
+        File.WriteAllText(ConfigPath, file.ToJsonString());
+    }
+
     public MemberHttpClient GetMemberClient(int id) => MemberClients[id - 1];
 
     public string GetDataDirectory(int member) => Path.Combine(_folder.Path, $"member-{member}");

@@ -17,7 +17,7 @@ internal sealed class PostgresServer : IAsyncDisposable
     /// The directory with the binaries of the newest installed PostgreSQL version, or null if PostgreSQL is not
     /// installed.
     /// </summary>
-    private static string? BinDirectory { get; } =
+    public static string? BinDirectory { get; } =
         Directory.Exists("/usr/lib/postgresql")
             ? Directory
                 .GetDirectories("/usr/lib/postgresql")
@@ -29,7 +29,7 @@ internal sealed class PostgresServer : IAsyncDisposable
     /// <summary>Starts a server and waits until it responds. PostgreSQL is a <see cref="Prerequisite"/>.</summary>
     public static async Task<PostgresServer> StartAsync()
     {
-        Prerequisite.Require(BinDirectory is not null && File.Exists("/usr/bin/setpriv"), "the package postgresql");
+        RequireInstallation();
         var server = new PostgresServer();
         try
         {
@@ -67,18 +67,28 @@ internal sealed class PostgresServer : IAsyncDisposable
         _folder.Dispose();
     }
 
-    private static string[] WrapAsPostgresUser(params string[] command) =>
+    /// <summary>Declares PostgreSQL as a <see cref="Prerequisite"/> of the current test.</summary>
+    public static void RequireInstallation() =>
+        Prerequisite.Require(BinDirectory is not null && File.Exists("/usr/bin/setpriv"), "the package postgresql");
+
+    /// <summary>Returns a command line that runs a command as the user that PostgreSQL runs as.</summary>
+    public static string[] WrapAsPostgresUser(params string[] command) =>
         Environment.IsPrivilegedProcess
             ? ["setpriv", "--reuid", UserName, "--regid", UserName, "--clear-groups", .. command]
             : command;
 
-    private async Task InitializeDatabaseAndStartAsync()
+    /// <summary>Makes a directory writable for the user that PostgreSQL runs as.</summary>
+    public static async Task GrantAccessAsync(string directory)
     {
         if (Environment.IsPrivilegedProcess)
         {
-            (await TestChildProcess.RunAsync("/", "/bin/chown", [UserName, _folder.Path])).AssertSuccess();
+            (await TestChildProcess.RunAsync("/", "/bin/chown", [UserName, directory])).AssertSuccess();
         }
+    }
 
+    private async Task InitializeDatabaseAndStartAsync()
+    {
+        await GrantAccessAsync(_folder.Path);
         var data = Path.Combine(_folder.Path, "data");
         (
             await TestChildProcess.RunAsync(
