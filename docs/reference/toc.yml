@@ -8,6 +8,8 @@
   href: lock-commands.md
 - name: Tree limits
   href: tree-limits.md
+- name: Tree commands
+  href: tree-commands.md
 - name: Error codes
   href: errors.md
 - name: Metrics

@@ -28,6 +28,7 @@ internal static class OrdoProgram
         ("lock", LockCliCommand.Create),
         ("locks", LocksCommand.Create),
         ("lease", LeaseCliCommand.Create),
+        ("tree", TreeCommand.Create),
         ("cluster", ClusterCommand.Create),
         ("access", AccessCommand.Create),
         ("certs", CertsCommand.Create),

@@ -48,6 +48,12 @@ public sealed class BadInputTests
     [InlineData("ID must be 1 or more, not 'job'", "lease", "revoke", "job")]
     [InlineData("--fence must be NAME=TOKEN", "next", "invoices", "--fence", "")]
     [InlineData("--fence must be NAME=TOKEN", "topic", "publish", "news", "--fence", "job=0")]
+    [InlineData("Invalid path '/app/'", "tree", "create", "/app/")]
+    [InlineData("Unknown option '--parnets'", "tree", "create", "/app", "--parnets")]
+    [InlineData("cannot be combined with --ttl", "tree", "create", "/app", "--container", "--ttl", "1h")]
+    [InlineData("DATA or --file", "tree", "set", "/app", "text", "--file", "data")]
+    [InlineData("needs --yes", "tree", "rm", "/app", "--recursive")]
+    [InlineData("cannot be combined", "tree", "rm", "/app", "--recursive", "--yes", "--expect-version", "1")]
     [InlineData("--step must be 1 to 1000000000", "seq", "create", "invoices", "--step", "-1")]
     [InlineData("--members must be 1 to 9, not '10'", "up", "--members", "10")]
     [InlineData("--host must be a name or an address, without a port, not ''", "certs", "dev", "--host", "")]
@@ -126,6 +132,13 @@ public sealed class BadInputTests
             "lease",
             "lease list",
             "lease revoke",
+            "tree",
+            "tree ls",
+            "tree get",
+            "tree set",
+            "tree create",
+            "tree rm",
+            "tree watch",
             "cluster",
             "cluster status",
             "wal",

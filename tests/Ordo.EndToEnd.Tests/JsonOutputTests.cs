@@ -16,6 +16,7 @@ public sealed class JsonOutputTests
         await cluster.RunOrdoAndGetOutputAsync("seq", "close", "a", "2026");
         await cluster.RunOrdoAndGetOutputAsync("topic", "publish", "news", "text");
         await cluster.RunOrdoAndGetOutputAsync("topic", "move", "news", "mailer", "1");
+        await cluster.RunOrdoAndGetOutputAsync("tree", "create", "/app/color", "--parents");
         var cli = new LockCli(cluster.WorkingDirectory, cluster.GetMemberClient(1).ApiAddress);
         await using var first = cli.StartLocked();
         await using var second = cli.StartLocked();
@@ -28,6 +29,7 @@ public sealed class JsonOutputTests
         await AssertSameAsync("v1/locks", "locks");
         await AssertSameAsync("v1/locks/job", "locks", "job");
         await AssertSameAsync("v1/leases", "lease", "list");
+        await AssertSameAsync("v1/tree/stat/app", "tree", "get", "/app", "--stat");
         await AssertSameAsync("v1/cluster/quotas", "cluster", "quotas");
 
         async Task AssertSameAsync(string path, params string[] command)

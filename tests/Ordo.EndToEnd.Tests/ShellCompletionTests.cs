@@ -25,6 +25,7 @@ public sealed class ShellCompletionTests
     [InlineData("ordo loc", "lock locks")]
     [InlineData("ordo lock job --n", "--no-wait")]
     [InlineData("ordo lease r", "revoke")]
+    [InlineData("ordo tree ", "create get ls rm set watch")]
     [InlineData("ordo completion ", "bash pwsh zsh")]
     [InlineData("ordo serve --exit", "")]
     [InlineData("ordo nothing", "")]

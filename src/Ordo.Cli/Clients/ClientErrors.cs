@@ -35,6 +35,6 @@ internal static class ClientErrors
     public static CommandException WithGeneratedKey(OrdoOutcomeUnknownException failure, string key) =>
         new($"{GetMessage(failure)} The idempotency key is {key}.");
 
-    /// <param name="kind">"sequence" or "topic".</param>
+    /// <param name="kind">"sequence", "topic" or "node".</param>
     public static CommandException NotFound(string kind, string name) => new($"There is no {kind} '{name}'.");
 }

@@ -4,6 +4,7 @@ using System.Text.Json.Serialization;
 using Ordo.Cli.Clients;
 using Ordo.Client;
 using Ordo.CommandLine;
+using Ordo.Primitives;
 
 namespace Ordo.Cli.Commands;
 
@@ -68,18 +69,20 @@ internal static partial class AccessCommand
         );
         var read = CreatePrefixOption(
             "--read",
-            "Let the user read the sequences, topics and locks whose names have this prefix. The empty prefix '' "
-                + "matches all names."
+            "Let the user read the sequences, topics and locks whose names have this prefix. A path such as /app "
+                + "matches that node of the tree and its descendants. The empty prefix '' matches all names and paths."
         );
         var write = CreatePrefixOption(
             "--write",
             "Let the user read, request IDs, publish messages and acquire locks. The permission applies to the "
-                + "sequences, topics and locks whose names start with this prefix."
+                + "sequences, topics and locks whose names start with this prefix. With a path, the user can create, "
+                + "change and remove the nodes of that subtree."
         );
         var admin = CreatePrefixOption(
             "--admin",
             "Let the user read, write, change and remove the sequences and topics whose names start with this "
-                + "prefix. The empty prefix '' also allows managing members and users."
+                + "prefix. The empty prefix '' also allows managing members and users. With a path, the user can "
+                + "read and write that subtree regardless of its ACLs."
         );
         var keepToken = new Option<bool>("--keep-token")
         {
@@ -98,7 +101,8 @@ internal static partial class AccessCommand
             "grant",
             "Creates a user or replaces the user's permissions, and prints a new token.",
             "ordo access grant boss --admin ''",
-            "ordo access grant shop --write shop. --read ''"
+            "ordo access grant shop --write shop. --read ''",
+            "ordo access grant app --write /app"
         )
         {
             name,
@@ -184,7 +188,15 @@ internal static partial class AccessCommand
         new(name) { Description = description, HelpName = "PREFIX" };
 
     private static string FormatPrefixes(IEnumerable<string> prefixes) =>
-        string.Join(' ', prefixes.Select(prefix => $"{prefix}*"));
+        string.Join(' ', prefixes.Select(FormatPrefix));
+
+    /// <remarks>A path gets no asterisk, because /app does not match /apple.</remarks>
+    private static string FormatPrefix(string prefix) =>
+        LineSanitizer.Sanitize(prefix) switch
+        {
+            ['/', ..] path => path.Contains(' ', StringComparison.Ordinal) ? $"'{path}'" : path,
+            var name => $"{name}*",
+        };
 
     private static UserJson ToJson(UserInfo user) =>
         new(

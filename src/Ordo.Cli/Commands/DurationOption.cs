@@ -37,6 +37,9 @@ internal static class DurationOption
     public static Option<long?> ForLeaseTtl(string description) =>
         Create("--ttl", description, "1 second to 1 hour", ms => LeaseRules.ValidateTtl(ms) is null, "30s, 5m");
 
+    public static Option<long?> ForNodeTtl(string description) =>
+        Create("--ttl", description, "1 second to 12725 days", ms => ms is > 0 and <= TreeRules.MaxTtlMs);
+
     public static TimeSpan? ToTimeSpan(long? milliseconds) =>
         milliseconds is { } value ? TimeSpan.FromMilliseconds(value) : null;
 

@@ -40,7 +40,7 @@ internal static class RemoveSequenceOrTopicCommand
             var target = parsed.GetRequiredValue(name);
             if (!parsed.GetValue(yes))
             {
-                ConfirmRemoval($"the {kind} '{target}' and {contents}", target);
+                RemovalPrompt.Confirm($"the {kind} '{target}' and {contents}", "name", target);
             }
 
             using var client = await servers.ConnectAsync(parsed);
@@ -52,14 +52,5 @@ internal static class RemoveSequenceOrTopicCommand
             Console.Out.WriteLine(parsed.GetValue(json) ? JsonOutput.Empty : $"removed {target}");
         });
         return command;
-    }
-
-    private static void ConfirmRemoval(string description, string name)
-    {
-        Console.Error.Write($"This permanently removes {description}. Type its name to confirm: ");
-        if (StandardInput.Reader.ReadLine()?.Trim() != name)
-        {
-            throw new CommandException($"The name does not match '{name}', so nothing was removed.");
-        }
     }
 }

@@ -2,7 +2,8 @@ namespace Ordo.Client;
 
 /// <summary>
 /// The permissions of a user. Each permission lists prefixes of sequence and topic names. For example, "shop." matches
-/// "shop.invoices". An empty prefix matches all names.
+/// "shop.invoices". A path such as "/app" matches that node of the tree and its descendants. An empty prefix matches
+/// all names and paths.
 /// </summary>
 public sealed record UserPermissions
 {

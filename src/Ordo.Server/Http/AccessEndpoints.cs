@@ -57,7 +57,8 @@ internal static class AccessEndpoints
 
 [Description(
     "The permissions of a user. Each permission lists prefixes, and applies to the sequences, topics and locks "
-        + "whose names start with one of those prefixes. An empty prefix matches all names."
+        + "whose names start with one of those prefixes. A path such as /app applies to that node of the tree and "
+        + "its descendants. An empty prefix matches all names and paths."
 )]
 internal sealed record GrantBody(
     [property: Description("The SHA-256 hash of the user's token, as 64 hexadecimal digits.")]
@@ -96,7 +97,7 @@ internal sealed record GrantBody(
 
 [Description(
     "A user and its permissions. Each permission lists prefixes, and applies to the sequences, topics and locks "
-        + "whose names start with one of those prefixes."
+        + "whose names start with one of those prefixes. A path such as /app applies to that subtree."
 )]
 internal sealed record UserResponse(
     string Name,

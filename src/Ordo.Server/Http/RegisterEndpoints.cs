@@ -19,7 +19,6 @@ namespace Ordo.Server.Http;
 internal static class RegisterEndpoints
 {
     private const string CsvContentType = "text/csv";
-    private const string PositionHeader = "Ordo-Position";
 
     public static void Map(IEndpointRouteBuilder routes)
     {
@@ -30,7 +29,7 @@ internal static class RegisterEndpoints
             .WithName("readRegister")
             .WithSummary("Read a sequence's register of issued numbers, as JSON or CSV")
             .WithDescription(
-                $"The response header {PositionHeader} identifies the version of the register that you read. "
+                $"The response header {RestHeaders.Position} identifies the version of the register that you read. "
                     + "After you have saved the numbers elsewhere, you can remove them from Ordo. To do so, send "
                     + "the header's value as `position` to /v1/sequences/NAME/archive."
             );
@@ -82,7 +81,7 @@ internal static class RegisterEndpoints
             ? call.SendPartsAsync(pages, StartCsv, WriteCsv)
             : call.SendJsonListAsync("numbers", pages, page => page.Lines.Select(NumberResponse.From), SetPosition);
 
-        void SetPosition(RegisterLines page) => call.Response.Headers[PositionHeader] = $"{page.Position}";
+        void SetPosition(RegisterLines page) => call.Response.Headers[RestHeaders.Position] = $"{page.Position}";
 
         void StartCsv(RegisterLines page)
         {

@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Routing;
 using Ordo.Protocol.V1;
@@ -201,7 +200,7 @@ internal static class SequenceEndpoints
         RestCall call
     )
     {
-        var exactKey = GetExactKey(call.Request, key);
+        var exactKey = CatchAllParameter.Decode(call.Request, key) ?? ""; // Validation rejects an empty key.
         return call.RunAsync(
             SequenceOperations.DescribeKey,
             new()
@@ -212,23 +211,6 @@ internal static class SequenceEndpoints
             },
             reply => KeyResponse.From(name, exactKey, reply)
         );
-    }
-
-    /// <summary>Decodes the key from the raw path. The route value does not distinguish %2F from %252F.</summary>
-    /// <returns>
-    /// The idempotency key. If the server has normalized the key's part of the path, for example by removing "..", the
-    /// result is an empty string, which validation rejects.
-    /// </returns>
-    private static string GetExactKey(HttpRequest request, string? routedKey)
-    {
-        // Splitting the path at '/' yields an empty first segment, which this count includes.
-        const int SegmentsBeforeKey = 5;
-        var path = request.HttpContext.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?', 2)[0];
-        var segments = path.Split('/', SegmentsBeforeKey + 1);
-        var key = segments.Length > SegmentsBeforeKey ? Uri.UnescapeDataString(segments[SegmentsBeforeKey]) : "";
-        return UnescapeSlashes(key) == UnescapeSlashes(routedKey) ? key : "";
-
-        static string? UnescapeSlashes(string? text) => text?.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
     }
 }
 

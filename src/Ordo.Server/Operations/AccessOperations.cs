@@ -25,7 +25,7 @@ internal static class AccessOperations
         Validate = request =>
             ToRules(request.Grants).Count == 0
                 ? "The request does not list any permission for the user. Grant read, write or admin on "
-                    + "at least one prefix of sequence, topic and lock names."
+                    + "at least one prefix of sequence, topic and lock names, or on a path in the tree."
                 : null,
         ToCommand = request => new SetAccessCommand(request.Name, request.TokenSha256.Memory, ToRules(request.Grants))
         {

@@ -36,41 +36,18 @@ public sealed class WalPrinterTests
     }
 
     [Fact]
-    public void Publish_command_shows_the_topic_size_and_message_count()
-    {
-        var disk = new MemoryDisk();
-        using var log = WriteAheadLog.Open(
-            disk,
-            SampleStorageIdentity,
-            new WalOptions { SegmentBytes = 9 * 1024 * 1024 },
-            (_, _, _) => { }
-        );
-        var publish = EncodeCommand(
-            1,
-            session: null,
+    public void Publish_command_shows_the_topic_size_and_message_count() =>
+        AssertPrinted(
+            "publish name=rates bytes=7 messages=2",
             new PublishCommand("rates", [new MessageContent(new byte[3]), new MessageContent(new byte[4])])
         );
-        WriteAndFlushRecord(
-            log,
-            new LogRecord(
-                new PersistBatch(
-                    0,
-                    new Term(3),
-                    default,
-                    default,
-                    default,
-                    new RaftEntry[] { new(new LogIndex(1), new Term(3), EntryKind.Command, publish) },
-                    default
-                ),
-                1,
-                MemberMetadata.Empty
-            )
-        );
-        Assert.Contains(
-            "entry 1 term 3: publish name=rates bytes=7 messages=2 origin=2/1/1",
-            PrintAsText(disk),
-            StringComparison.Ordinal
-        );
+
+    [Fact]
+    public void Tree_commands_show_valid_paths_but_no_data()
+    {
+        var update = new UpdateTreeCommand([new CreateNode("/a", [1]), new DeleteNode("/\n")], AclIdentity.Anyone, 7);
+        AssertPrinted("update-tree operations=CreateNode /a, DeleteNode ? lease=7", update);
+        AssertPrinted("sweep-tree", new SweepTreeCommand());
     }
 
     [Fact]
@@ -116,6 +93,35 @@ public sealed class WalPrinterTests
                 + """11-21T00:00:00.000Z","session":9,"request":2,"lowestPendingRequest":1}""",
             lines[2].GetProperty("entries")[1].GetRawText()
         );
+    }
+
+    private static void AssertPrinted(string expected, Command command)
+    {
+        var disk = new MemoryDisk();
+        using var log = WriteAheadLog.Open(
+            disk,
+            SampleStorageIdentity,
+            new WalOptions { SegmentBytes = 9 * 1024 * 1024 },
+            (_, _, _) => { }
+        );
+        var encoded = EncodeCommand(1, session: null, command);
+        WriteAndFlushRecord(
+            log,
+            new LogRecord(
+                new PersistBatch(
+                    0,
+                    new Term(3),
+                    default,
+                    default,
+                    default,
+                    new RaftEntry[] { new(new LogIndex(1), new Term(3), EntryKind.Command, encoded) },
+                    default
+                ),
+                1,
+                MemberMetadata.Empty
+            )
+        );
+        Assert.Contains($"entry 1 term 3: {expected} origin=2/1/1", PrintAsText(disk), StringComparison.Ordinal);
     }
 
     private static string PrintAsText(MemoryDisk disk) => PrintLogToString(disk, output => new TextWalPrinter(output));

@@ -64,6 +64,16 @@ public sealed class EndpointAuthorizationTests
                     await SendHttpAndGetStatusAsync(http, method, path, "wrong"),
                     new[] { HttpStatusCode.Unauthorized, HttpStatusCode.TooManyRequests }
                 );
+                if (endpoint.RoutePattern.GetParameter("path") is not null)
+                {
+                    // A route of the tree admits any user, but then authorizes the node's path.
+                    Assert.Equal(
+                        HttpStatusCode.Forbidden,
+                        await SendHttpAndGetStatusAsync(http, method, path, LimitedUserToken)
+                    );
+                    continue;
+                }
+
                 var requiredPermission = endpoint
                     .Metadata.GetMetadata<RestRoute>()
                     ?.Operations.Min(operation => operation.Permission)

@@ -20,6 +20,12 @@ public sealed class HttpFuzzTests
         "{}",
     ];
 
+    private static readonly string[] ValidTransactions =
+    [
+        """{"operations":[{"op":"create","path":"/a","base64":"AAEC","mode":"ephemeral"}],"lease":"1"}""",
+        """{"operations":[{"op":"set","path":"/a","data":"b"},{"op":"check","path":"/a","expectVersion":1}]}""",
+    ];
+
     private static readonly string[] ValidRawHttpRequests =
     [
         "POST /v1/sequences/fuzz/next?count=2&create=true HTTP/1.1\r\nHost: localhost\r\nIdempotency-Key: key-1\r\nContent-Length: 0\r\n\r\n",
@@ -32,24 +38,22 @@ public sealed class HttpFuzzTests
         "POST /v1/leases/1/keepalive HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n",
         "POST /v1/locks/fuzz?lease=1&limit=2&value=a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n",
         "GET /v1/locks/fuzz?tokens=1,2&wait=0s HTTP/1.1\r\nHost: localhost\r\n\r\n",
+        "POST /v1/tree/nodes/a%252Fb?sequential=true HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\na",
+        "DELETE /v1/tree/nodes/a/%C3%BC?expectVersion=1 HTTP/1.1\r\nHost: localhost\r\n\r\n",
+        "GET /v1/tree/children/?after=a&limit=2 HTTP/1.1\r\nHost: localhost\r\n\r\n",
+        "GET /v1/tree/changes/a?after=1&recursive=true HTTP/1.1\r\nHost: localhost\r\n\r\n",
         "GET /v1/sequences/fuzz/keys/key-1?read=local HTTP/1.1\r\nHost: localhost\r\n\r\n",
     ];
 
     [Fact]
-    public void Mutated_body_is_parsed_or_rejected()
-    {
-        var seed = TestSeed.Get();
-        var random = new Random(seed);
-        for (var i = 0; i < BodyIterations; i++)
-        {
-            var body = MutateRandomBytes(random, ValidBodies[random.Next(ValidBodies.Length)]);
-            var failure = Record.Exception(() => JsonBody<CreateSequenceBody>.Parse(new ReadOnlySequence<byte>(body)));
-            Assert.True(
-                failure is null or BindingException { Error.Code: Client.OrdoErrorCode.InvalidRequest },
-                $"Seed {seed}: {Encoding.Latin1.GetString(body)}\n{failure}"
-            );
-        }
-    }
+    public void Mutated_body_is_parsed_or_rejected() =>
+        AssertMutationsAreParsedOrRejected(ValidBodies, JsonBody<CreateSequenceBody>.Parse);
+
+    [Fact]
+    public void Mutated_transaction_is_parsed_or_rejected() =>
+        AssertMutationsAreParsedOrRejected(ValidTransactions, json =>
+            JsonBody<TreeTransactionBody>.Parse(json).Operations.Select(operation => operation.ToUpdate()).ToList()
+        );
 
     [Fact]
     public async Task Mutated_requests_never_cause_a_500_or_break_the_server()
@@ -77,6 +81,21 @@ public sealed class HttpFuzzTests
             HttpStatusCode.OK,
             (await cluster.CreateApiClient(1).PostAsync("/v1/sequences/after/next")).Status
         );
+    }
+
+    private static void AssertMutationsAreParsedOrRejected(string[] bodies, Func<ReadOnlySequence<byte>, object> parse)
+    {
+        var seed = TestSeed.Get();
+        var random = new Random(seed);
+        for (var i = 0; i < BodyIterations; i++)
+        {
+            var body = MutateRandomBytes(random, bodies[random.Next(bodies.Length)]);
+            var failure = Record.Exception(() => parse(new ReadOnlySequence<byte>(body)));
+            Assert.True(
+                failure is null or BindingException { Error.Code: Client.OrdoErrorCode.InvalidRequest },
+                $"Seed {seed}: {Encoding.Latin1.GetString(body)}\n{failure}"
+            );
+        }
     }
 
     /// <summary>Changes, removes, duplicates or inserts random bytes, or removes a range of them.</summary>

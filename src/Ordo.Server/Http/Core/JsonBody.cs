@@ -20,19 +20,16 @@ internal sealed class JsonBody<T>(T value) : IEndpointParameterMetadataProvider
     where T : class
 {
     private static readonly JsonTypeInfo<T> TypeInfo = RestJson.GetTypeInfo<T>();
-    private static readonly bool AllowsNulls = typeof(T).IsDefined(typeof(AllowsNullMembersAttribute));
-    private static readonly Member[] Members = [.. TypeInfo.Properties.Select(ToMember)];
+    private static readonly JsonObjectValidator Validator = new(TypeInfo);
 
     /// <summary>
     /// The instance that all requests with an empty body share. Null if the type has a required field.
     /// </summary>
-    private static readonly JsonBody<T>? Empty = Array.Exists(Members, member => member.IsRequired)
+    private static readonly JsonBody<T>? Empty = Validator.HasRequiredMember
         ? null
         : new(JsonSerializer.Deserialize("{}", TypeInfo)!);
 
     public T Value => value;
-
-    private static string MemberNames => string.Join(", ", Members.Select(member => member.Name));
 
     public static async ValueTask<JsonBody<T>?> BindAsync(HttpContext context)
     {
@@ -55,7 +52,7 @@ internal sealed class JsonBody<T>(T value) : IEndpointParameterMetadataProvider
             using var document = JsonDocument.Parse(json);
             if (document.RootElement.ValueKind == JsonValueKind.Object)
             {
-                ValidateMembers(document.RootElement);
+                Validator.Validate(document.RootElement);
                 return document.Deserialize(TypeInfo)!;
             }
         }
@@ -66,50 +63,9 @@ internal sealed class JsonBody<T>(T value) : IEndpointParameterMetadataProvider
         }
 
         throw BindingException.Invalid(
-            $"The body is not a valid JSON object. Send an object with the fields {MemberNames}."
+            $"The body is not a valid JSON object. Send an object with the fields {Validator.MemberNames}."
         );
     }
-
-    private static void ValidateMembers(JsonElement body)
-    {
-        var seen = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var field in body.EnumerateObject())
-        {
-            var member = Array.Find(Members, member => field.NameEquals(member.Name))
-                ?? throw BindingException.Invalid(
-                    $"Unknown field {ClientInputText.QuoteAndTruncate(field.Name)}. Allowed fields: {MemberNames}."
-                );
-            if (!seen.Add(member.Name))
-            {
-                throw BindingException.Invalid($"The field '{member.Name}' is repeated. Send it once.");
-            }
-
-            var isAllowed =
-                field.Value.ValueKind == JsonValueKind.Null ? AllowsNulls : member.Rule.AllowsJson(field.Value);
-            if (!isAllowed)
-            {
-                throw BindingException.InvalidValue(member.Name, field.Value.GetRawText(), member.Rule.Allowed);
-            }
-        }
-
-        if (Array.Find(Members, member => member.IsRequired && !seen.Contains(member.Name)) is { } missing)
-        {
-            throw BindingException.Invalid($"The field '{missing.Name}' is missing. Use {missing.Rule.Allowed}.");
-        }
-    }
-
-    private static Member ToMember(JsonPropertyInfo property) =>
-        new(
-            property.Name,
-            IsRequired: !property.IsOptional(),
-            ValueRule.For(property.PropertyType, property.AttributeProvider)
-                ?? throw new NotSupportedException(
-                    $"The JSON field {typeof(T).Name}.{property.Name} has a type that cannot be validated. Add "
-                        + "a rule for its type to ValueRule.For."
-                )
-        );
-
-    private sealed record Member(string Name, bool IsRequired, ValueRule Rule);
 }
 
 /// <summary>

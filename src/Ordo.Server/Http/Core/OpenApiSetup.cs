@@ -144,12 +144,7 @@ internal static class OpenApiSetup
             return;
         }
 
-        var permission = route.Operations.Min(called => called.Permission);
-        operation.Description +=
-            permission == StateMachine.Permission.None
-                ? " Any user may call this operation."
-                : $" The caller needs at least the `{permission.ToString().ToLowerInvariant()}` permission.";
-        operation.Description = operation.Description.TrimStart();
+        operation.Description = $"{operation.Description} {DescribePermission(route)}".TrimStart();
 
         var parameters = operation.Parameters ??= [];
         foreach (var name in parameters.OfType<OpenApiParameter>().Where(parameter => parameter.Name == "name"))
@@ -208,6 +203,19 @@ internal static class OpenApiSetup
                 )
             );
         }
+    }
+
+    private static string DescribePermission(RestRoute route)
+    {
+        if (route.Operations[0].AllErrors.Contains(OrdoErrorCode.NodeAccessDenied))
+        {
+            return $"The caller needs at least the `{(route.IsWrite ? "write" : "read")}` permission on the path.";
+        }
+
+        var permission = route.Operations.Min(called => called.Permission);
+        return permission == StateMachine.Permission.None
+            ? "Any user may call this operation."
+            : $"The caller needs at least the `{permission.ToString().ToLowerInvariant()}` permission.";
     }
 
     /// <summary>

@@ -12,7 +12,7 @@ using Ordo.Server.Operations;
 
 namespace Ordo.Server.Http;
 
-/// <summary>The size limit for all bodies except messages and checkpoints.</summary>
+/// <summary>The size limit for JSON bodies. A limit in a route's metadata overrides the member's limit.</summary>
 internal sealed record JsonBodyLimit(int MaxBytes);
 
 /// <summary>Reads request bodies within their size limit and the member's memory limit.</summary>
@@ -33,6 +33,10 @@ internal static class RequestBody
             new AcceptsMetadata([], typeof(Stream), isOptional: true),
             new DisableRequestSizeLimitAttribute()
         );
+
+    /// <summary>Gives a route its own size limit for a JSON body.</summary>
+    public static RouteHandlerBuilder WithJsonBodyLimit(this RouteHandlerBuilder route, int maxBytes) =>
+        route.WithMetadata(new JsonBodyLimit(maxBytes), new DisableRequestSizeLimitAttribute());
 
     /// <summary>
     /// Rejects a request that has a body. The body <c>{}</c> is allowed, because many HTTP libraries send it by
@@ -72,7 +76,9 @@ internal static class RequestBody
             return [];
         }
 
-        var limit = maxBytes ?? request.HttpContext.RequestServices.GetRequiredService<JsonBodyLimit>().MaxBytes;
+        var limit = maxBytes
+            ?? request.HttpContext.GetEndpoint()?.Metadata.GetMetadata<JsonBodyLimit>()?.MaxBytes
+            ?? request.HttpContext.RequestServices.GetRequiredService<JsonBodyLimit>().MaxBytes;
         RequireWithinLimit(request.ContentLength, limit);
         var isReserved = false;
         while (true)

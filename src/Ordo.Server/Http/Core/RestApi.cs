@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Ordo.Server.Http;
 
-/// <summary>The REST front end. Each feature has one file with its routes, its JSON types and their metadata.</summary>
+/// <summary>The REST front end. Each feature provides its routes, its JSON types and their metadata.</summary>
 internal static class RestApi
 {
     private static readonly (Action<IEndpointRouteBuilder> Map, JsonSerializerContext? Json)[] Features =
@@ -18,6 +18,7 @@ internal static class RestApi
         (CheckpointEndpoints.Map, null),
         (LeaseEndpoints.Map, LeaseJsonContext.Default),
         (LockEndpoints.Map, LockJsonContext.Default),
+        (TreeEndpoints.Map, TreeJsonContext.Default),
         (ClusterEndpoints.Map, ClusterJsonContext.Default),
         (BackupEndpoints.Map, BackupJsonContext.Default),
         (AccessEndpoints.Map, AccessJsonContext.Default),

@@ -12,4 +12,7 @@ internal static class RestHeaders
 
     /// <summary>Reports the consistency level of a read.</summary>
     public const string ReadLevel = "Ordo-Read";
+
+    /// <summary>Reports the log position at which a read was made.</summary>
+    public const string Position = "Ordo-Position";
 }

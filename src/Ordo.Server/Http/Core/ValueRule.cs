@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.ComponentModel.DataAnnotations;
 using System.Globalization;
 using System.Reflection;
@@ -34,6 +35,8 @@ internal sealed record ValueRule(string Allowed, Func<string, bool> AllowsText, 
             ),
             var type when type == typeof(string) => Text("a string", _ => true),
             var type when type == typeof(string[]) => Json("an array of strings", IsStringArray),
+            var type when type == typeof(byte[]) => Text("a Base64 string", text => Base64.IsValid(text)),
+            { IsArray: true } type => ObjectArray(type.GetElementType()!),
             var type when type == typeof(Dictionary<string, long>) => Json(
                 "an object whose values are whole numbers",
                 json =>
@@ -65,6 +68,26 @@ internal sealed record ValueRule(string Allowed, Func<string, bool> AllowsText, 
             text => TryParseNumber(text, out var number) && range.Contains(number),
             json => IsInteger(json) && range.Contains(json.GetInt64())
         );
+
+    /// <remarks>An invalid field of an item causes a <see cref="BindingException"/> that names the field.</remarks>
+    private static ValueRule ObjectArray(Type itemType)
+    {
+        var validator = new JsonObjectValidator(RestJson.Options.GetTypeInfo(itemType));
+        return Json("an array of objects", json =>
+            json.ValueKind == JsonValueKind.Array && json.EnumerateArray().All(AllowsItem)
+        );
+
+        bool AllowsItem(JsonElement item)
+        {
+            if (item.ValueKind != JsonValueKind.Object)
+            {
+                return false;
+            }
+
+            validator.Validate(item);
+            return true;
+        }
+    }
 
     private static ValueRule Text(string allowed, Func<string, bool> allows) =>
         new(allowed, allows, json => json.ValueKind == JsonValueKind.String && allows(json.GetString()!));

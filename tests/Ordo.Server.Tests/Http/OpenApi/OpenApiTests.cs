@@ -53,7 +53,7 @@ public sealed class OpenApiTests(SingleMemberFixture member) : IClassFixture<Sin
 
         Assert.Equal(operationIds.Count, operationIds.Distinct(StringComparer.Ordinal).Count());
         Assert.Equal(
-            ["access", "cluster", "health", "leases", "locks", "metrics", "sequences", "sessions", "topics"],
+            ["access", "cluster", "health", "leases", "locks", "metrics", "sequences", "sessions", "topics", "tree"],
             response.BodyJson["tags"]!.AsArray().Select(tag => (string)tag!["name"]!).Order(StringComparer.Ordinal)
         );
     }

@@ -1,0 +1,65 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using System.Text;
+using Ordo.CommandLine;
+using Ordo.StateMachine;
+
+namespace Ordo.Cli.Commands;
+
+/// <summary>The sources of a node's data: the argument <c>DATA</c>, a file or standard input.</summary>
+internal sealed class NodeDataOptions(bool defaultsToStandardInput)
+{
+    private const string StandardInputName = "-";
+
+    public Argument<string?> TextArgument { get; } =
+        new("data")
+        {
+            Description = $"The data, as text. Default: {(defaultsToStandardInput ? "standard input" : "no data")}.",
+            HelpName = "DATA",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+
+    public Option<string> FileOption { get; } =
+        new("--file")
+        {
+            Description = "Read the data from this file, or from standard input if FILE is '-'.",
+            HelpName = "FILE",
+            CustomParser = CliOptions.CreateValidatingParser(static file =>
+                string.IsNullOrEmpty(file) ? "--file must not be empty" : null
+            ),
+        };
+
+    /// <exception cref="CommandException">The arguments conflict, or the data is too large.</exception>
+    public ReadOnlyMemory<byte> Read(ParseResult parsed)
+    {
+        var file = parsed.GetValue(FileOption);
+        if (parsed.GetValue(TextArgument) is not { } text)
+        {
+            return file is not null || defaultsToStandardInput ? ReadFile(file ?? StandardInputName) : default;
+        }
+
+        // The parser treats an unknown option as an argument, so a misspelled option would be stored as data.
+        var hasSeparator = parsed.Tokens.Any(token => token.Type == TokenType.DoubleDash);
+        if (text.StartsWith("--", StringComparison.Ordinal) && !hasSeparator)
+        {
+            throw new CommandException(
+                $"Unknown option '{text}'. If this is the data, put '--' before it.",
+                CommandException.UsageExitCode
+            );
+        }
+
+        return file is null
+            ? Encoding.UTF8.GetBytes(text)
+            : throw new CommandException("Specify DATA or --file, but not both.", CommandException.UsageExitCode);
+    }
+
+    private static ReadOnlyMemory<byte> ReadFile(string file)
+    {
+        using var input = file == StandardInputName ? Console.OpenStandardInput() : File.OpenRead(file);
+        var buffer = new byte[TreeRules.MaxDataBytes + 1];
+        var length = input.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false);
+        return length <= TreeRules.MaxDataBytes
+            ? buffer.AsMemory(0, length)
+            : throw new CommandException("The data exceeds 1 MiB, which is the limit for a node.");
+    }
+}

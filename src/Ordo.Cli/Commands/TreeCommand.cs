@@ -1,0 +1,51 @@
+using System.CommandLine;
+using Ordo.CommandLine;
+using Ordo.Primitives;
+using Ordo.StateMachine;
+
+namespace Ordo.Cli.Commands;
+
+/// <summary><c>ordo tree</c>: reads, changes and watches the nodes of the tree.</summary>
+internal static class TreeCommand
+{
+    public static CliCommand Create() =>
+        new(
+            "tree",
+            "Reads, changes and watches the nodes of the tree. ZooKeeper clients see the same tree.",
+            "ordo tree create /app/color blue --parents",
+            "ordo tree get /app/color"
+        )
+        {
+            TreeReadCommands.CreateListCommand(),
+            TreeReadCommands.CreateGetCommand(),
+            TreeWriteCommands.CreateSetCommand(),
+            TreeWriteCommands.CreateCreateCommand(),
+            TreeWriteCommands.CreateRemoveCommand(),
+            TreeReadCommands.CreateWatchCommand(),
+        };
+
+    /// <param name="sequential">The option that appends a number to the path, which may then end with a slash.</param>
+    public static Argument<string> CreatePathArgument(string description, Option<bool>? sequential = null) =>
+        new("path")
+        {
+            Description = description,
+            HelpName = "PATH",
+            CustomParser = result =>
+            {
+                var path = result.Tokens[0].Value;
+                var isSequential = sequential is not null && result.GetValue(sequential);
+                if (!TreePath.IsValid(isSequential ? $"{path}0" : path))
+                {
+                    result.AddError(
+                        $"Invalid path '{LineSanitizer.Sanitize(path)}'. Use a path such as /app/config, of at most "
+                            + $"{TreePath.MaxBytes} bytes, without a trailing slash, control characters or emoji"
+                    );
+                }
+
+                return path;
+            },
+        };
+
+    public static Option<bool> CreateRecursiveOption(string description) =>
+        new("--recursive", "-r") { Description = description };
+}
