@@ -57,5 +57,6 @@ public sealed class EtcdSimulationTests
         Assert.True(counters.LockHandovers > count, $"Only {counters.LockHandovers} waiters got a lock.");
         Assert.True(counters.ExpiriesAfterInterruption > 0, "No lease expired after an outage, pause or restart.");
         Assert.True(counters.FencedWritesRejected > 0, "No client wrote after it had lost its lock.");
+        Assert.True(counters.WatchEventsReceived > 0, "No client saw a change of the tree.");
     }
 }

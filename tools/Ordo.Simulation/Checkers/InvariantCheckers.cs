@@ -100,7 +100,7 @@ internal sealed class InvariantCheckers
 
     public LivenessChecker LivenessChecker { get; } = new();
 
-    /// <summary>The checkers for leases and locks, or null if the run has no lock clients.</summary>
+    /// <summary>The checkers for leases, locks and the tree, or null if the run has no lock clients.</summary>
     public LockCheckers? LockCheckers { get; init; }
 
     /// <summary>How many commands were executed.</summary>

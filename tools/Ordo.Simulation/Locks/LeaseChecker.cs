@@ -6,6 +6,7 @@ namespace Ordo.Simulation;
 /// <summary>
 /// Derives from the commands which leases must exist, and checks the results and the state against that. An ended lease
 /// cannot be used, a lease is resumed only with its password, and an expiry does nothing after a later renewal.
+/// The writes of a connection take effect in order, without a gap, and only until the lease moves to another one.
 /// </summary>
 internal sealed class LeaseChecker(FullTtlChecker fullTtlChecker, SimulationCounters counters)
 {
@@ -40,7 +41,7 @@ internal sealed class LeaseChecker(FullTtlChecker fullTtlChecker, SimulationCoun
         {
             case GrantLeaseCommand grant:
                 var id = execution.Result.GetPayload<GrantedLease>().LeaseId;
-                _leases.Add(id, new Lease(grant.TtlMs, grant.PasswordHash, renewal));
+                _leases.Add(id, new Lease(grant.TtlMs, grant.PasswordHash, renewal, ConnectionId: execution.Position));
                 break;
             case RenewLeasesCommand renew:
                 OnRenew(renew, execution.Result.GetPayload<RenewedLeases>(), renewal);
@@ -49,12 +50,14 @@ internal sealed class LeaseChecker(FullTtlChecker fullTtlChecker, SimulationCoun
                 OnResume(resume, execution, renewal);
                 break;
             case CloseLeaseCommand close:
-                CheckAcceptance(execution, IsValid(close.LeaseId));
-                if (IsValid(close.LeaseId))
+                if (CheckWrite(execution, close.LeaseId, close.ConnectionWrite))
                 {
                     _leases.Remove(close.LeaseId);
                 }
 
+                break;
+            case UpdateTreeCommand update:
+                CheckWrite(execution, update.LeaseId, update.ConnectionWrite);
                 break;
             case RevokeLeaseCommand revoke:
                 CheckAcceptance(execution, IsValid(revoke.LeaseId));
@@ -91,6 +94,37 @@ internal sealed class LeaseChecker(FullTtlChecker fullTtlChecker, SimulationCoun
         }
     }
 
+    /// <summary>Checks a member's report to a reconnecting client that its session has expired.</summary>
+    public void OnReportedAsEnded(ulong id)
+    {
+        if (IsValid(id))
+        {
+            throw CreateViolation($"lease {id} is valid, but was reported as ended");
+        }
+    }
+
+    /// <summary>Checks that a write was admitted or rejected correctly. Returns whether it was admitted.</summary>
+    private bool CheckWrite(CommandExecution execution, ulong id, ConnectionWrite? write)
+    {
+        if (!IsValid(id) || write is not var (connectionId, number))
+        {
+            return CheckAcceptance(execution, IsValid(id));
+        }
+
+        var lease = _leases[id];
+        var hasMoved = connectionId != lease.ConnectionId;
+        var hasGap = !hasMoved && number != lease.WriteCount + 1;
+        counters.WritesRejectedAfterReattach += hasMoved ? 1 : 0;
+        counters.WritesRejectedAfterGap += hasGap ? 1 : 0;
+        var isAdmitted = CheckAcceptance(execution, mayUseLease: true, isStale: hasMoved || hasGap);
+        if (isAdmitted)
+        {
+            _leases[id] = lease with { WriteCount = number };
+        }
+
+        return isAdmitted;
+    }
+
     private void OnRenew(RenewLeasesCommand command, RenewedLeases result, Renewal renewal)
     {
         foreach (var (id, ttlMs) in command.LeaseIds.Zip(result.TtlsMs))
@@ -112,10 +146,22 @@ internal sealed class LeaseChecker(FullTtlChecker fullTtlChecker, SimulationCoun
     {
         var id = command.LeaseId;
         var isAllowed = IsValid(id) && _leases[id].PasswordHash.Span.SequenceEqual(command.PasswordHash.Span);
-        CheckAcceptance(execution, isAllowed);
-        if (isAllowed)
+        var isStale =
+            isAllowed && command.PreviousConnectionId != 0 && command.PreviousConnectionId != _leases[id].ConnectionId;
+        if (CheckAcceptance(execution, isAllowed, isStale))
         {
-            _leases[id] = _leases[id] with { TtlMs = command.TtlMs, LastRenewal = renewal };
+            _leases[id] = _leases[id] with
+            {
+                TtlMs = command.TtlMs,
+                LastRenewal = renewal,
+                ConnectionId = execution.Position,
+                WriteCount = 0,
+            };
+            counters.SessionsReattached += command.PreviousConnectionId != 0 ? 1 : 0;
+        }
+        else if (isStale)
+        {
+            counters.StaleResumesRejected++;
         }
         else if (IsValid(id))
         {
@@ -142,13 +188,17 @@ internal sealed class LeaseChecker(FullTtlChecker fullTtlChecker, SimulationCoun
         counters.LeasesExpired++;
     }
 
-    private static void CheckAcceptance(CommandExecution execution, bool mayUseLease)
+    /// <summary>Checks the status of a command that needs a lease. Returns whether the command was accepted.</summary>
+    private static bool CheckAcceptance(CommandExecution execution, bool mayUseLease, bool isStale = false)
     {
-        var wasAccepted = execution.Result.Status != CommandStatus.LeaseNotFound;
-        if (wasAccepted != mayUseLease)
+        var wasFound = execution.Result.Status != CommandStatus.LeaseNotFound;
+        var wasStale = execution.Result.Status == CommandStatus.StaleConnection;
+        if (wasFound != mayUseLease || wasStale != isStale)
         {
             throw CreateViolation($"{execution.Envelope.Command} wrongly returned {execution.Result.Status}");
         }
+
+        return mayUseLease && !isStale;
     }
 
     private static InvariantViolationException CreateViolation(string description) =>
@@ -160,6 +210,8 @@ internal sealed class LeaseChecker(FullTtlChecker fullTtlChecker, SimulationCoun
         long TtlMs,
         ReadOnlyMemory<byte> PasswordHash,
         Renewal LastRenewal,
-        bool IsRevoked = false
+        bool IsRevoked = false,
+        ulong ConnectionId = 0,
+        ulong WriteCount = 0
     );
 }

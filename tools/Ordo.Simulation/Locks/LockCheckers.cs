@@ -3,7 +3,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
 
-/// <summary>Holds the checkers for leases and locks, and passes each of them its observations.</summary>
+/// <summary>Holds the checkers for leases, locks and the tree, and passes each of them its observations.</summary>
 internal sealed class LockCheckers
 {
     private readonly SortedDictionary<string, LockQueueChecker> _queueCheckers = new(StringComparer.Ordinal);
@@ -13,6 +13,7 @@ internal sealed class LockCheckers
     {
         FullTtlChecker = new FullTtlChecker(counters);
         LeaseChecker = new LeaseChecker(FullTtlChecker, counters);
+        TreeChecker = new TreeChecker(LeaseChecker, counters);
         _fencedWriteChecker = new FencedWriteChecker(counters);
         foreach (var (name, limit) in LockWorkload.Locks)
         {
@@ -21,6 +22,8 @@ internal sealed class LockCheckers
     }
 
     public LeaseChecker LeaseChecker { get; }
+
+    public TreeChecker TreeChecker { get; }
 
     public FullTtlChecker FullTtlChecker { get; }
 
@@ -33,6 +36,7 @@ internal sealed class LockCheckers
     public void OnRestore(IStateView backup, ulong restoredPosition, LockCheckers lostCluster)
     {
         LeaseChecker.OnRestore(backup.Leases.EnumerateAfter(0), restoredPosition);
+        TreeChecker.OnRestore(lostCluster.TreeChecker, backup.Position);
         var holders = LockWorkload.ListHolders(backup);
         foreach (var (name, checker) in _queueCheckers)
         {
@@ -55,6 +59,7 @@ internal sealed class LockCheckers
         MutualExclusionChecker.OnHoldersObserved(holders.Select(holder => holder.LeaseId), now);
         LeaseChecker.OnCommandApplied(execution, now);
         LeaseChecker.CheckState(state.Leases.EnumerateAfter(0));
+        TreeChecker.OnCommandApplied(execution, events, state);
         foreach (var (name, checker) in _queueCheckers)
         {
             var wakeUps = events.OfType<LockWaiterChanged>().Where(wakeUp => wakeUp.LockName == name);

@@ -48,6 +48,7 @@ internal sealed class MemberProcess
         _random = world.CreateNamedRandom($"process {host.MemberId} {world.Counters.ProcessStarts}");
         _eventChecker = world.Checkers.CreateEventOrderChecker(host.MemberId);
         _requestChecker = new RequestCompletionChecker(host.MemberId, _eventChecker.OnAnswer);
+        Watches = new MemberWatches(_eventChecker);
     }
 
     public MemberId MemberId => Host.MemberId;
@@ -55,6 +56,8 @@ internal sealed class MemberProcess
     public MemberId MemberIdWithGeneration => _lifecycle?.Status.Identity.MemberIdWithGeneration ?? MemberId;
 
     public SimulatedHost Host { get; }
+
+    public MemberWatches Watches { get; }
 
     /// <summary>The identity of the data directory.</summary>
     public DirectoryIdentity Identity => Lifecycle.Status.Identity;
@@ -474,7 +477,7 @@ internal sealed class MemberProcess
         }
 
         IsMemberStopped = true;
-        Member?.Stop(_isInStep).InvokeCallbacks(Member.State, _eventChecker);
+        Member?.Stop(_isInStep).InvokeCallbacks(Member.State, Watches);
         _inbox.ForEach(input => input.Reject(new Failure(FailureKind.Unavailable, Member.StoppingMessage)));
         _inbox.Clear();
         _requestChecker.OnMemberStopped();
@@ -536,7 +539,7 @@ internal sealed class MemberProcess
         });
         Lifecycle.Progress.OnStepEnded(member);
         _world.Observer.OnStepCompleted(this, member, effects, _entriesAppliedInStep);
-        effects.InvokeCallbacks(member.State, _eventChecker);
+        effects.InvokeCallbacks(member.State, Watches);
         _snapshotWorker!.EnqueueJobs(effects);
         if (effects.NewConfiguration is { } configuration)
         {

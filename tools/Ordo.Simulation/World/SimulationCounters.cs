@@ -64,6 +64,18 @@ internal sealed class SimulationCounters
     public long FencedWritesApplied;
     public long FencedWritesRejected;
     public long FencedWritesReplayedAfterLoss;
+    public long SessionsReattached;
+    public long StaleResumesRejected;
+    public long WritesRejectedAfterGap;
+    public long WritesRejectedAfterReattach;
+    public long TreeUpdatesApplied;
+    public long TreeUpdatesRolledBack;
+    public long EphemeralsEndedWithLease;
+    public long EphemeralOwnersRestored;
+    public long ContainersSwept;
+    public long TtlNodesSwept;
+    public long WatchEventsReceived;
+    public long WatchesFiredOnReconnect;
 
     /// <summary>The total number of command attempts and sequence reads.</summary>
     public long ClientOperations => CommandAttempts + LinearizableReadAttempts + LocalReads;

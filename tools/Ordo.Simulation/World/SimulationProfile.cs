@@ -109,7 +109,7 @@ internal sealed record SimulationProfile
     /// </summary>
     public bool HasRandomCommandClients { get; init; }
 
-    /// <summary>Whether some clients use leases and locks. Such runs allow less clock drift.</summary>
+    /// <summary>Whether some clients use leases, locks and the tree. Such runs allow less clock drift.</summary>
     public bool HasLockClients { get; init; }
 
     public required FaultTheme FaultTheme { get; init; }

@@ -2,11 +2,13 @@ using Ordo.Primitives;
 
 namespace Ordo.Simulation;
 
-// This part of the class runs the clients of leases and locks.
+// This part of the class runs the clients of leases, locks and the tree.
 internal sealed partial class SimulationWorld
 {
     private const int LockClientCount = 8;
     private const int LeaseOperatorNumber = 300;
+    private const int TreeClientCount = 4;
+    private const int FirstTreeClientNumber = 401;
 
     private void StartLockClients(Instant faultsEndAt)
     {
@@ -27,6 +29,7 @@ internal sealed partial class SimulationWorld
             .. Enumerable
                 .Range(LeaseOperatorNumber + 1, LockClientCount)
                 .Select(number => new LockClient(this, number)),
+            .. Enumerable.Range(FirstTreeClientNumber, TreeClientCount).Select(number => new TreeClient(this, number)),
         ];
         _clients.AddRange(clients);
         clients.ForEach(client => client.Start());

@@ -1,5 +1,6 @@
 using Ordo.Primitives;
 using Ordo.Replication;
+using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
 
@@ -113,6 +114,7 @@ internal sealed partial class SimulationWorld
 
             Counters.BackupRestores++;
             Counters.LockHoldersRestored += LockWorkload.ListHolders(state).Count;
+            Counters.EphemeralOwnersRestored += state.Tree.LeaseIds.Count();
             Counters.RequestsFenced += restored.Counters.RequestsFenced;
             lostWorld = restored;
         }

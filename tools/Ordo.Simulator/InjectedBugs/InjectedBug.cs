@@ -40,6 +40,11 @@ internal sealed record InjectedBug(string Name, string? FaultThemeName = null)
         new("semaphore-limit-exceeded", "locks"),
         new("fencing-token-not-checked", "locks"),
         new("deadline-counted-from-reply", "locks"),
+        new("write-applied-after-gap", "locks"),
+        new("delayed-resume-takes-lease-back", "locks"),
+        new("revocation-deletes-ephemerals", "locks"),
+        new("sweep-timed-by-wall-clock", "locks"),
+        new("resumed-watch-misses-child-change", "locks"),
     ];
 
     /// <summary>The patch, a unified diff against the root of the repository.</summary>

@@ -46,6 +46,18 @@ internal sealed class RunTotals
         nameof(SimulationCounters.FencedWritesApplied),
         nameof(SimulationCounters.FencedWritesRejected),
         nameof(SimulationCounters.FencedWritesReplayedAfterLoss),
+        nameof(SimulationCounters.SessionsReattached),
+        nameof(SimulationCounters.StaleResumesRejected),
+        nameof(SimulationCounters.WritesRejectedAfterGap),
+        nameof(SimulationCounters.WritesRejectedAfterReattach),
+        nameof(SimulationCounters.TreeUpdatesApplied),
+        nameof(SimulationCounters.TreeUpdatesRolledBack),
+        nameof(SimulationCounters.EphemeralsEndedWithLease),
+        nameof(SimulationCounters.EphemeralOwnersRestored),
+        nameof(SimulationCounters.ContainersSwept),
+        nameof(SimulationCounters.TtlNodesSwept),
+        nameof(SimulationCounters.WatchEventsReceived),
+        nameof(SimulationCounters.WatchesFiredOnReconnect),
     ];
 
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(10);

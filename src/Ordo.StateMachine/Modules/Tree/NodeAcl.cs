@@ -19,6 +19,10 @@ public readonly record struct NodeAcl
         return Encoded.IsEmpty ? [AclEntry.Open] : AclEntry.ReadList(ref reader);
     }
 
+    public bool Equals(NodeAcl other) => Encoded.Span.SequenceEqual(other.Encoded.Span);
+
+    public override int GetHashCode() => Encoded.Length;
+
     /// <summary>Builds the ACL that a client has requested. Returns null if it is empty, too large or invalid.</summary>
     /// <param name="requested">The entries, or null for the open ACL.</param>
     internal static NodeAcl? Resolve(IReadOnlyList<AclEntry>? requested, AclIdentity sender)

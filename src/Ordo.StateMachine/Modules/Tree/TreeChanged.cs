@@ -1,5 +1,6 @@
 using System;
 using System.Collections.Generic;
+using System.Linq;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
@@ -41,4 +42,9 @@ public readonly record struct TreeChange(TreeChangeKind Kind, string Path, NodeA
 public sealed record TreeChanged(IReadOnlyList<TreeChange> Changes) : StateEvent
 {
     public override string WaitKey => TreePath.Root;
+
+    public bool Equals(TreeChanged? other) =>
+        other is not null && base.Equals(other) && Changes.SequenceEqual(other.Changes);
+
+    public override int GetHashCode() => Changes.Count;
 }
