@@ -14,6 +14,8 @@
   href: ../../src/Ordo.Testing/README.md
 - name: DistributedLock provider
   href: ../../integrations/Ordo.DistributedLock/README.md
+- name: ZooKeeper clients
+  href: zookeeper.md
 - name: Migration
   href: migration/README.md
 - name: Operations

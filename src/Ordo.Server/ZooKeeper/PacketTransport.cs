@@ -11,6 +11,8 @@ internal sealed class PacketTransport(IDuplexPipe pipe, CancellationToken closed
     /// <summary>The size of the xid, the zxid and the error code with which a reply begins.</summary>
     private const int ReplyHeaderBytes = 16;
 
+    private readonly Stream _input = pipe.Input.AsStream(leaveOpen: true);
+
     /// <summary>The bytes that have been written since the last flush.</summary>
     public int UnflushedBytes { get; private set; }
 
@@ -20,15 +22,9 @@ internal sealed class PacketTransport(IDuplexPipe pipe, CancellationToken closed
     /// <exception cref="EndOfStreamException">The client has closed the connection.</exception>
     public async ValueTask<byte[]> ReadAsync(int length)
     {
-        var buffer = (await pipe.Input.ReadAtLeastAsync(length, closed)).Buffer;
-        if (buffer.Length < length)
-        {
-            throw new EndOfStreamException("The client has closed the connection.");
-        }
-
-        var packet = buffer.Slice(0, length);
-        var bytes = packet.ToArray();
-        pipe.Input.AdvanceTo(packet.End);
+        // Consume the bytes as they arrive, because a packet can be larger than the connection's read buffer.
+        var bytes = new byte[length];
+        await _input.ReadExactlyAsync(bytes, closed);
         return bytes;
     }
 
