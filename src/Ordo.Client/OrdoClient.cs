@@ -290,7 +290,9 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         CancellationToken cancellationToken
     ) => EnqueueRequest(topic, mustExist, count: 1, payload, expectedOffset, idempotencyKey, fence, cancellationToken);
 
-    /// <summary>Acquires or releases a lock. Returns the fencing token, or 0 if the lease does not hold the lock.</summary>
+    /// <summary>
+    /// Acquires or releases a lock. Returns the fencing token, or 0 if the lease does not hold the lock.
+    /// </summary>
     internal ValueTask<long> SendLockRequestAsync(string name, IMessage payload, CancellationToken cancellationToken)
     {
         var request = EnqueuePayloadRequest(

@@ -253,6 +253,8 @@ internal sealed class Caller
         return names is [var name] ? users.FirstOrDefault(user => user.Name == name) : null;
     }
 
-    /// <summary>The user that was found in a list. Both are replaced together, because threads share a caller.</summary>
+    /// <summary>
+    /// The user that was found in a list. Both are replaced together, because threads share a caller.
+    /// </summary>
     private sealed record UserLookup(IReadOnlyList<AccessUser> Users, AccessUser? User);
 }

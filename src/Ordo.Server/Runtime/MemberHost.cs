@@ -168,7 +168,9 @@ internal sealed class MemberHost : IAsyncDisposable
         TimeProvider? clock = null
     ) => OpenOrExplain(options, () => new MemberHost(options, loggerFactory, disk, TimeProvider.System, clock));
 
-    /// <summary>Adds a listener for the events of the state. Call this method only before <see cref="Start"/>.</summary>
+    /// <summary>
+    /// Adds a listener for the events of the state. Call this method only before <see cref="Start"/>.
+    /// </summary>
     /// <remarks>The first event is a <see cref="SnapshotInstalled"/> for the recovered state.</remarks>
     public void AddStateListener(IStateListener listener) => _services.AddedListeners.Add(listener);
 

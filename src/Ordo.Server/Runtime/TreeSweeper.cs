@@ -5,7 +5,8 @@ namespace Ordo.Server.Runtime;
 /// <summary>Proposes the deletion of empty containers and expired TTL nodes.</summary>
 /// <remarks>
 /// The state machine decides which nodes are due, by the cluster time of the command. That time advances only with
-/// commands, so a sweep is proposed whenever any node is waiting. Every member does this, and extra sweeps are harmless.
+/// commands, so a sweep is proposed whenever any node is waiting. Every member does this, and extra sweeps are
+/// harmless.
 /// </remarks>
 internal static class TreeSweeper
 {

@@ -6,10 +6,14 @@ namespace Ordo.Server.ZooKeeper;
 /// <summary>Owns the watches of a connection, and holds their events until the connection sends them.</summary>
 internal sealed class EventQueue(WatchedTree tree, ZooKeeperClient client) : IWatcher, IDisposable
 {
-    /// <summary>A client with more unsent events is disconnected. This is enough for the largest command's events.</summary>
+    /// <summary>
+    /// A client with more unsent events is disconnected. This is enough for the largest command's events.
+    /// </summary>
     private const int MaxEvents = 8 * TreeRules.MaxEphemeralsPerLease;
 
-    /// <summary>The limit that applies instead while the queues of all connections together use too much memory.</summary>
+    /// <summary>
+    /// The limit that applies instead while the queues of all connections together use too much memory.
+    /// </summary>
     private const int MaxEventsWhenMemoryIsLow = 100;
 
     private readonly Channel<WatchEvent> _events = Channel.CreateBounded<WatchEvent>(MaxEvents);

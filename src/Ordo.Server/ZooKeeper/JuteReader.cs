@@ -42,7 +42,9 @@ internal sealed class JuteReader(ReadOnlyMemory<byte> packet)
         return items;
     }
 
-    /// <summary>Reads the header of the next operation in a multi. Returns its type, or null at the end of the list.</summary>
+    /// <summary>
+    /// Reads the header of the next operation in a multi. Returns its type, or null at the end of the list.
+    /// </summary>
     public OpCode? ReadMultiHeader()
     {
         var type = (OpCode)ReadInt32();

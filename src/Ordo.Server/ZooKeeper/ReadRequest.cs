@@ -3,13 +3,17 @@ using Ordo.StateMachine;
 namespace Ordo.Server.ZooKeeper;
 
 /// <summary>What a read needs besides its own fields.</summary>
-/// <param name="MaxReplyBytes">A read may stop once its reply is longer than this, because the reply is then discarded.</param>
+/// <param name="MaxReplyBytes">
+/// A read may stop once its reply is longer than this, because the reply is then discarded.
+/// </param>
 internal readonly record struct ReadContext(TreeVersion Tree, TreeAccess Access, ulong SessionId, int MaxReplyBytes);
 
 /// <summary>A request that reads the tree. Its reply depends only on the <see cref="ReadContext"/>.</summary>
 internal abstract record ReadRequest
 {
-    /// <summary>Reads the body of a request. Returns null and reads nothing if this type of request is not a read.</summary>
+    /// <summary>
+    /// Reads the body of a request. Returns null and reads nothing if this type of request is not a read.
+    /// </summary>
     public static ReadRequest? Read(OpCode type, JuteReader reader) =>
         type switch
         {
@@ -153,7 +157,9 @@ internal sealed record NodeRead(OpCode Type, string Path, bool SetsWatch) : Read
     }
 }
 
-/// <summary>Reads several nodes from one version of the tree. Each read can fail separately, and none sets a watch.</summary>
+/// <summary>
+/// Reads several nodes from one version of the tree. Each read can fail separately, and none sets a watch.
+/// </summary>
 internal sealed record MultiRead(List<NodeRead> Reads) : ReadRequest
 {
     public override ZooKeeperError WriteReply(JuteWriter reply, in ReadContext context)

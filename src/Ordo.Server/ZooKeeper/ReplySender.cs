@@ -69,7 +69,9 @@ internal sealed class ReplySender(PacketTransport transport, EventQueue events)
         }
     }
 
-    /// <summary>Sends the events up to a position, and then a reply with <see cref="Body"/>. The output may stay buffered.</summary>
+    /// <summary>
+    /// Sends the events up to a position, and then a reply with <see cref="Body"/>. The output may stay buffered.
+    /// </summary>
     public async ValueTask SendReplyAsync(int xid, ulong position, ZooKeeperError error)
     {
         await SendEventsAsync(position);
@@ -110,7 +112,8 @@ internal sealed class ReplySender(PacketTransport transport, EventQueue events)
 
     private ValueTask SendPacketAsync(int xid, long zxid, ZooKeeperError error, JuteWriter body)
     {
-        // A client is disconnected when an event for it is lost. It must not see anything that is newer than that event.
+        // A client is disconnected when an event for it is lost. It must not see anything that is newer than that
+        // event.
         events.Client.Disconnected.ThrowIfCancellationRequested();
         transport.WriteReply(xid, zxid, error, body.WrittenSpan);
         body.Clear();

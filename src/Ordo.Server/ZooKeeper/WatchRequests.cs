@@ -3,7 +3,9 @@ using Ordo.StateMachine;
 namespace Ordo.Server.ZooKeeper;
 
 /// <summary>Executes a connection's requests that only add, remove or look for watches.</summary>
-/// <remarks>None of them needs a permission. The <see cref="WatchTable"/> checks permissions when a watch fires.</remarks>
+/// <remarks>
+/// None of them needs a permission. The <see cref="WatchTable"/> checks permissions when a watch fires.
+/// </remarks>
 internal sealed class WatchRequests(WatchedTree tree, IWatcher watcher)
 {
     public ZooKeeperError AddWatch(JuteReader request, JuteWriter reply)

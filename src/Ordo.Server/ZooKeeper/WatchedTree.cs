@@ -12,7 +12,9 @@ internal readonly record struct PublishedTree(TreeVersion Tree, ulong Position);
 /// version therefore already has all events up to that version in its queue. A watch that it adds under the lock fires
 /// for exactly the changes after that version. The tree itself is immutable, and is read outside the lock.
 /// </remarks>
-/// <param name="maxBytes">The memory limit of all watches. The same limit applies separately to all unsent events.</param>
+/// <param name="maxBytes">
+/// The memory limit of all watches. The same limit applies separately to all unsent events.
+/// </param>
 internal sealed class WatchedTree(long maxBytes) : IStateListener
 {
     private readonly Lock _lock = new();
@@ -57,7 +59,9 @@ internal sealed class WatchedTree(long maxBytes) : IStateListener
         }
     }
 
-    /// <summary>Counts events that were queued (positive) or sent (negative). Returns whether the total is within the limit.</summary>
+    /// <summary>
+    /// Counts events that were queued (positive) or sent (negative). Returns whether the total is within the limit.
+    /// </summary>
     public bool CountUnsentEvents(long bytes) => Interlocked.Add(ref _unsentEventBytes, bytes) <= maxBytes;
 
     public void OnEvents(IReadOnlyList<StateEvent> events, IStateView state)

@@ -10,7 +10,9 @@ internal sealed record WriteRequest(TreeOperation[] Operations, OpCode[] Types, 
     /// <summary>A lifetime that the tree rejects. It does so at the right place among the errors of a multi.</summary>
     private const NodeLifetime UnknownLifetime = (NodeLifetime)byte.MaxValue;
 
-    /// <summary>Reads the body of a request. Returns null and reads nothing if this type of request is not a write.</summary>
+    /// <summary>
+    /// Reads the body of a request. Returns null and reads nothing if this type of request is not a write.
+    /// </summary>
     public static WriteRequest? Read(OpCode type, JuteReader reader)
     {
         if (type == OpCode.Multi)

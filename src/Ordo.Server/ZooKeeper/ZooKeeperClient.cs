@@ -48,7 +48,9 @@ internal sealed class ZooKeeperClient : IDisposable
     /// <summary>The credentials for the ACLs of nodes.</summary>
     public AclIdentity Identity { get; private set; } = AclIdentity.Anyone;
 
-    /// <summary>What the client may do now, or null if the cluster has users and the client is not one of them.</summary>
+    /// <summary>
+    /// What the client may do now, or null if the cluster has users and the client is not one of them.
+    /// </summary>
     public TreeAccess? Access =>
         Caller.User is var user && (user is not null || _services.Authenticator.Users.Count == 0)
             ? new TreeAccess(user, Identity)
@@ -115,7 +117,9 @@ internal sealed class ZooKeeperClient : IDisposable
         return Identity.Validate() is null;
     }
 
-    /// <summary>Writes the reply to <c>whoAmI</c>, which lists a scheme and a name for each of the credentials.</summary>
+    /// <summary>
+    /// Writes the reply to <c>whoAmI</c>, which lists a scheme and a name for each of the credentials.
+    /// </summary>
     public void WriteNames(JuteWriter reply)
     {
         List<(string Scheme, string Name)> names = [(AclEntry.IpScheme, Address.ToString())];

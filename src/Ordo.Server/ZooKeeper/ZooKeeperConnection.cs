@@ -10,7 +10,9 @@ namespace Ordo.Server.ZooKeeper;
 /// </remarks>
 internal sealed class ZooKeeperConnection : IDisposable
 {
-    /// <summary>How far a reply may exceed the packet limit, so that the largest value can be read with its metadata.</summary>
+    /// <summary>
+    /// How far a reply may exceed the packet limit, so that the largest value can be read with its metadata.
+    /// </summary>
     private const int ReplyAllowanceBytes = 1024;
 
     /// <summary>How long a busy connection may keep its thread before other work gets a turn.</summary>
@@ -40,7 +42,9 @@ internal sealed class ZooKeeperConnection : IDisposable
         _watchRequests = new WatchRequests(services.Tree, _events);
     }
 
-    /// <summary>Runs until the last reply has been sent, or throws if the connection must close without a reply.</summary>
+    /// <summary>
+    /// Runs until the last reply has been sent, or throws if the connection must close without a reply.
+    /// </summary>
     public async Task RunAsync()
     {
         var isOpen = true;
@@ -178,7 +182,8 @@ internal sealed class ZooKeeperConnection : IDisposable
 
     private async ValueTask ReadAsync(int xid, ReadRequest read)
     {
-        // Get the tree before the permissions, so that a revoked user sees nothing that was written after the revocation.
+        // Get the tree before the permissions, so that a revoked user sees nothing that was written after the
+        // revocation.
         var (tree, position) = read is NodeRead { SetsWatch: true } watchingRead
             ? AddWatch(watchingRead)
             : _services.Tree.Current;

@@ -48,7 +48,9 @@ internal static class ZooKeeperErrors
         [CommandStatus.QuotaExceeded] = ZooKeeperError.QuotaExceeded,
     };
 
-    /// <exception cref="DisconnectException">The status means that the connection can no longer use its session.</exception>
+    /// <exception cref="DisconnectException">
+    /// The status means that the connection can no longer use its session.
+    /// </exception>
     public static ZooKeeperError FromStatus(CommandStatus status) =>
         ErrorsByStatus.TryGetValue(status, out var error) ? error : throw new DisconnectException(status);
 }

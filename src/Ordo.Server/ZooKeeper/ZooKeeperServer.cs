@@ -78,7 +78,9 @@ internal sealed partial class ZooKeeperServer : IDisposable
 
     public void Dispose() => _services.Dispose();
 
-    /// <summary>Kestrel closes a socket only after it has sent all output. A client that never reads would prevent that.</summary>
+    /// <summary>
+    /// Kestrel closes a socket only after it has sent all output. A client that never reads would prevent that.
+    /// </summary>
     /// <remarks>The delay applies even if the client has closed its side, because it may still be reading.</remarks>
     private static async Task AbortAfterLingerAsync(Socket socket)
     {
@@ -109,7 +111,8 @@ internal sealed partial class ZooKeeperServer : IDisposable
         ConnectRequest request;
         ZooKeeperSession? session;
 
-        // A client that has given up on this member may be connected elsewhere by now, so its session must not move here.
+        // A client that has given up on this member may be connected elsewhere by now, so its session must not move
+        // here.
         using (var abandoned = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed))
         {
             abandoned.CancelAfter(HandshakeTimeout);

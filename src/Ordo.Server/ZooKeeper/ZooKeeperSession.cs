@@ -5,7 +5,9 @@ using Ordo.StateMachine;
 
 namespace Ordo.Server.ZooKeeper;
 
-/// <summary>A ZooKeeper session while it is attached to one connection. The session is a lease with a password.</summary>
+/// <summary>
+/// A ZooKeeper session while it is attached to one connection. The session is a lease with a password.
+/// </summary>
 /// <remarks>
 /// <para>
 /// Every request keeps a session alive, but a renewal is a command and too expensive for each request. A timer renews
@@ -48,7 +50,9 @@ internal sealed class ZooKeeperSession(
 
     public TimeSpan Timeout => timeout;
 
-    /// <summary>How long the session's own commands and reads may take. The client then still has time to move.</summary>
+    /// <summary>
+    /// How long the session's own commands and reads may take. The client then still has time to move.
+    /// </summary>
     private TimeSpan CommandTimeout => timeout / 2;
 
     /// <summary>Creates or resumes a session. Returns null if it has expired or the password is wrong.</summary>
@@ -66,7 +70,9 @@ internal sealed class ZooKeeperSession(
     }
 
     /// <summary>Makes the user who has just authenticated the owner of the session.</summary>
-    /// <exception cref="DisconnectException">The session belongs to another user, or the user has too many leases.</exception>
+    /// <exception cref="DisconnectException">
+    /// The session belongs to another user, or the user has too many leases.
+    /// </exception>
     public Task ClaimAsync()
     {
         services.Sessions.Remove(this);
@@ -113,7 +119,9 @@ internal sealed class ZooKeeperSession(
         }
     }
 
-    /// <summary>Creates the command for the next write. Returns null if the operations exceed a limit of the tree.</summary>
+    /// <summary>
+    /// Creates the command for the next write. Returns null if the operations exceed a limit of the tree.
+    /// </summary>
     public UpdateTreeCommand? CreateWrite(IReadOnlyList<TreeOperation> operations)
     {
         var command = new UpdateTreeCommand(operations, client.Identity, Id, _lastWrite.GetNext());
@@ -139,11 +147,15 @@ internal sealed class ZooKeeperSession(
     }
 
     /// <summary>Call this method when the connection has ended. The client can still resume the session.</summary>
-    /// <remarks>A session that no user has claimed is closed, so that strangers cannot use up the quota for leases.</remarks>
+    /// <remarks>
+    /// A session that no user has claimed is closed, so that unauthenticated clients cannot use up the quota for
+    /// leases. If it has ephemeral nodes from before the cluster had users, it must expire instead, because its client
+    /// may still rely on them.
+    /// </remarks>
     public async Task DetachAsync()
     {
         services.Sessions.Remove(this);
-        if (_isUnclaimed)
+        if (_isUnclaimed && services.Tree.Current.Tree.GetEphemerals(Id).IsEmpty)
         {
             var close = new CloseLeaseCommand(Id, _lastWrite.GetNext());
             await services.Host.SubmitAsync(Principal.System, close, session: null, CommandTimeout);
@@ -182,7 +194,9 @@ internal sealed class ZooKeeperSession(
         return true;
     }
 
-    /// <remarks>The session of a revoked user counts as expired. The user could otherwise keep it by reconnecting.</remarks>
+    /// <remarks>
+    /// The session of a revoked user counts as expired. The user could otherwise keep it by reconnecting.
+    /// </remarks>
     private LeaseState? FindResumableLease(IStateView state, ulong id) =>
         state.Leases.Find(id) is { } lease
         && lease.CanBeResumedWith(_passwordHash)

@@ -3,7 +3,9 @@ using System.Text;
 
 namespace Ordo.StateMachine;
 
-/// <summary>Checks and splits paths such as <c>/app/config</c>, which name tree nodes and appear in permissions.</summary>
+/// <summary>
+/// Checks and splits paths such as <c>/app/config</c>, which name tree nodes and appear in permissions.
+/// </summary>
 /// <remarks>The rules are those of the ZooKeeper Programmer's Guide, section "The ZooKeeper Data Model".</remarks>
 public static class TreePath
 {
@@ -12,7 +14,9 @@ public static class TreePath
 
     public const string Root = "/";
 
-    /// <summary>The node in which ZooKeeper clients look for the addresses of the servers. Ordo leaves it empty.</summary>
+    /// <summary>
+    /// The node in which ZooKeeper clients look for the addresses of the servers. Ordo leaves it empty.
+    /// </summary>
     public const string ZooKeeperConfig = "/zookeeper/config";
 
     /// <summary>Returns whether a node can have this path.</summary>
@@ -50,7 +54,9 @@ public static class TreePath
 
     internal static bool IsTooLong(ReadOnlySpan<char> path) => Encoding.UTF8.GetByteCount(path) > MaxBytes;
 
-    /// <summary>Looks for control characters, surrogates, private-use characters and Unicode's "Specials" block.</summary>
+    /// <summary>
+    /// Looks for control characters, surrogates, private-use characters and Unicode's "Specials" block.
+    /// </summary>
     private static bool ContainsForbiddenCharacter(ReadOnlySpan<char> path) =>
         path.ContainsAnyInRange('\u0000', '\u001F')
         || path.ContainsAnyInRange('\u007F', '\u009F')

@@ -8,14 +8,25 @@ public sealed class ZooKeeperGuideTests
     [Fact]
     public async Task CLI_reads_the_node_that_the_kazoo_example_writes()
     {
-        KAZOO
-        var guide = await File.ReadAllTextAsync(Repository.GetFullPath("docs/guides/zookeeper.md"), TestContext.Current.CancellationToken);
+        Python.RequirePackages("kazoo");
+        var guide = await File.ReadAllTextAsync(
+            Repository.GetFullPath("docs/guides/zookeeper.md"),
+            TestContext.Current.CancellationToken
+        );
         using var folder = new TemporaryFolder();
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-        var program = guide.Split("```python")[1].Split("```")[0]
-            .Replace("localhost:7411,localhost:7421,localhost:7431", $"127.0.0.1:{cluster.Members[0].ApiPort + 1}", StringComparison.Ordinal);
+        var program = guide
+            .Split("```python")[1]
+            .Split("```")[0]
+            .Replace(
+                "localhost:7411,localhost:7421,localhost:7431",
+                $"127.0.0.1:{cluster.GetMemberClient(1).ZooKeeperPort}",
+                StringComparison.Ordinal
+            )
+            // A busy test machine needs longer timeouts.
+            .Replace(")\nzk.start()", ", timeout=40)\nzk.start(120)", StringComparison.Ordinal);
 
-        (await TestChildProcess.RunAsync(folder.Path, "/usr/bin/python3", ["-c", program])).AssertSuccess();
+        (await TestChildProcess.RunAsync(folder.Path, Python.InterpreterPath, ["-c", program])).AssertSuccess();
 
         Assert.Equal(["blue"], await cluster.RunOrdoAndGetOutputAsync("tree", "get", "/app/color"));
     }

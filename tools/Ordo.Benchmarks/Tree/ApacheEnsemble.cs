@@ -42,6 +42,7 @@ internal sealed class ApacheEnsemble(ApacheZooKeeper servers) : Ensemble
         var startInfo = new ProcessStartInfo("jcmd", [$"{processId}", "GC.class_histogram"])
         {
             RedirectStandardOutput = true,
+            UseShellExecute = false,
         };
         try
         {

@@ -5,8 +5,8 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Compares the results, events and nodes of the tree with the <see cref="TreeModel"/>. An ephemeral node must disappear
-/// together with its lease, and a sweep must delete exactly the nodes that are due.
+/// Compares the results, events and nodes of the tree with the <see cref="TreeModel"/>. An ephemeral node must
+/// disappear together with its lease, and a sweep must delete exactly the nodes that are due.
 /// </summary>
 /// <param name="leases">Decides which leases exist and which writes they admit. It must see each command first.</param>
 internal sealed class TreeChecker(LeaseChecker leases, SimulationCounters counters)

@@ -5,8 +5,8 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// A connection between a <see cref="TreeClient"/> and a member, in place of the ZooKeeper front end. Like TCP, it keeps
-/// the order of the messages in each direction. A request that fails or times out closes it.
+/// A connection between a <see cref="TreeClient"/> and a member, in place of the ZooKeeper front end. Like TCP, it
+/// keeps the order of the messages in each direction. A request that fails or times out closes it.
 /// </summary>
 internal sealed class TreeConnection(
     SimulationWorld world,
@@ -64,7 +64,9 @@ internal sealed class TreeConnection(
 
     public void RemoveWatch(ClientWatch watch) => Watches.Remove(this, watch.Path, watch.Kind);
 
-    /// <summary>Sets the watches of an earlier connection again, and returns the events that they have missed.</summary>
+    /// <summary>
+    /// Sets the watches of an earlier connection again, and returns the events that they have missed.
+    /// </summary>
     public List<WatchEvent> ResumeWatches(IEnumerable<ClientWatch> watches, ulong seenPosition, IStateView state)
     {
         var missedEvents = _missedEvents = [];
@@ -126,7 +128,9 @@ internal sealed class TreeConnection(
             }
         });
 
-    /// <summary>Carries a message. Some messages stall for so long that the client reconnects before they arrive.</summary>
+    /// <summary>
+    /// Carries a message. Some messages stall for so long that the client reconnects before they arrive.
+    /// </summary>
     private void Transmit(ref Instant lastArrival, Action onArrival)
     {
         var stalls = !world.FaultScheduler.HasFaultPhaseEnded && random.NextBool(0.02);

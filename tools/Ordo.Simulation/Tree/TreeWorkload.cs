@@ -3,7 +3,9 @@ using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
 
-/// <summary>Generates random operations and watches. It keeps the tree small, so that they often meet at a node.</summary>
+/// <summary>
+/// Generates random operations and watches. It keeps the tree small, so that they often meet at a node.
+/// </summary>
 /// <param name="checker">Provides the current nodes, so that many operations succeed.</param>
 internal sealed class TreeWorkload(SeededRandom random, TreeChecker checker)
 {

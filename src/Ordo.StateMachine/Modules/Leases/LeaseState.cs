@@ -22,7 +22,9 @@ public readonly record struct LeaseState(ulong Id, ulong OwnerUserId, long TtlMs
     /// <summary>The last write of the lease's current connection. Its number is 0 before the first write.</summary>
     public ConnectionWrite LastWrite { get; init; }
 
-    /// <summary>The hash that <see cref="ResumeLeaseCommand"/> must present, or empty if there is no password.</summary>
+    /// <summary>
+    /// The hash that <see cref="ResumeLeaseCommand"/> must present, or empty if there is no password.
+    /// </summary>
     internal ReadOnlyMemory<byte> PasswordHash { get; init; }
 
     /// <summary>Returns whether the lease has not ended and has the password with this hash.</summary>

@@ -47,7 +47,9 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
     public bool TryFindUsable(ulong id, CommandContext context, out LeaseState lease) =>
         _leasesById.TryGetValue(id, out lease) && !lease.IsRevoked && lease.OwnerUserId == context.OwnerUserId;
 
-    /// <summary>Checks that the sender may use a lease for a write, and counts the write. Returns null or a rejection.</summary>
+    /// <summary>
+    /// Checks that the sender may use a lease for a write, and counts the write. Returns null or a rejection.
+    /// </summary>
     /// <param name="write">The write's place in its connection, or null if the sender needs no order.</param>
     public CommandResult? AdmitWrite(ulong id, ConnectionWrite? write, CommandContext context)
     {

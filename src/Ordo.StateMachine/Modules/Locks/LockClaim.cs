@@ -8,7 +8,9 @@ namespace Ordo.StateMachine;
 /// <param name="Value">The text that the client has attached for observers.</param>
 /// <param name="QueuePosition">The log position at which the claim was made, which orders the queue.</param>
 /// <param name="RequestPosition">The log position at which the claim was made or last repeated.</param>
-/// <param name="Token">The fencing token, which is the log position of the grant. It is 0 while the lease waits.</param>
+/// <param name="Token">
+/// The fencing token, which is the log position of the grant. It is 0 while the lease waits.
+/// </param>
 public readonly record struct LockClaim(
     string LockName,
     ulong LeaseId,

@@ -43,7 +43,9 @@ public readonly record struct AclEntry(NodePermissions Permissions, string Schem
     /// <summary>The scheme whose IDs are IPv4 addresses, or networks such as <c>10.0.0.0/8</c>.</summary>
     public const string IpScheme = "ip";
 
-    /// <summary>A scheme for requests only. Such an entry is replaced with one for each digest ID of the sender.</summary>
+    /// <summary>
+    /// A scheme for requests only. Such an entry is replaced with one for each digest ID of the sender.
+    /// </summary>
     public const string AuthScheme = "auth";
 
     private const int AddressBits = 32;

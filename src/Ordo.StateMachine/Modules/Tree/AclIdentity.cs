@@ -7,7 +7,9 @@ namespace Ordo.StateMachine;
 /// <summary>What a client has proved about itself, for comparison with ACL entries.</summary>
 /// <param name="DigestIds">One ID of the form <c>USER:HASH</c> for each password that the client has sent.</param>
 /// <param name="Ipv4Address">The client's address, with the first octet in the highest byte, or null.</param>
-/// <param name="IsSuperUser">Whether the client has sent the password of the super user, to whom no ACL applies.</param>
+/// <param name="IsSuperUser">
+/// Whether the client has sent the password of the super user, to whom no ACL applies.
+/// </param>
 public sealed record AclIdentity(IReadOnlyList<string> DigestIds, uint? Ipv4Address = null, bool IsSuperUser = false)
 {
     private const int MaxDigestIds = 16;

@@ -8,7 +8,9 @@ namespace Ordo.StateMachine;
 /// This is a separate record, so that creating a child does not copy and hash the data of the parent. A node that has
 /// never had a child does not have the record.
 /// </remarks>
-/// <param name="CreatedCount">How many children were ever created. This is the suffix of the next sequential child.</param>
+/// <param name="CreatedCount">
+/// How many children were ever created. This is the suffix of the next sequential child.
+/// </param>
 /// <param name="ChangedPosition">The log position at which a child was last created or deleted.</param>
 /// <param name="ChangedAtMs">The cluster time of that change.</param>
 internal readonly record struct ChildStatistics(int Count, long CreatedCount, ulong ChangedPosition, long ChangedAtMs)

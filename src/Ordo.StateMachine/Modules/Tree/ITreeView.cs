@@ -11,7 +11,9 @@ public static class TreeViewExtensions
 {
     extension(IStateView state)
     {
-        /// <summary>The current version of the tree. Unlike other views, it may be kept and passed to other threads.</summary>
+        /// <summary>
+        /// The current version of the tree. Unlike other views, it may be kept and passed to other threads.
+        /// </summary>
         public TreeVersion Tree => state.GetView<ITreeView>().Current;
     }
 }

@@ -23,7 +23,9 @@ public readonly record struct NodeAcl
 
     public override int GetHashCode() => Encoded.Length;
 
-    /// <summary>Builds the ACL that a client has requested. Returns null if it is empty, too large or invalid.</summary>
+    /// <summary>
+    /// Builds the ACL that a client has requested. Returns null if it is empty, too large or invalid.
+    /// </summary>
     /// <param name="requested">The entries, or null for the open ACL.</param>
     internal static NodeAcl? Resolve(IReadOnlyList<AclEntry>? requested, AclIdentity sender)
     {

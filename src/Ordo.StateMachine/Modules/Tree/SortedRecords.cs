@@ -139,7 +139,9 @@ internal abstract class SortedRecords
         private Branch ReplaceChild(int index, ReadOnlySpan<SortedRecords> replacements) =>
             new([.. children.AsSpan(0, index), .. replacements, .. children.AsSpan(index + 1)]);
 
-        /// <summary>Finds the last child that begins at or before the key, or the first child if there is none.</summary>
+        /// <summary>
+        /// Finds the last child that begins at or before the key, or the first child if there is none.
+        /// </summary>
         private int FindChildIndex(ReadOnlySpan<byte> key)
         {
             var index = children.AsSpan().BinarySearch(new SearchKey(key));

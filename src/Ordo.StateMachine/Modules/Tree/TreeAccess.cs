@@ -3,7 +3,9 @@ using System.Linq;
 
 namespace Ordo.StateMachine;
 
-/// <summary>Decides what one client may do in the tree. Writes, reads and watches of all front ends use this type.</summary>
+/// <summary>
+/// Decides what one client may do in the tree. Writes, reads and watches of all front ends use this type.
+/// </summary>
 /// <remarks>
 /// A request must pass two checks. The Ordo user needs a permission on the path, and the ACL of the node must allow the
 /// request. The first check does not depend on the tree, so a rejection does not reveal which nodes exist.
@@ -19,7 +21,9 @@ public readonly record struct TreeAccess(AccessUser? User, AclIdentity Identity)
     public bool MayWrite(string path) => User is null || User.HasPermission(Permission.Write, path);
 
     /// <summary>Returns whether the user may read the metadata of a node. No ACL protects the metadata.</summary>
-    /// <remarks>This includes the ancestors of the user's subtrees, because clients check that a whole path exists.</remarks>
+    /// <remarks>
+    /// This includes the ancestors of the user's subtrees, because clients check that a whole path exists.
+    /// </remarks>
     public bool MayReadStat(string path) =>
         MayRead(path) || User!.Rules.Any(rule => TreePath.IsInSubtree(rule.NamePrefix, path));
 
@@ -51,7 +55,9 @@ public readonly record struct TreeAccess(AccessUser? User, AclIdentity Identity)
         return node is null ? CommandStatus.NodeAccessDenied : CommandStatus.Ok;
     }
 
-    /// <summary>Returns a node's ACL. Unless the client may change the ACL, each password hash is replaced with "x".</summary>
+    /// <summary>
+    /// Returns a node's ACL. Unless the client may change the ACL, each password hash is replaced with "x".
+    /// </summary>
     public IReadOnlyList<AclEntry> GetVisibleAcl(TreeNode node)
     {
         var entries = node.Acl.GetEntries();

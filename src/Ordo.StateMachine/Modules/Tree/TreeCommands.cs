@@ -9,7 +9,9 @@ namespace Ordo.StateMachine;
 /// The payload of a success is <see cref="UpdatedTree"/>. If an operation fails, the payload is
 /// <see cref="FailedTreeOperation"/>. The command has no target name, because each path is authorized separately.
 /// </remarks>
-/// <param name="LeaseId">The lease that owns new ephemeral nodes, or 0. If the lease has ended, the command fails.</param>
+/// <param name="LeaseId">
+/// The lease that owns new ephemeral nodes, or 0. If the lease has ended, the command fails.
+/// </param>
 /// <param name="ConnectionWrite">The command's place among the writes of the lease's connection, if it has one.</param>
 public sealed record UpdateTreeCommand(
     IReadOnlyList<TreeOperation> Operations,

@@ -5,7 +5,9 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>A new version of the tree that is being built. It keeps the indexes, the hash and the usage up to date.</summary>
+/// <summary>
+/// A new version of the tree that is being built. It keeps the indexes, the hash and the usage up to date.
+/// </summary>
 /// <remarks>
 /// Nothing outside the draft changes until <see cref="TreeModule"/> commits it, so a failed transaction needs no
 /// rollback. The draft checks no preconditions. One instance is reused for all commands.
@@ -68,7 +70,9 @@ internal sealed class TreeDraft
         Report(TreeChangeKind.Deleted, node);
     }
 
-    /// <summary>Adds or replaces the record of a node. It changes neither the parent nor <see cref="Changes"/>.</summary>
+    /// <summary>
+    /// Adds or replaces the record of a node. It changes neither the parent nor <see cref="Changes"/>.
+    /// </summary>
     /// <param name="previous">The node as it is in <see cref="Tree"/>, or null if the node is new.</param>
     public void Store(TreeNode? previous, TreeNode node)
     {
@@ -132,7 +136,9 @@ internal sealed class TreeDraft
         );
     }
 
-    /// <summary>Counts child statistics against the quota of the cluster only, because many users may change them.</summary>
+    /// <summary>
+    /// Counts child statistics against the quota of the cluster only, because many users may change them.
+    /// </summary>
     private void CountChildRecord(TreeNode node, byte[]? record, int sign)
     {
         if (record is not null && !node.IsBuiltIn)

@@ -5,7 +5,9 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>The sort key of a node. It consists of the node's depth, as two big-endian bytes, and its path in UTF-8.</summary>
+/// <summary>
+/// The sort key of a node. It consists of the node's depth, as two big-endian bytes, and its path in UTF-8.
+/// </summary>
 /// <remarks>
 /// Sorting by depth first has two effects. The children of a node are adjacent, so a node needs no list of them. And a
 /// snapshot contains every parent before its children.
@@ -47,7 +49,9 @@ internal static class TreeKey
     public static ReadOnlyMemory<byte> SkipRecordHeader(byte[] record) =>
         record.AsMemory(1 + sizeof(ushort) + OfRecord(record).Length);
 
-    /// <summary>Reads the rest of a record's header after the kind, and returns the path. The bytes may be invalid.</summary>
+    /// <summary>
+    /// Reads the rest of a record's header after the kind, and returns the path. The bytes may be invalid.
+    /// </summary>
     public static string ReadPath(ref ByteReader reader)
     {
         BinaryPrimitives.TryReadUInt16LittleEndian(reader.ReadBytes(sizeof(ushort)), out var length);

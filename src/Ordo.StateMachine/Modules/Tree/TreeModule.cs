@@ -155,7 +155,9 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
         return CommandResult.Ok(new UpdatedTree(results));
     }
 
-    /// <summary>Checks the growth of the draft. A transaction that frees memory succeeds even if the tree is full.</summary>
+    /// <summary>
+    /// Checks the growth of the draft. A transaction that frees memory succeeds even if the tree is full.
+    /// </summary>
     private CommandResult? CheckQuota(CommandContext context)
     {
         QuotaUsage clusterGrowth = default;

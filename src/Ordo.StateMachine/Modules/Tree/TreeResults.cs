@@ -6,7 +6,9 @@ namespace Ordo.StateMachine;
 
 /// <summary>The result of one successful operation.</summary>
 /// <remarks>It holds no path, so that the results of the largest transaction fit in one snapshot record.</remarks>
-/// <param name="Stat">The metadata of the node right after the operation. It is all zeros for a deletion or a check.</param>
+/// <param name="Stat">
+/// The metadata of the node right after the operation. It is all zeros for a deletion or a check.
+/// </param>
 /// <param name="SequenceNumber">The suffix of a new sequential node, and otherwise 0.</param>
 public readonly record struct TreeOperationResult(NodeStat Stat, long SequenceNumber = 0);
 
@@ -44,7 +46,9 @@ public sealed record UpdatedTree(IReadOnlyList<TreeOperationResult> Results) : R
     }
 }
 
-/// <summary>Identifies the operation that made an <see cref="UpdateTreeCommand"/> fail. The first has index 0.</summary>
+/// <summary>
+/// Identifies the operation that made an <see cref="UpdateTreeCommand"/> fail. The first has index 0.
+/// </summary>
 public sealed record FailedTreeOperation(int Index) : ResultPayload
 {
     internal static ResultDefinition Definition { get; } =

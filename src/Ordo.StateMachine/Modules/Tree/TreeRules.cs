@@ -8,7 +8,9 @@ public static class TreeRules
     /// <summary>The largest encoded ACL of a node. It holds about 80 digest entries.</summary>
     public const int MaxAclBytes = 4096;
 
-    /// <summary>The most operations in a transaction. A transaction blocks the event loop while it is applied.</summary>
+    /// <summary>
+    /// The most operations in a transaction. A transaction blocks the event loop while it is applied.
+    /// </summary>
     public const int MaxOperations = 10_000;
 
     /// <summary>The size limit of a transaction's operations. It leaves space for the rest of the command.</summary>

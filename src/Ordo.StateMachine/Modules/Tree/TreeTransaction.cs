@@ -228,7 +228,9 @@ internal readonly struct TreeTransaction(TreeDraft draft, UpdateTreeCommand comm
             : CommandStatus.NodeVersionMismatch;
     }
 
-    /// <summary>Returns a node if it exists and its ACL gives the permission. Otherwise, returns null and the reason.</summary>
+    /// <summary>
+    /// Returns a node if it exists and its ACL gives the permission. Otherwise, returns null and the reason.
+    /// </summary>
     private TreeNode? FindAllowed(string path, NodePermissions permission, out CommandStatus error)
     {
         var node = draft.Tree.Find(path);

@@ -6,7 +6,9 @@ using System.Text;
 
 namespace Ordo.StateMachine;
 
-/// <summary>The whole tree at one moment. It never changes, so any thread may keep it and read it for any length of time.</summary>
+/// <summary>
+/// The whole tree at one moment. It never changes, so any thread may keep it and read it for any length of time.
+/// </summary>
 /// <remarks>The methods check no permissions. See <see cref="TreeAccess"/>.</remarks>
 public sealed record TreeVersion
 {
@@ -21,7 +23,9 @@ public sealed record TreeVersion
     /// <summary>The leases that have ephemeral nodes, in ascending order.</summary>
     public IEnumerable<ulong> LeaseIds => EphemeralsByLease.Keys;
 
-    /// <summary>The earliest cluster time at which a <see cref="SweepTreeCommand"/> would delete a node, or null.</summary>
+    /// <summary>
+    /// The earliest cluster time at which a <see cref="SweepTreeCommand"/> would delete a node, or null.
+    /// </summary>
     public long? NextSweepAtMs => SweepQueue.IsEmpty ? null : SweepQueue.Min.SweepAtMs;
 
     /// <summary>A tree without any nodes, not even the root.</summary>
@@ -63,7 +67,9 @@ public sealed record TreeVersion
         return TreeNode.Read(path, TreeKey.SkipRecordHeader(record), children);
     }
 
-    /// <summary>Returns the names of a node's children that follow <paramref name="after"/>, in ordinal order.</summary>
+    /// <summary>
+    /// Returns the names of a node's children that follow <paramref name="after"/>, in ordinal order.
+    /// </summary>
     public IEnumerable<string> EnumerateChildren(string path, string after = "")
     {
         var prefix = TreeKey.GetDescendantPrefix(path, levelsBelow: 1);

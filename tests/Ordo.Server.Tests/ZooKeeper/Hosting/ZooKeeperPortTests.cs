@@ -125,7 +125,12 @@ public sealed class ZooKeeperPortTests
         var names = new SubjectAlternativeNameBuilder();
         names.AddIpAddress(IPAddress.Loopback);
         request.CertificateExtensions.Add(names.Build());
-        using var certificate = request.Create(ca, ca.NotBefore, ca.NotAfter, RandomNumberGenerator.GetBytes(8));
+        using var certificate = request.Create(
+            ca,
+            new DateTimeOffset(ca.NotBefore),
+            new DateTimeOffset(ca.NotAfter),
+            RandomNumberGenerator.GetBytes(8)
+        );
         return certificate.CopyWithPrivateKey(key);
     }
 }

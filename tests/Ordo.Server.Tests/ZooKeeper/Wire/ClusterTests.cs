@@ -163,6 +163,7 @@ public sealed class ClusterTests(ClusterTests.Fixture fixture) : IClassFixture<C
     private static OrdoMemberOptions TolerateStalls(OrdoMemberOptions options) =>
         options with
         {
+            ElectionTimeoutMin = TimeSpan.FromSeconds(4),
             ElectionTimeoutMax = TimeSpan.FromSeconds(8),
         };
 

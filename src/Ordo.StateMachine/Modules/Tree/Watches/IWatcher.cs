@@ -52,10 +52,14 @@ public enum WatchEventKind
 }
 
 /// <summary>The notification that a watch has fired.</summary>
-/// <param name="Position">The client must get the event before any reply that shows the tree at this log position.</param>
+/// <param name="Position">
+/// The client must get the event before any reply that shows the tree at this log position.
+/// </param>
 public readonly record struct WatchEvent(WatchEventKind Kind, string Path, ulong Position);
 
-/// <summary>The owner of watches, such as a client's connection. Its methods must not call the <see cref="WatchTable"/>.</summary>
+/// <summary>
+/// The owner of watches, such as a client's connection. Its methods must not call the <see cref="WatchTable"/>.
+/// </summary>
 public interface IWatcher
 {
     /// <summary>What the watcher may see now, or null if it has lost all access.</summary>

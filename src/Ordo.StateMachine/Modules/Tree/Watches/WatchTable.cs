@@ -17,7 +17,9 @@ public sealed class WatchTable
     private readonly Dictionary<string, Dictionary<IWatcher, WatchKinds>> _watchersByPath = [];
     private readonly Dictionary<IWatcher, WatchedPaths> _pathsByWatcher = [];
 
-    /// <summary>The watchers that have received the current event. Each gets it once, even if several watches match.</summary>
+    /// <summary>
+    /// The watchers that have received the current event. Each gets it once, even if several watches match.
+    /// </summary>
     private readonly HashSet<IWatcher> _notified = [];
 
     /// <summary>The number of pairs of a watcher and a path.</summary>
