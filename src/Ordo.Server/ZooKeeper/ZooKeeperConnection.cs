@@ -27,6 +27,9 @@ internal sealed class ZooKeeperConnection : IDisposable
     private readonly WatchRequests _watchRequests;
     private long _timeSliceEndMs;
 
+    /// <summary>The memory that is reserved for the current request, or null if the request is small.</summary>
+    private IDisposable? _requestReservation;
+
     /// <summary>Whether the client has had access on this connection. If it loses access, it is disconnected.</summary>
     private bool _hadAccess;
 
@@ -59,10 +62,9 @@ internal sealed class ZooKeeperConnection : IDisposable
                 throw new DisconnectException($"The packet has {length} bytes, but the limit is {maxLength}.");
             }
 
-            using (await ReserveMemoryAsync(length))
-            {
-                isOpen = await HandleAsync(new JuteReader(await SendWhileWaitingAsync(_transport.ReadAsync(length))));
-            }
+            _requestReservation = await ReserveMemoryAsync(length);
+            isOpen = await HandleAsync(new JuteReader(await SendWhileWaitingAsync(_transport.ReadAsync(length))));
+            ReleaseRequestReservation();
 
             if (Environment.TickCount64 > _timeSliceEndMs)
             {
@@ -74,7 +76,17 @@ internal sealed class ZooKeeperConnection : IDisposable
         await _transport.FlushAsync();
     }
 
-    public void Dispose() => _events.Dispose();
+    public void Dispose()
+    {
+        ReleaseRequestReservation();
+        _events.Dispose();
+    }
+
+    private void ReleaseRequestReservation()
+    {
+        _requestReservation?.Dispose();
+        _requestReservation = null;
+    }
 
     private async ValueTask<T> SendWhileWaitingAsync<T>(ValueTask<T> input)
     {
@@ -196,6 +208,9 @@ internal sealed class ZooKeeperConnection : IDisposable
             body.Clear();
             error = ZooKeeperError.MarshallingError;
         }
+
+        // Connections that held one reservation while they waited for another could block each other forever.
+        ReleaseRequestReservation();
 
         // If memory is scarce, release the reply during the wait, and build it again afterward.
         var pendingReservation = ReserveMemoryAsync(body.Length);

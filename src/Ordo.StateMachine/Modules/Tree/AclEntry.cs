@@ -59,7 +59,7 @@ public readonly record struct AclEntry(NodePermissions Permissions, string Schem
         {
             WorldScheme => Id == Open.Id,
             DigestScheme => Id.Split(':') is [_, not ""],
-            IpScheme => TryParseNetwork(out _, out _),
+            IpScheme => TryParseNetwork(Id, out _, out _),
             _ => false,
         };
 
@@ -94,28 +94,54 @@ public readonly record struct AclEntry(NodePermissions Permissions, string Schem
         );
     }
 
-    internal bool Matches(AclIdentity identity) =>
-        Scheme switch
+    /// <summary>Returns whether the encoded ACL of a node gives a client at least one of the permissions.</summary>
+    /// <remarks>
+    /// This runs on the event loop for each operation and each recursive watch, so it creates no entries.
+    /// </remarks>
+    internal static bool ListAllowsAny(ReadOnlySpan<byte> list, NodePermissions permissions, AclIdentity identity)
+    {
+        Span<char> idBuffer = stackalloc char[list.Length];
+        var reader = new ByteReader(list);
+        for (var count = reader.ReadBoundedVarInt32(list.Length); count > 0; count--)
         {
-            WorldScheme => true,
-            DigestScheme => identity.DigestIds.Contains(Id),
-            IpScheme => identity.Ipv4Address is { } address
-                && TryParseNetwork(out var network, out var mask)
-                && (address & mask) == (network & mask),
-            _ => false,
-        };
+            var granted = (NodePermissions)reader.ReadVarInt64();
+            var scheme = reader.ReadLengthPrefixedBytes();
+            var id = reader.ReadLengthPrefixedBytes();
+            if (
+                (granted & permissions) != NodePermissions.None
+                && Matches(scheme, idBuffer[..Encoding.UTF8.GetChars(id, idBuffer)], identity)
+            )
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private static bool Matches(ReadOnlySpan<byte> scheme, ReadOnlySpan<char> id, AclIdentity identity)
+    {
+        if (Ascii.Equals(scheme, IpScheme))
+        {
+            return identity.Ipv4Address is { } address
+                && TryParseNetwork(id, out var network, out var mask)
+                && (address & mask) == (network & mask);
+        }
+
+        return Ascii.Equals(scheme, DigestScheme) ? identity.HasDigestId(id) : Ascii.Equals(scheme, WorldScheme);
+    }
 
     /// <remarks>
     /// The framework's parser also accepts octal and shortened addresses, and its rules could change between the
     /// versions that different members run.
     /// </remarks>
-    private bool TryParseNetwork(out uint network, out uint mask)
+    private static bool TryParseNetwork(ReadOnlySpan<char> id, out uint network, out uint mask)
     {
         network = 0;
         mask = 0;
-        var slash = Id.IndexOf('/', StringComparison.Ordinal);
-        var address = slash < 0 ? Id : Id.AsSpan(0, slash);
-        var prefixLength = slash < 0 ? AddressBits : ParseByte(Id.AsSpan(slash + 1));
+        var slash = id.IndexOf('/');
+        var address = slash < 0 ? id : id[..slash];
+        var prefixLength = slash < 0 ? AddressBits : ParseByte(id[(slash + 1)..]);
         if (prefixLength is not <= AddressBits || address.Count('.') != 3)
         {
             return false;

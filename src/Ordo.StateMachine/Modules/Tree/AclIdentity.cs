@@ -1,3 +1,4 @@
+using System;
 using System.Collections.Generic;
 using System.Linq;
 using Ordo.Primitives;
@@ -34,6 +35,19 @@ public sealed record AclIdentity(IReadOnlyList<string> DigestIds, uint? Ipv4Addr
         }
 
         return new AclIdentity(digestIds, reader.ReadBool() ? reader.ReadUInt32() : null, reader.ReadBool());
+    }
+
+    internal bool HasDigestId(ReadOnlySpan<char> id)
+    {
+        for (var i = 0; i < DigestIds.Count; i++)
+        {
+            if (id.SequenceEqual(DigestIds[i]))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     internal void WriteTo(ByteWriter writer)

@@ -64,23 +64,8 @@ public readonly record struct NodeAcl
     }
 
     /// <summary>Returns whether the client has at least one of the permissions.</summary>
-    internal bool AllowsAny(NodePermissions permissions, AclIdentity identity)
-    {
-        if (Encoded.IsEmpty)
-        {
-            return true;
-        }
-
-        foreach (var entry in GetEntries())
-        {
-            if ((entry.Permissions & permissions) != NodePermissions.None && entry.Matches(identity))
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
+    internal bool AllowsAny(NodePermissions permissions, AclIdentity identity) =>
+        Encoded.IsEmpty || AclEntry.ListAllowsAny(Encoded.Span, permissions, identity);
 
     /// <summary>Returns a copy that does not keep the node's whole record in memory.</summary>
     internal NodeAcl Copy() => new(Encoded.ToArray());

@@ -119,6 +119,7 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
 
     private bool CanLoad(TreeNode node) =>
         Enum.IsDefined(node.Lifetime)
+        && node.Acl.Encoded.Length <= TreeRules.MaxAclBytes
         && (node.Lifetime == NodeLifetime.Ephemeral ? _leases.Find(node.LeaseId) is not null : node.LeaseId == 0)
         && (
             node.Path == TreePath.Root
