@@ -39,8 +39,9 @@ public sealed partial class ModuleIsolationTests
     [Fact]
     public void Event_loop_and_waiting_reads_know_no_feature_module() =>
         Assert.Equal(
-            // These two types are exempt, because they choose each feature's name in metrics and traces.
-            ["CommandLatencyRecorder", "FeatureMetrics"],
+            // The first two types are exempt, because they choose each feature's name in metrics and traces. The other
+            // two are services of the tree that every member needs. The event loop refers to neither of them.
+            ["CommandLatencyRecorder", "FeatureMetrics", "TreeHistory", "TreeSweeper"],
             FindUsersOfFeatures(
                 ProjectAssembly.Load("Ordo.Server").GetTypes().Where(type => type.Namespace == "Ordo.Server.Runtime")
             )
