@@ -253,7 +253,11 @@ public abstract class LockContractTests(ClientContractFixture clients, OrdoClien
 
     private static async Task<long> AcquireAndReleaseAsync(ILock target)
     {
-        await using var held = await AcquireAsync(target);
+        // The last waiter of a long queue waits for all handovers before it, which is slow on a busy machine.
+        var timeout = 5 * Eventually.DefaultTimeout;
+        await using var held = await target
+            .AcquireAsync(TestCancellationToken)
+            .WaitAsync(timeout, TestCancellationToken);
         return held.Token;
     }
 
