@@ -87,6 +87,9 @@ internal sealed class SessionStreamPool
     /// </summary>
     public Task CloseAsync() => Task.WhenAll(Close().Select(stream => stream.ReceiveLoopTask));
 
+    /// <summary>Waits until each stream has handled its last reply. The member must have ended the streams.</summary>
+    public Task WaitUntilDrainedAsync() => Task.WhenAll(_streams.Select(stream => stream.ReceiveLoopTask));
+
     private SessionStream? AssignToStream(PendingRequest request, out Exception? failure)
     {
         failure = null;

@@ -115,6 +115,16 @@ internal sealed partial class EmbeddedMember(
         {
             await webHost.StopAsync();
         }
+
+        // The application disposes of the client next. A reply that the client has not handled by then would be lost,
+        // and its caller would get an unknown outcome.
+        if (_client is not null)
+        {
+            await _client
+                .StreamPool.WaitUntilDrainedAsync()
+                .WaitAsync(Options.Timeout, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
 
     public async ValueTask DisposeAsync()

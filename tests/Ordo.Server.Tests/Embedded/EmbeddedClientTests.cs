@@ -35,12 +35,17 @@ public sealed class EmbeddedClientTests : IAsyncDisposable
         var received = 0;
         var callers = Enumerable
             .Range(0, 16)
-            .Select(_ => Task.Run(() => Assert.ThrowsAsync<OrdoUnavailableException>(TakeIdsAsync)))
+            .Select(_ => Task.Run(() => Assert.ThrowsAnyAsync<Exception>(TakeIdsAsync)))
             .ToList();
         await Eventually.TrueAsync("the callers get IDs", () => Volatile.Read(ref received) > 100);
 
         var restarted = await RestartAsync(host);
-        await Task.WhenAll(callers).WaitAsync(Eventually.DefaultTimeout, TestCancellationToken);
+        var failures = await Task.WhenAll(callers).WaitAsync(Eventually.DefaultTimeout, TestCancellationToken);
+
+        // A slow caller may make its next call only after the client has been disposed of.
+        Assert.DoesNotContain(failures, failure =>
+            failure is not (OrdoUnavailableException or ObjectDisposedException)
+        );
         var sequence = EmbeddedHostHarness.GetOrdoClient(restarted).GetSequence("orders");
         Assert.Equal(received, (await sequence.GetAsync(cancellationToken: TestCancellationToken))!.LastId);
         Assert.Equal(0, await CountSessionsAsync(restarted));
