@@ -69,7 +69,12 @@ public sealed class TreeCommandTests
     public async Task Path_permissions_and_ACLs_limit_a_user()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(1);
-        var options = new OrdoClientOptions { Endpoints = [new($"http://{cluster.GetMemberClient(1).ApiAddress}")] };
+        var options = new OrdoClientOptions
+        {
+            Endpoints = [new($"http://{cluster.GetMemberClient(1).ApiAddress}")],
+            Timeout = Eventually.DefaultTimeout,
+            StallTimeout = Eventually.DefaultTimeout,
+        };
         await using (var client = new OrdoClient(options))
         {
             var unreadable = new CreateNodeOptions { CreateParents = true, Acl = [new(AclPermissions.Write)] };

@@ -29,7 +29,7 @@ public sealed class LockLeaseTests : IAsyncLifetime
         AdvanceTo(seconds: 20);
         grant.SetResult();
 
-        AssertLostAt(seconds: 90, await acquisition);
+        await AssertLostAtAsync(seconds: 90, await acquisition);
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class LockLeaseTests : IAsyncLifetime
 
         // The next keep-alive shows that the client has processed the reply. It never gets a reply itself.
         await WaitForPausedCallAsync();
-        AssertLostAt(seconds: 45 + 90, held);
+        await AssertLostAtAsync(seconds: 45 + 90, held);
     }
 
     [Fact]
@@ -159,7 +159,7 @@ public sealed class LockLeaseTests : IAsyncLifetime
 
     private void AdvanceTo(double seconds) => _clock.SetUtcNow(_clock.Start.AddSeconds(seconds));
 
-    private void AssertLostAt(double seconds, IHeldLock held)
+    private async Task AssertLostAtAsync(double seconds, IHeldLock held)
     {
         AdvanceTo(seconds - 0.5);
         Assert.True(held.IsHeld);
@@ -167,7 +167,13 @@ public sealed class LockLeaseTests : IAsyncLifetime
 
         AdvanceTo(seconds);
         Assert.False(held.IsHeld);
-        Assert.True(held.Lost.IsCancellationRequested);
+
+        // The fake clock skips its due timers while another thread creates a timer. Advancing by zero runs them.
+        await Wait.UntilTrueAsync(() =>
+        {
+            _clock.Advance(TimeSpan.Zero);
+            return held.Lost.IsCancellationRequested;
+        });
     }
 
     private void PauseCalls(params string[] methods) =>

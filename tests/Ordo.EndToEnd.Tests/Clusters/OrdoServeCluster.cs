@@ -8,6 +8,9 @@ namespace Ordo.EndToEnd.Tests.Clusters;
 /// </summary>
 internal sealed class OrdoServeCluster : IAsyncDisposable
 {
+    public const int LongElectionTimeoutMinMs = 4000;
+    public const int LongElectionTimeoutMaxMs = 6000;
+
     private readonly TemporaryFolder _folder = new();
     private readonly Dictionary<int, TestChildProcess> _processesByMemberId = [];
     private readonly Dictionary<int, string> _executablePathsByMember = [];
@@ -103,6 +106,13 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
         file[section] = settings;
         File.WriteAllText(ConfigPath, file.ToJsonString());
     }
+
+    /// <summary>Prevents elections during stalls of a few seconds. In return, a failover takes longer.</summary>
+    public void UseLongElectionTimeouts() =>
+        SetConfigSection(
+            "election",
+            new() { ["timeoutMinMs"] = LongElectionTimeoutMinMs, ["timeoutMaxMs"] = LongElectionTimeoutMaxMs }
+        );
 
     /// <summary>Gives every member a ZooKeeper port from its next start.</summary>
     public void EnableZooKeeperPorts()

@@ -18,11 +18,13 @@ public sealed class LocksGuideTests
 
         // The commands share variables, so they run as one script.
         var script = string.Join('\n', MarkdownGuide.ReadShellCommands(GuidePath).Select(command => command.Line))
-            .Replace("localhost:7410", environment["ORDO_SERVER"], StringComparison.Ordinal);
+            .Replace("localhost:7410", environment["ORDO_SERVER"], StringComparison.Ordinal)
+            // A stall of a busy test machine can outlast the default TTL.
+            .Replace("lock nightly -- ", "lock nightly --ttl 1h -- ", StringComparison.Ordinal);
         (await TestChildProcess.RunAsync(folder.Path, "/bin/sh", ["-ec", script], environment)).AssertSuccess();
 
         Assert.Equal(["3"], await cluster.RunOrdoAndGetOutputAsync("next", "report-ids"));
-        (await cluster.RunOrdoAsync("lock", "nightly", "--no-wait", "--", "true")).AssertSuccess();
+        (await cluster.RunOrdoAsync("lock", "nightly", "--ttl", "1h", "--no-wait", "--", "true")).AssertSuccess();
     }
 
     [Fact]

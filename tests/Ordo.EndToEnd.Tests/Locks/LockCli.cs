@@ -15,6 +15,9 @@ internal sealed class LockCli(string workingDirectory, string servers)
     /// <summary>The TTL for tests that wait for an expiry. A holder survives a stall of about five seconds.</summary>
     public const string ShortTtl = "8s";
 
+    /// <summary>The exit code of a holder that has lost its lock.</summary>
+    public const int LostExitCode = 76;
+
     public static readonly TimeSpan ShortTtlDuration = TimeSpan.FromSeconds(8);
 
     private readonly Dictionary<string, string> _environment = new()

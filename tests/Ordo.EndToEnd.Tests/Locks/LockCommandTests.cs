@@ -39,7 +39,7 @@ public sealed class LockCommandTests : IAsyncLifetime
     public async Task Arguments_after_the_separator_are_not_interpreted()
     {
         string[] arguments = ["--help", "@ordo.json", "--ttl=1", "--", "", "$HOME *", "--version", "[suggest]"];
-        var result = await Cli.RunAsync(["lock", "job", "--", "printf", @"%s\n", .. arguments]);
+        var result = await Cli.RunAsync(["lock", "job", "--ttl", LongTtl, "--", "printf", @"%s\n", .. arguments]);
         Assert.Equal(arguments, result.AssertSuccess());
     }
 
@@ -120,13 +120,14 @@ public sealed class LockCommandTests : IAsyncLifetime
     [Fact]
     public async Task Revoking_the_lease_kills_even_a_detached_descendant_that_ignores_SIGTERM()
     {
-        await using var holder = Cli.StartLocked("echo $(trap '' TERM; setsid sleep 300 >&2 & echo $!); cat", "12s");
+        // The lease must last until it is revoked. The holder then notices the loss within a quarter of the TTL.
+        await using var holder = Cli.StartLocked("echo $(trap '' TERM; setsid sleep 300 >&2 & echo $!); cat", "40s");
         var orphan = (int)await ReadNumberAsync(holder);
         var lease = Assert.Single(await Cli.ReadTableAsync("lease", "list"))[0];
 
         Assert.Equal(["{}"], (await Cli.RunAsync("lease", "revoke", lease, "--json")).AssertSuccess());
 
-        Assert.Equal(76, await holder.WaitForExitAsync());
+        Assert.Equal(LostExitCode, await holder.WaitForExitAsync());
         Assert.Contains(holder.ErrorLines, line => line.Contains("Lost the lock 'job'", StringComparison.Ordinal));
         Assert.True(UnixProcess.HasExited(orphan));
         (await Cli.RunAsync("lease", "revoke", "999999")).AssertFailedWithOneErrorLine(1, "no lease 999999");
@@ -189,7 +190,7 @@ public sealed class LockCommandTests : IAsyncLifetime
         }
 
         UnixProcess.Resume(holder.ProcessId);
-        Assert.Equal(76, await holder.WaitForExitAsync());
+        Assert.Equal(LostExitCode, await holder.WaitForExitAsync());
         Assert.Equal(["1"], (await Cli.RunAsync("next", "ids", "--fence", $"job={newToken}")).AssertSuccess());
     }
 }

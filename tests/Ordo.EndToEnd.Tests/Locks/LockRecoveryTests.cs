@@ -10,7 +10,10 @@ public sealed class LockRecoveryTests
     [Fact]
     public async Task Lock_survives_a_leader_kill_and_a_restart_of_all_members()
     {
-        await using var cluster = await OrdoServeCluster.StartAsync(3);
+        // The CLI uses no client session, so an unplanned election can leave the outcome of a write unknown.
+        await using var cluster = await OrdoServeCluster.StartAsync(3, prepare: cluster =>
+            cluster.UseLongElectionTimeouts()
+        );
         var cli = new LockCli(cluster);
         await using var holder = cli.StartLocked();
         var fence = $"job={await ReadNumberAsync(holder)}";
@@ -34,8 +37,18 @@ public sealed class LockRecoveryTests
     {
         await using var cluster = await OrdoServeCluster.StartAsync(1);
         var original = new LockCli(cluster);
-        await using var holder = original.StartLocked("\"$ORDO\" backup ordo.backup", ShortTtl);
-        (await holder.WaitForResultAsync()).AssertSuccess();
+        await Eventually.TrueAsync("a backup finishes before the short lease is lost", async () =>
+        {
+            await using var holder = original.StartLocked("rm -f ordo.backup*; \"$ORDO\" backup ordo.backup", ShortTtl);
+            var result = await holder.WaitForResultAsync();
+            if (result.ExitCode == LostExitCode)
+            {
+                return false;
+            }
+
+            result.AssertSuccess();
+            return true;
+        });
 
         // Advance the log, so that the next token lies far beyond the last position in the backup.
         for (var i = 0; i < 50; i++)
@@ -45,9 +58,12 @@ public sealed class LockRecoveryTests
 
         await using var holderAfterBackup = original.StartLocked();
         var lastToken = await ReadNumberAsync(holderAfterBackup);
-        var port = MemberPorts.AllocateBasePort(3);
+
+        // The new cluster has a single member, because every election would restart the TTL.
+        var port = MemberPorts.AllocateBasePort(1);
         var restored = new LockCli(cluster.WorkingDirectory, $"127.0.0.1:{port + 10}");
-        (await restored.RunAsync("restore", "ordo.backup", "--data", "new", "--base-port", $"{port}")).AssertSuccess();
+        string[] restore = ["restore", "ordo.backup", "--data", "new", "--members", "1", "--base-port", $"{port}"];
+        (await restored.RunAsync(restore)).AssertSuccess();
 
         var sinceStart = Stopwatch.StartNew();
         await using var up = TestChildProcess.StartOrdo(cluster.WorkingDirectory, "up", "--data", "new", "--json");

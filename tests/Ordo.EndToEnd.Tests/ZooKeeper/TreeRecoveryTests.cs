@@ -39,9 +39,17 @@ public sealed class TreeRecoveryTests
         await using var client = await ConnectAsync(member.ZooKeeperPort);
         var nodes = await CreateTreeAsync(client);
 
-        // After a restore, ephemeral nodes remain for the timeout of their session. Shorten that wait.
-        await using var owner = await ConnectAsync(member.ZooKeeperPort, WithShortTimeout(client));
-        await RunOrdoAsync("backup", "ordo.backup", "--server", member.ApiAddress);
+        // After a restore, ephemeral nodes remain for the timeout of their session. A second session has a short
+        // timeout, so that the test can wait for its node. That node is in the backup if it still exists afterward.
+        await Eventually.TrueAsync("a backup finishes before the short session expires", async () =>
+        {
+            await using var owner = await ConnectAsync(member.ZooKeeperPort);
+            await owner.ExecuteAsync(Create("/brief", mode: CreateMode.Ephemeral));
+            await using var shortened = await ConnectAsync(member.ZooKeeperPort, WithShortTimeout(owner));
+            File.Delete(Path.Combine(folder, "ordo.backup"));
+            await RunOrdoAsync("backup", "ordo.backup", "--server", member.ApiAddress);
+            return (await client.SendAsync(Exists("/brief"))).Error == ZkError.Ok;
+        });
         await using var writer = await ConnectAsync(member.ZooKeeperPort);
         await writer.ExecuteAsync(Enumerable.Range(0, 50).Select(i => Create($"/app/after-backup-{i}")));
 
@@ -49,8 +57,8 @@ public sealed class TreeRecoveryTests
         await RunOrdoAsync("restore", "ordo.backup", "--data", "new", "--base-port", $"{basePort}");
         var environment = new Dictionary<string, string>
         {
-            ["ORDO_ELECTION__TIMEOUTMINMS"] = $"{ElectionTimeoutMinMs}",
-            ["ORDO_ELECTION__TIMEOUTMAXMS"] = $"{ElectionTimeoutMaxMs}",
+            ["ORDO_ELECTION__TIMEOUTMINMS"] = $"{OrdoServeCluster.LongElectionTimeoutMinMs}",
+            ["ORDO_ELECTION__TIMEOUTMAXMS"] = $"{OrdoServeCluster.LongElectionTimeoutMaxMs}",
         };
         await using var up = TestChildProcess.Start(
             folder,
@@ -60,10 +68,14 @@ public sealed class TreeRecoveryTests
         );
         await up.WaitForOutputLineAsync(line => line.Contains("\"ready\"", StringComparison.Ordinal));
 
+        // `up` can report readiness before all members listen.
+        using var restored = new MemberHttpClient(1, $"127.0.0.1:{basePort + 10}");
+        await Eventually.TrueAsync("the restored member is ready", restored.IsReadyAsync);
+        await using var reader = await ConnectAsync(restored.ZooKeeperPort);
+
         // A client may have seen zxids beyond the backup. It must still learn that its session has expired.
-        var restoredPort = basePort + 11;
         await using var resumed = await ConnectAsync(
-            restoredPort,
+            restored.ZooKeeperPort,
             client.ResumeRequest with
             {
                 LastZxid = writer.LastZxid,
@@ -71,9 +83,10 @@ public sealed class TreeRecoveryTests
         );
         Assert.Equal(0, resumed.Session.SessionId);
 
-        await using var reader = await ConnectAsync(restoredPort);
+        // The node proves that the restore has ended the session. An expiry would have deleted the node.
+        Assert.Equal(client.Session.SessionId, (await reader.ExecuteAsync(Exists("/owner"))).Stat.EphemeralOwner);
         await AssertTreeSurvivedAsync(reader, nodes);
-        await WaitUntilDeletedAsync(reader, "/owner");
+        await WaitUntilDeletedAsync(reader, "/brief");
         Assert.True(reader.LastZxid > writer.LastZxid);
 
         async Task RunOrdoAsync(params string[] arguments) =>

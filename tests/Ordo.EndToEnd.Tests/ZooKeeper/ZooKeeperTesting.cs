@@ -6,10 +6,6 @@ namespace Ordo.EndToEnd.Tests.ZooKeeper;
 /// <summary>Helpers for tests that use the ZooKeeper ports of real Ordo processes.</summary>
 internal static class ZooKeeperTesting
 {
-    // An unplanned election can disconnect clients, so the members tolerate stalls of several seconds.
-    public const int ElectionTimeoutMinMs = 4000;
-    public const int ElectionTimeoutMaxMs = 6000;
-
     public static string GetProgramPath(string file) =>
         Repository.GetFullPath($"tests/Ordo.EndToEnd.Tests/ZooKeeper/Programs/{file}");
 
@@ -19,10 +15,7 @@ internal static class ZooKeeperTesting
         {
             cluster.EnableZooKeeperPorts();
             cluster.SetConfigSection("zookeeper", new() { ["super"] = ApacheZooKeeper.SuperCredentials });
-            cluster.SetConfigSection(
-                "election",
-                new() { ["timeoutMinMs"] = ElectionTimeoutMinMs, ["timeoutMaxMs"] = ElectionTimeoutMaxMs }
-            );
+            cluster.UseLongElectionTimeouts(); // An unplanned election can disconnect clients.
             etcd?.ConfigureAsOrdoBackend(cluster);
         });
 

@@ -68,6 +68,9 @@ public sealed class ClientContractFixture : IAsyncLifetime
 
     private async Task StartMemberAsync() =>
         _host = await _hosts.StartHostAsync(configure: options =>
-            (options.ApiPort, options.Timeout) = (_port, Eventually.DefaultTimeout)
-        );
+        {
+            options.ApiPort = _port;
+            options.Timeout = Eventually.DefaultTimeout;
+            options.RequestDeadline = Eventually.DefaultTimeout;
+        });
 }

@@ -219,12 +219,20 @@ public abstract class LockContractTests(ClientContractFixture clients, OrdoClien
 
     [Fact]
     [Tier(TestTier.Integration)]
-    public async Task Lock_is_held_beyond_its_TTL_until_its_lease_is_revoked()
+    public async Task Lock_is_held_beyond_its_TTL()
     {
-        var options = new LockOptions();
+        // With this TTL, the holder survives a stall of about 19 seconds.
+        var options = new LockOptions { Ttl = TimeSpan.FromSeconds(30) };
         await using var held = await AcquireAsync(client.Lock(_name, options));
         Assert.Null(await RivalLock.TryAcquireAsync(options.Ttl * 1.2, TestCancellationToken));
         Assert.True(held.IsHeld);
+    }
+
+    [Fact]
+    [Tier(TestTier.Integration)]
+    public async Task Holder_of_a_revoked_lease_loses_the_lock_before_a_rival_gets_it()
+    {
+        await using var held = await AcquireAsync(client.Lock(_name));
 
         await client.Admin.RevokeLeaseAsync(held.LeaseId, TestCancellationToken);
         await using var rival = await AcquireAsync(RivalLock);

@@ -47,6 +47,7 @@ public sealed class SingleMemberFixture : IAsyncLifetime
                 ElectionTimeoutMin = ElectionTimeoutMin,
                 ElectionTimeoutMax = ElectionTimeoutMax,
                 HeartbeatInterval = TimeSpan.FromMilliseconds(10),
+                RequestDeadline = TimeSpan.FromMinutes(1),
             },
             LoggerFactory,
             web =>

@@ -16,7 +16,7 @@ public sealed class FourLetterCommandTests
     public async Task Commands_and_metrics_describe_sessions_nodes_and_watches()
     {
         await using var member = await ZooKeeperMember.StartAsync();
-        var client = await member.ConnectAsync();
+        var client = await member.ConnectAsync(ping: false);
         var id = $"0x{client.Session.SessionId:x}";
         await client.SucceedsAsync(AddWatch("/a"), Create("/a", mode: CreateMode.Ephemeral));
 
@@ -67,7 +67,7 @@ public sealed class FourLetterCommandTests
     public async Task Statistics_of_the_port_and_of_connections_are_reset_separately()
     {
         await using var member = await ZooKeeperMember.StartAsync();
-        var client = await member.ConnectAsync();
+        var client = await member.ConnectAsync(ping: false);
         await client.SucceedsAsync(Ping());
         Assert.Equal("Server stats reset.\n", await member.SendCommandAsync("srst"));
         await client.SucceedsAsync(Ping());

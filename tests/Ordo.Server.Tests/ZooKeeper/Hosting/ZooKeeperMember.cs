@@ -2,6 +2,7 @@ using System.Net.Security;
 using Ordo.Server.Access;
 using Ordo.Server.Options;
 using Ordo.Server.Tests.Hosting;
+using Ordo.Server.Tests.ZooKeeper.Wire;
 using Ordo.StateMachine;
 using Ordo.ZooKeeper.TestKit;
 
@@ -47,19 +48,25 @@ internal sealed class ZooKeeperMember(TestCluster cluster, OrdoServer server) : 
         Assert.Equal(CommandStatus.Ok, outcome.Result.Status);
     }
 
-    /// <summary>Opens a connection that sends no pings, so that tests can count its packets.</summary>
+    /// <summary>Returns the lease behind the session of a connection. The session must not have ended.</summary>
+    public async Task<LeaseState> GetLeaseAsync(ZkConnection connection)
+    {
+        var outcome = await server.MemberHost.ReadAsync(
+            state => state.Leases.Find((ulong)connection.Session.SessionId),
+            local: false,
+            Eventually.DefaultTimeout
+        );
+        return Assert.NotNull(outcome.Value);
+    }
+
+    /// <summary>Opens or resumes a session. A test that counts packets must turn off the pings.</summary>
     public async Task<ZkConnection> ConnectAsync(
         ConnectRequest? request = null,
-        SslClientAuthenticationOptions? tls = null
+        SslClientAuthenticationOptions? tls = null,
+        bool ping = true
     )
     {
-        var connection = await ZkConnection.ConnectAsync(
-            Port,
-            request,
-            ping: false,
-            tls,
-            TestContext.Current.CancellationToken
-        );
+        var connection = await ZkConnectionExtensions.ConnectWithRetryAsync(Port, request, ping, tls);
         _connections.Add(connection);
         return connection;
     }

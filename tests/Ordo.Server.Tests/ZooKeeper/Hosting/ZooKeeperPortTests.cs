@@ -26,11 +26,31 @@ public sealed class ZooKeeperPortTests
             options.ZooKeeperPort = port;
             options.RequestDeadline = Eventually.DefaultTimeout;
         });
-        await using var client = await ZkConnection.ConnectAsync(
-            port,
-            cancellationToken: TestContext.Current.CancellationToken
-        );
+        await using var client = await ZkConnectionExtensions.ConnectWithRetryAsync(port, request: null, ping: true);
         await client.SucceedsAsync(Create("/a"));
+    }
+
+    /// <summary>A renewal restarts the timeout, so this test does not have to wait for the timeout to pass.</summary>
+    [Fact]
+    [Tier(TestTier.Integration)]
+    public async Task Pings_alone_renew_a_session()
+    {
+        await using var member = await ZooKeeperMember.StartAsync();
+        var silent = await member.ConnectAsync(ping: false);
+        var pinging = await member.ConnectAsync(ping: false);
+
+        for (var round = 0; round < 2; round++)
+        {
+            var previous = await member.GetLeaseAsync(pinging);
+            await pinging.SucceedsAsync(Ping());
+            await Eventually.TrueAsync("the session is renewed", async () =>
+                (await member.GetLeaseAsync(pinging)).RenewalPosition > previous.RenewalPosition
+            );
+        }
+
+        // An open connection alone causes no renewal. The ID of a lease is the position at which it was granted.
+        var silentLease = await member.GetLeaseAsync(silent);
+        Assert.Equal(silentLease.Id, silentLease.RenewalPosition);
     }
 
     [Fact]
@@ -54,7 +74,7 @@ public sealed class ZooKeeperPortTests
             await member.SendCommandAsync("conf", CreateTlsOptions()),
             StringComparison.Ordinal
         );
-        await Assert.ThrowsAsync<IOException>(() => member.ConnectAsync());
+        await Assert.ThrowsAsync<IOException>(() => ConnectOnceAsync(member, tls: null));
     }
 
     [Fact]
@@ -79,9 +99,12 @@ public sealed class ZooKeeperPortTests
 
         // The TLS version decides whether the client learns of the rejection during the handshake or after it.
         var forged = CreateTlsOptions(Issue(CreateCa(), "root"));
-        var failure = await Record.ExceptionAsync(() => member.ConnectAsync(tls: forged));
+        var failure = await Record.ExceptionAsync(() => ConnectOnceAsync(member, forged));
         Assert.True(failure is IOException or AuthenticationException, $"The failure was '{failure}'.");
     }
+
+    private static Task<ZkConnection> ConnectOnceAsync(ZooKeeperMember member, SslClientAuthenticationOptions? tls) =>
+        ZkConnection.ConnectAsync(member.Port, tls: tls, cancellationToken: TestContext.Current.CancellationToken);
 
     private static TlsFilePaths WriteTlsFiles(TemporaryFolder folder)
     {

@@ -1,3 +1,4 @@
+using System.Net.Security;
 using Ordo.ZooKeeper.TestKit;
 using static Ordo.ZooKeeper.TestKit.ZkRequest;
 
@@ -6,14 +7,20 @@ namespace Ordo.Server.Tests.ZooKeeper.Wire;
 internal static class ZkConnectionExtensions
 {
     /// <summary>Retries like a real client. A member drops a handshake that it cannot complete in time.</summary>
-    public static async Task<ZkConnection> ConnectWithRetryAsync(int port, ConnectRequest? request, bool ping)
+    public static async Task<ZkConnection> ConnectWithRetryAsync(
+        int port,
+        ConnectRequest? request,
+        bool ping,
+        SslClientAuthenticationOptions? tls = null
+    )
     {
         ZkConnection? connection = null;
+        var cancellationToken = TestContext.Current.CancellationToken;
         await Eventually.TrueAsync($"a handshake on port {port}", async () =>
         {
             try
             {
-                connection = await ZkConnection.ConnectAsync(port, request, ping);
+                connection = await ZkConnection.ConnectAsync(port, request, ping, tls, cancellationToken);
                 return true;
             }
             catch (IOException)
