@@ -116,7 +116,7 @@ public sealed class RaftLog
         return index;
     }
 
-    /// <summary>Drops the entries up to an index that a durable snapshot covers.</summary>
+    /// <summary>Drops the entries up to an index. They must be durable, in the log or in a snapshot.</summary>
     public void CompactTo(LogIndex index)
     {
         if (index <= LastCompactedIndex)

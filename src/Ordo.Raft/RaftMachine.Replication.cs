@@ -106,6 +106,7 @@ public sealed partial class RaftMachine
 
     private void ReplicateToFollowers()
     {
+        UpdateReplicatedIndex();
         foreach (var progress in _peerProgress)
         {
             SendEntriesOrSnapshot(progress);
@@ -155,7 +156,7 @@ public sealed partial class RaftMachine
         var entries = _log.Slice(follower.NextIndex, _options.MaxAppendBytes);
         var last = previous + entries.Length;
         follower.SentCommitIndex = LogIndex.Max(follower.SentCommitIndex, LogIndex.Min(CommitIndex, last));
-        Send(follower.Member, new AppendRequest(Term, previous, previousTerm, CommitIndex, entries));
+        Send(follower.Member, new AppendRequest(Term, previous, previousTerm, CommitIndex, entries, _replicatedIndex));
         return last;
     }
 
@@ -180,6 +181,7 @@ public sealed partial class RaftMachine
     private void HandleAppendEntries(MemberId from, AppendRequest request)
     {
         OnLeaderContact(from);
+        _replicatedIndex = request.ReplicatedIndex;
         var previous = request.PrevLogIndex;
         var entries = request.Entries.Span;
         if (previous <= CommitIndex)
@@ -239,7 +241,7 @@ public sealed partial class RaftMachine
                 if (entry.Index <= CommitIndex)
                 {
                     throw new RaftInvariantException(
-                        $"Entry {entry.Index} cannot be replaced, because it " + $"is committed."
+                        $"Entry {entry.Index} cannot be replaced, because it is committed."
                     );
                 }
 

@@ -7,6 +7,11 @@ namespace Ordo.Raft;
 // reads, writes and installs the files.
 public sealed partial class RaftMachine
 {
+    private LogIndex _latestSnapshotIndex;
+
+    // The index up to which all members have the log. The leader computes it and sends it to the followers.
+    private LogIndex _replicatedIndex;
+
     // On a leader, the metadata of the snapshot that is being sent.
     private SnapshotPart? _outgoingSnapshot;
     private bool _isSnapshotOpenPending;
@@ -19,6 +24,29 @@ public sealed partial class RaftMachine
     private long _snapshotWrittenOffset;
     private Instant _incomingSnapshotRetryAt = Instant.DistantPast;
 
+    /// <summary>
+    /// Whether a follower needs a newer snapshot than this member has. The caller must then save one and call
+    /// <see cref="CompactLog"/>. This happens only after <see cref="DiscardReplicatedEntries"/>.
+    /// </summary>
+    public bool NeedsNewSnapshot => Role == RaftRole.Leader && IsSnapshotBehindLog && IsSendingSnapshot();
+
+    private bool IsSnapshotBehindLog => _latestSnapshotIndex < _log.LastCompactedIndex;
+
+    /// <summary>Removes applied entries from memory if all members have them. They must stay on disk.</summary>
+    /// <remarks>
+    /// No current member will request these entries again, even from a new leader. A member that joins later needs a
+    /// snapshot that includes them. See <see cref="NeedsNewSnapshot"/>.
+    /// </remarks>
+    public void DiscardReplicatedEntries()
+    {
+        // Compaction moves the remaining entries. Waiting until half of the log can go keeps the cost per entry constant.
+        var index = LogIndex.Min(_replicatedIndex, _lastApplied);
+        if (index - _log.LastCompactedIndex >= _log.LastIndex - index)
+        {
+            _log.CompactTo(index);
+        }
+    }
+
     /// <summary>Discards entries that a durable local snapshot includes.</summary>
     /// <remarks>
     /// The newest of those entries are kept, so that a follower that lags slightly can catch up without a snapshot.
@@ -26,6 +54,7 @@ public sealed partial class RaftMachine
     /// </remarks>
     public void CompactLog(LogIndex snapshotIndex, int retainEntries, long retainBytes)
     {
+        _latestSnapshotIndex = LogIndex.Max(_latestSnapshotIndex, snapshotIndex);
         var covered = LogIndex.Min(LogIndex.Min(snapshotIndex, _lastApplied), _log.LastIndex);
         var limit = _log.FindCompactionIndex(covered, retainEntries, retainBytes);
         if (_outgoingSnapshot is { } sending && IsSendingSnapshot())
@@ -114,6 +143,7 @@ public sealed partial class RaftMachine
 
         CommitIndex = LogIndex.Max(CommitIndex, index);
         _lastApplied = index;
+        _latestSnapshotIndex = index;
         _lastIndexMatchingLeader = LogIndex.Max(_lastIndexMatchingLeader, index);
         _isAppendAckDue = true;
         return true;
@@ -169,8 +199,12 @@ public sealed partial class RaftMachine
         if (_outgoingSnapshot is not { } snapshot || snapshot.Index < _log.LastCompactedIndex)
         {
             _outgoingSnapshot = null;
-            _effects.ShouldOpenOutgoingSnapshot |= !_isSnapshotOpenPending;
-            _isSnapshotOpenPending = true;
+            if (!_isSnapshotOpenPending && !IsSnapshotBehindLog)
+            {
+                _effects.ShouldOpenOutgoingSnapshot = true;
+                _isSnapshotOpenPending = true;
+            }
+
             follower.BecomeSnapshot();
             return;
         }
@@ -208,6 +242,15 @@ public sealed partial class RaftMachine
                 || follower.SnapshotSentOffset >= snapshot.TotalBytes
                 || follower.SnapshotSentOffset - follower.SnapshotAckedOffset
                     >= _options.MaxInflightSnapshotChunks * _options.SnapshotChunkBytes;
+        }
+    }
+
+    private void UpdateReplicatedIndex()
+    {
+        _replicatedIndex = _log.FlushedIndex;
+        foreach (var progress in _peerProgress)
+        {
+            _replicatedIndex = LogIndex.Min(_replicatedIndex, progress.MatchIndex);
         }
     }
 

@@ -101,6 +101,7 @@ public sealed partial class RaftMachine
 
         CommitIndex = LogIndex.Max(recovery.SnapshotIndex, LogIndex.Min(recovery.CommitIndex, _log.LastIndex));
         _lastApplied = recovery.SnapshotIndex;
+        _latestSnapshotIndex = recovery.SnapshotIndex;
         ResetElectionTimer();
         if (_voters.Count == 1 && IsVoter)
         {
@@ -472,10 +473,12 @@ public sealed partial class RaftMachine
     private void EmitCommittedEntries()
     {
         var upTo = LogIndex.Min(MaxAppliableIndex, _lastApplied + _options.MaxAppliedEntriesPerStep);
-        while (_lastApplied < upTo)
+        long bytes = 0;
+        while (_lastApplied < upTo && bytes < _options.MaxAppliedBytesPerStep)
         {
             _lastApplied += 1;
             _effects.CommittedEntries.Add(_log[_lastApplied]);
+            bytes += _log[_lastApplied].Command.Length;
         }
 
         if (_incomingSnapshotIndex <= _lastApplied)

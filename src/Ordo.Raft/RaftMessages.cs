@@ -26,12 +26,14 @@ public sealed record VoteRequest(Term Term, LogIndex LastLogIndex, Term LastLogT
 public sealed record VoteReply(Term Term, bool Granted) : RaftMessage(Term);
 
 /// <summary>AppendEntries (paper figure 2). Unlike in the paper, heartbeats are a separate message.</summary>
+/// <param name="ReplicatedIndex">An index up to which every member has flushed the log, or 0.</param>
 public sealed record AppendRequest(
     Term Term,
     LogIndex PrevLogIndex,
     Term PrevLogTerm,
     LogIndex LeaderCommit,
-    ReadOnlyMemory<RaftEntry> Entries
+    ReadOnlyMemory<RaftEntry> Entries,
+    LogIndex ReplicatedIndex = default
 ) : RaftMessage(Term);
 
 /// <summary>Confirms that the follower has flushed the leader's entries up to <paramref name="MatchIndex"/>.</summary>

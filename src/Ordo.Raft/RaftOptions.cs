@@ -89,6 +89,9 @@ public sealed record RaftOptions
     /// </summary>
     public int MaxAppliedEntriesPerStep { get; init; } = 4096;
 
+    /// <summary>A step emits no further committed entries once it has emitted this many bytes.</summary>
+    public int MaxAppliedBytesPerStep { get; init; } = 128 * 1024;
+
     /// <summary>How long a follower ignores snapshot chunks after a transfer failed on a full disk.</summary>
     public TimeSpan SnapshotDiskFullRetryDelay { get; init; } = TimeSpan.FromSeconds(5);
 

@@ -45,6 +45,7 @@ public sealed class Member
     private long _appliedBytesSinceSnapshot;
     private int _proposedFeatureLevel;
     private bool _isSavingSnapshot;
+    private Instant _snapshotRetryAt = Instant.DistantPast;
 
     /// <summary>
     /// The log index that an extra snapshot must include, or null if no such snapshot is due. An extra snapshot is due
@@ -575,7 +576,7 @@ public sealed class Member
             : ClusterConfigurationCodec.ReadLogEntry(state.EncodedClusterConfiguration.Span);
 
     /// <remarks>
-    /// A snapshot writes the whole state. It is due when the log written since the previous snapshot is as large as the
+    /// A snapshot writes the whole state. It is due when the log written since the previous snapshot is about as large as the
     /// state, so the cost per command stays constant as the state grows. A snapshot is also saved as soon as the
     /// feature level (the version of the command set) rises. An older version of Ordo cannot load that snapshot, so an
     /// unsafe downgrade stops at startup, before it writes anything.
@@ -583,10 +584,10 @@ public sealed class Member
     private void SaveSnapshotIfDue()
     {
         var isRepair = AppliedIndex > default(LogIndex) && SnapshotCoversCorruption(AppliedIndex);
-        var stateBytes = _options.ScaleSnapshotIntervalWithStateSize ? State.Quotas.TotalUsedBytes : 0;
         var isDue =
             isRepair
-            || _appliedBytesSinceSnapshot >= Math.Max(_options.SnapshotIntervalBytes, stateBytes)
+            || _appliedBytesSinceSnapshot >= GetSnapshotIntervalBytes()
+            || (LogBackend.NeedsNewSnapshot && Now >= _snapshotRetryAt)
             || State.ClusterFeatureLevel > _snapshotFeatureLevel;
         if (_isSavingSnapshot || !isDue)
         {
@@ -599,6 +600,17 @@ public sealed class Member
         _effects.SnapshotToSave = new SnapshotToSave(AppliedIndex, _appliedTerm, State.CreateSnapshot(), isRepair);
     }
 
+    /// <remarks>
+    /// Members with different IDs use different fractions of the state's size, from 9/16 to 16/16. They then rarely
+    /// write a large snapshot at the same time, which would slow down every quorum.
+    /// </remarks>
+    private long GetSnapshotIntervalBytes()
+    {
+        var stateBytes = _options.ScaleSnapshotIntervalWithStateSize ? State.Quotas.TotalUsedBytes : 0;
+        var sixteenths = 16 - ((_options.RaftOptions.Self.Value - 1) % 8);
+        return Math.Max(_options.SnapshotIntervalBytes, stateBytes * sixteenths / 16);
+    }
+
     /// <summary>
     /// Returns whether a snapshot at <paramref name="index"/> would complete a pending repair. The snapshot must
     /// include every log entry that may be corrupt on disk.
@@ -609,6 +621,7 @@ public sealed class Member
     private void HandleSnapshotSaved(SnapshotSavedInput saved)
     {
         _isSavingSnapshot = false;
+        _snapshotRetryAt = saved.Succeeded ? Now : Now + _options.RaftOptions.SnapshotDiskFullRetryDelay;
         var isRepair = SnapshotCoversCorruption(saved.Index);
         if (isRepair)
         {

@@ -48,6 +48,12 @@ public sealed record MemberOptions
     public bool ScaleSnapshotIntervalWithStateSize { get; init; } = true;
 
     /// <summary>
+    /// From this size of the state, log entries leave memory as soon as all members have them. Snapshots of a large
+    /// state are rare, so keeping the entries until the next one would double the member's memory.
+    /// </summary>
+    public long MinStateBytesToDiscardEntries { get; init; } = 16L * 1024 * 1024;
+
+    /// <summary>
     /// The largest quotas that this member has enough memory for. The cluster uses the lowest values among all its
     /// members.
     /// </summary>

@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Ordo.Client;
 using Ordo.EndToEnd.Tests.Clusters;
 using Ordo.Protocol.V1;
 
@@ -49,6 +50,43 @@ public sealed class MembershipTests
         }
 
         Assert.Equal((3 * members) + 1, (await cluster.GetMemberClient(2).NextIdsAsync("invoices")).FirstIssuedId);
+    }
+
+    [Fact]
+    public async Task Replaced_member_catches_up_after_the_others_have_discarded_their_entries()
+    {
+        await using var cluster = await OrdoServeCluster.StartAsync(3, prepare: cluster =>
+            cluster.UseLongElectionTimeouts()
+        );
+
+        // The members take a snapshot at 16 MiB, and discard the entries that follow it.
+        var options = new OrdoClientOptions
+        {
+            Endpoints = [new($"http://{cluster.GetMemberClient(1).ApiAddress}")],
+            Timeout = Eventually.DefaultTimeout,
+        };
+        await using var client = new OrdoClient(options);
+        for (var number = 1; number <= 24; number++)
+        {
+            await client.Tree.CreateAsync(
+                $"/{number}",
+                new byte[1_000_000],
+                cancellationToken: TestContext.Current.CancellationToken
+            );
+        }
+
+        await cluster.KillMemberAsync(3);
+        Directory.Delete(cluster.GetDataDirectory(3), recursive: true);
+        await Eventually.TrueAsync("member 3 is replaced", async () =>
+            (await RunClusterCommandAsync(cluster, "replace", "3")).ExitCode == 0
+        );
+        cluster.StartMember(3);
+        await cluster.WaitUntilVoterAsync(3);
+
+        await Eventually.TrueAsync("member 3 has the last node", async () =>
+            await cluster.GetMemberClient(3).TrySendAsync(HttpMethod.Get, "v1/tree/nodes/24")
+                is { StatusCode: HttpStatusCode.OK }
+        );
     }
 
     [Fact]

@@ -37,6 +37,9 @@ public interface ILogBackend
     /// </summary>
     bool ShouldExpireLeases { get; }
 
+    /// <summary>Whether another member cannot catch up until this member saves a snapshot.</summary>
+    bool NeedsNewSnapshot => false;
+
     /// <summary>
     /// Whether the member should call <see cref="PublishStatus"/> now instead of at the next interval.
     /// </summary>

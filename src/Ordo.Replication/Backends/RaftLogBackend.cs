@@ -94,6 +94,8 @@ internal sealed class RaftLogBackend : ILogBackend
 
     public bool ShouldExpireLeases => IsReadyLeader;
 
+    public bool NeedsNewSnapshot => Raft.NeedsNewSnapshot;
+
     /// <summary>True after a leader change, and when a new leader has determined the cluster time.</summary>
     public bool ShouldPublishStatus { get; private set; }
 
@@ -186,6 +188,11 @@ internal sealed class RaftLogBackend : ILogBackend
 
     public void DispatchRequests(OrdoState state, MemberEffects effects)
     {
+        if (state.Quotas.TotalUsedBytes >= _options.MinStateBytesToDiscardEntries)
+        {
+            Raft.DiscardReplicatedEntries();
+        }
+
         UpdateClusterTime(state);
         HoldOrProposeForwardedCommands(effects);
         ProposeOrForwardLocalCommands(effects);

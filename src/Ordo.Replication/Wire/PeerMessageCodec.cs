@@ -117,7 +117,8 @@ public static class PeerMessageCodec
                     m,
                     m.PrevLogIndex.Value,
                     m.PrevLogTerm.Value,
-                    m.LeaderCommit.Value
+                    m.LeaderCommit.Value,
+                    m.ReplicatedIndex.Value
                 );
                 RaftEntryCodec.Write(writer, m.Entries.Span);
                 break;
@@ -236,12 +237,14 @@ public static class PeerMessageCodec
         var prevLogIndex = ReadLogIndex(ref reader);
         var prevLogTerm = ReadTerm(ref reader);
         var leaderCommit = ReadLogIndex(ref reader);
+        var replicatedIndex = ReadLogIndex(ref reader);
         return new AppendRequest(
             term,
             prevLogIndex,
             prevLogTerm,
             leaderCommit,
-            RaftEntryCodec.Read(ref reader, payload, prevLogIndex)
+            RaftEntryCodec.Read(ref reader, payload, prevLogIndex),
+            replicatedIndex
         );
     }
 

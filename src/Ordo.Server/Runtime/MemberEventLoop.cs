@@ -24,6 +24,8 @@ internal sealed class MemberEventLoop(
     /// </summary>
     private const int MaxInputsPerStep = 4096;
 
+    private static readonly TimeSpan LongStepDuration = TimeSpan.FromMilliseconds(5);
+
     private readonly List<MemberInput> _stepInputs = new(MaxInputsPerStep);
     private readonly MemberProgress _progress = supervisor.Lifecycle.Progress;
     private readonly MemberMetrics _metrics = services.Metrics;
@@ -55,10 +57,18 @@ internal sealed class MemberEventLoop(
             var time = services.Clock.Read();
             var nextStepAt = Step(time);
             ReportToSupervisor();
+            var mustYield = StepClock.Now - time.Now > LongStepDuration;
             if (nextStepAt > time.Now)
             {
                 ScheduleWakeUp(timer, nextStepAt, time.Now);
                 await inbox.WaitToTakeAsync(stop);
+            }
+
+            // A loop that always has work never gives up its thread. If the pool has no other thread, the heartbeats
+            // that the loop has queued would not be sent.
+            if (mustYield)
+            {
+                await Task.Yield();
             }
 
             while (_stepInputs.Count < MaxInputsPerStep && inbox.TryTake(out var input))

@@ -13,6 +13,23 @@ public sealed class RaftMachineTests
     private static readonly Instant StartTime = new(0);
 
     [Fact]
+    public void Large_entries_are_applied_in_separate_steps()
+    {
+        var options = CreateOptions(LocalMemberId, Member2Id, Member3Id);
+        var command = new byte[options.MaxAppliedBytesPerStep];
+        RaftEntry[] entries = [CreateEntry(1, 1) with { Command = command }, CreateEntry(2, 1)];
+        var recovered = new RaftRecoveredState(new Term(1), MemberId.None, default, default, entries, new LogIndex(2));
+        var machine = new RaftMachine(options, recovered, seed: 1, StartTime);
+
+        foreach (var entry in entries)
+        {
+            Assert.Equal(StartTime, machine.NextTickAt);
+            Assert.Equal([entry], machine.EndStepAndCollectEffects(diskIdle: true).CommittedEntries);
+            machine.ClearEffects();
+        }
+    }
+
+    [Fact]
     public void Commit_index_does_not_pass_the_last_entry_of_the_request()
     {
         // Entries 3 and 4 are not known to match this leader's log, so the follower must not commit them (Raft paper,

@@ -188,6 +188,9 @@ internal sealed record SimulationProfile
             InitialConfiguration = identity.Configuration!,
             SnapshotIntervalBytes = SnapshotIntervalBytes,
             ScaleSnapshotIntervalWithStateSize = false,
+
+            // The runs that keep the fewest entries after a snapshot also discard entries before it.
+            MinStateBytesToDiscardEntries = SnapshotCatchUpEntries == 0 ? 0 : long.MaxValue,
             MaxEntriesRetainedAfterSnapshot = SnapshotCatchUpEntries,
             MaxPendingCommands = MaxPendingCommands,
             QuotaCapacity = Quotas.Default with { MaxTotalTopicBytes = TopicQuotaBytes },

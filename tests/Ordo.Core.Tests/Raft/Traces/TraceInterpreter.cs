@@ -61,6 +61,7 @@ internal sealed class TraceInterpreter
                     GetMemberFromArgument(args, 0),
                     args.Length > 1 ? (int)ParseNumber(args[1]) : 0
                 ),
+            ["discard"] = args => GetMemberFromArgument(args, 0).RaftMachine.DiscardReplicatedEntries(),
             ["crash"] = args =>
                 Cluster.CrashMember(GetMemberFromArgument(args, 0), flushSurvives: args.Contains("written")),
             ["restart"] = args => Cluster.RestartMember(GetMemberFromArgument(args, 0)),

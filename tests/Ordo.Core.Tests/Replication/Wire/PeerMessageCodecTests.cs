@@ -48,11 +48,18 @@ public sealed class PeerMessageCodecTests
             new(new LogIndex(11), new Term(2), EntryKind.Command, new byte[] { 1, 2, 3 }),
             new(new LogIndex(12), new Term(7), EntryKind.NoOp, default),
         ];
-        var request = new AppendRequest(SampleTerm, new LogIndex(10), new Term(2), new LogIndex(9), entries);
+        var request = new AppendRequest(
+            SampleTerm,
+            new LogIndex(10),
+            new Term(2),
+            new LogIndex(9),
+            entries,
+            new LogIndex(8)
+        );
         var decoded = Assert.IsType<AppendRequest>(RoundTrip(request));
         Assert.Equal(
-            (request.PrevLogIndex, request.PrevLogTerm, request.LeaderCommit),
-            (decoded.PrevLogIndex, decoded.PrevLogTerm, decoded.LeaderCommit)
+            (request.PrevLogIndex, request.PrevLogTerm, request.LeaderCommit, request.ReplicatedIndex),
+            (decoded.PrevLogIndex, decoded.PrevLogTerm, decoded.LeaderCommit, decoded.ReplicatedIndex)
         );
         Assert.Equal(entries.Select(ToComparable), decoded.Entries.ToArray().Select(ToComparable));
 
