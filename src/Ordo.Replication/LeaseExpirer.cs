@@ -23,6 +23,12 @@ internal sealed class LeaseExpirer(ProposalQueue proposals, LinearizableReadQueu
     /// <summary>The most expiries that are proposed at once, which leaves the proposal queue open to clients.</summary>
     private const int MaxPendingExpiries = 1000;
 
+    /// <summary>
+    /// No further expiry joins a batch that deletes this many ephemeral nodes. The members apply a batch without a
+    /// pause, and a long pause would cause an election.
+    /// </summary>
+    private const int MaxEphemeralsPerBatch = 1000;
+
     /// <summary>The time between probes while no lease is due.</summary>
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(200);
 
@@ -76,7 +82,7 @@ internal sealed class LeaseExpirer(ProposalQueue proposals, LinearizableReadQueu
             }
 
             _probeSucceededAt = now;
-            ProposeDueExpiries(now, leases);
+            ProposeDueExpiries(now, state);
         }
 
         StartOrScheduleProbe(now);
@@ -113,16 +119,17 @@ internal sealed class LeaseExpirer(ProposalQueue proposals, LinearizableReadQueu
     }
 
     /// <remarks>A timer stays due until its lease changes, so an expiry that fails is proposed again.</remarks>
-    private void ProposeDueExpiries(Instant now, ILeasesView leases)
+    private void ProposeDueExpiries(Instant now, IStateView state)
     {
         if (_pendingExpiryCount > 0)
         {
             return;
         }
 
+        var ephemeralCount = 0;
         foreach (var timer in _timersByDeadline.TakeWhile(timer => timer.Deadline <= now).Take(MaxPendingExpiries))
         {
-            var lease = leases.Find(timer.LeaseId)!.Value;
+            var lease = state.Leases.Find(timer.LeaseId)!.Value;
             var command = new ExpireLeaseCommand(lease.Id, lease.RenewalPosition);
             var input = new SubmitCommandInput(
                 this,
@@ -131,12 +138,13 @@ internal sealed class LeaseExpirer(ProposalQueue proposals, LinearizableReadQueu
                 now + OutageThreshold,
                 Principal.System
             );
-            if (proposals.EnqueueOrReject(input) is not null)
+            if (ephemeralCount >= MaxEphemeralsPerBatch || proposals.EnqueueOrReject(input) is not null)
             {
                 return;
             }
 
             _pendingExpiryCount++;
+            ephemeralCount += state.Tree.GetEphemerals(lease.Id).Count;
         }
     }
 

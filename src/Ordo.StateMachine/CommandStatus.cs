@@ -258,6 +258,6 @@ public enum CommandStatus
     /// <summary>The node cannot be deleted, because every tree has it.</summary>
     NodeIsBuiltIn = 122,
 
-    /// <summary>The lease already has <see cref="TreeRules.MaxEphemeralsPerLease"/> ephemeral nodes.</summary>
+    /// <summary>The lease has too many ephemeral nodes, or their paths are too long in total.</summary>
     TooManyEphemerals = 123,
 }

@@ -60,6 +60,7 @@ public sealed class TreeCommandTests
         await AssertOutputAsync(cluster, "ordo tree create /a --file data && ordo tree get /a | cmp data", "/a");
         await AssertOutputAsync(cluster, "ordo tree set /a -- --text && ordo tree get /a", "1", "--text");
         await AssertOutputAsync(cluster, "ordo tree set /a < data", "2");
+        await AssertFailsAsync(cluster, "ordo tree set /a < /dev/null", "standard input is empty");
         await AssertFailsAsync(cluster, "ordo tree set /a --file - < /dev/zero", "exceeds 1 MiB");
         var read = JsonNode.Parse((await RunAsync(cluster, "ordo tree get /a --json")).AssertSuccess()[0])!;
         Assert.Equal("/wANCg==", (string?)read["base64"]);

@@ -29,13 +29,13 @@ internal sealed class NodeDataOptions(bool defaultsToStandardInput)
             ),
         };
 
-    /// <exception cref="CommandException">The arguments conflict, or the data is too large.</exception>
+    /// <exception cref="CommandException">The arguments conflict, or the data is missing or too large.</exception>
     public ReadOnlyMemory<byte> Read(ParseResult parsed)
     {
         var file = parsed.GetValue(FileOption);
         if (parsed.GetValue(TextArgument) is not { } text)
         {
-            return file is not null || defaultsToStandardInput ? ReadFile(file ?? StandardInputName) : default;
+            return file is null ? ReadDefault() : ReadFile(file);
         }
 
         // The parser treats an unknown option as an argument, so a misspelled option would be stored as data.
@@ -51,6 +51,21 @@ internal sealed class NodeDataOptions(bool defaultsToStandardInput)
         return file is null
             ? Encoding.UTF8.GetBytes(text)
             : throw new CommandException("Specify DATA or --file, but not both.", CommandException.UsageExitCode);
+    }
+
+    private ReadOnlyMemory<byte> ReadDefault()
+    {
+        if (!defaultsToStandardInput)
+        {
+            return default;
+        }
+
+        // Without this check, an unset variable in a script would erase the node's data.
+        return ReadFile(StandardInputName) is { IsEmpty: false } data
+            ? data
+            : throw new CommandException(
+                "No data was given, and standard input is empty. To erase the node's data, pass '' as DATA."
+            );
     }
 
     private static ReadOnlyMemory<byte> ReadFile(string file)

@@ -38,7 +38,8 @@ internal static class TreeCommand
                 {
                     result.AddError(
                         $"Invalid path '{LineSanitizer.Sanitize(path)}'. Use a path such as /app/config, of at most "
-                            + $"{TreePath.MaxBytes} bytes, without a trailing slash, control characters or emoji"
+                            + $"{TreePath.MaxBytes} bytes and {TreePath.MaxDepth} levels, without a trailing slash, "
+                            + "control characters or emoji"
                     );
                 }
 

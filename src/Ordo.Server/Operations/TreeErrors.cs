@@ -26,8 +26,9 @@ internal static class TreeErrors
         new(OrdoErrorCode.NodeNotFound, $"There is no node {Quote(path)}.");
 
     public static string DescribeInvalidPath(string path) =>
-        $"Invalid path {Quote(path)}. Use a path such as /app/config, of at most {TreePath.MaxBytes} bytes. A name "
-        + "cannot be empty, '.' or '..', or contain control characters or characters such as emoji.";
+        $"Invalid path {Quote(path)}. Use a path such as /app/config, of at most {TreePath.MaxBytes} bytes and "
+        + $"{TreePath.MaxDepth} levels, without a trailing slash. A name cannot be empty, '.' or '..', or contain "
+        + "control characters or characters such as emoji.";
 
     public static string Quote(string path) =>
         path.Length <= ResourceNameRules.MaxLength ? $"'{path}'" : ClientInputText.QuoteAndTruncate(path);
@@ -37,7 +38,7 @@ internal static class TreeErrors
         {
             CommandStatus.NodeNotFound when isCreation => new(
                 OrdoErrorCode.NodeNotFound,
-                $"The parent of {Quote(path)} does not exist. Create the parent first."
+                $"The parent of {Quote(path)} does not exist. Create the parent first. In the CLI, you can use --parents."
             ),
             CommandStatus.NodeNotFound => NodeNotFound(path),
             CommandStatus.NodeExists => new(
@@ -67,17 +68,19 @@ internal static class TreeErrors
             CommandStatus.ParentIsEphemeral =>
                 $"The parent of {Quote(path)} is ephemeral, so it cannot have children. Choose another parent.",
             CommandStatus.InvalidAcl =>
-                $"Invalid ACL for {Quote(path)}. Use one or more entries for world:anyone, digest:USER:HASH or "
-                    + $"ip:ADDRESS, of at most {TreeRules.MaxAclBytes} bytes in total.",
+                $"Invalid ACL for {Quote(path)}. Use 1 to {TreeRules.MaxAclEntries} entries for world:anyone, "
+                    + $"digest:USER:HASH or ip:ADDRESS, of at most {TreeRules.MaxAclBytes} bytes in total.",
             CommandStatus.InvalidNodeLifetime =>
-                $"The node {Quote(path)} cannot be created in this mode. Give an ephemeral node a lease. Give a TTL "
-                    + $"node, and no other node, a TTL of 1 to {TreeRules.MaxTtlMs} ms.",
+                $"The node {Quote(path)} cannot be created in this mode. Give an ephemeral node a lease. A TTL "
+                    + $"requires the mode 'ttl', and that mode requires a TTL of 1 to {TreeRules.MaxTtlMs} ms.",
             CommandStatus.NodeDataTooLarge =>
                 $"The data for {Quote(path)} is too large. Store at most {TreeRules.MaxDataBytes} bytes in a node.",
             CommandStatus.NodeIsBuiltIn => $"The node {Quote(path)} is built in, so it cannot be deleted.",
             CommandStatus.TooManyEphemerals =>
-                $"The node {Quote(path)} cannot be created, because its lease already has "
-                    + $"{TreeRules.MaxEphemeralsPerLease} ephemeral nodes. Delete some of them, or use another lease.",
+                $"The node {Quote(path)} cannot be created, because a lease can have at most "
+                    + $"{TreeRules.MaxEphemeralsPerLease} ephemeral nodes, whose paths have at most "
+                    + $"{TreeRules.MaxEphemeralPathLengthPerLease} characters in total. Delete some of them, or use "
+                    + "another lease.",
             _ => throw new UnreachableException($"{status} is not an error of the tree."),
         };
 }

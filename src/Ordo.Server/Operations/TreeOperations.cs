@@ -70,7 +70,7 @@ internal static class TreeOperations
         Validate = request =>
             request.Limit <= RequestFields.MaxPageSize
                 ? ValidatePath(request.Path)
-                : $"Invalid limit {request.Limit}. Use 1 to {RequestFields.MaxPageSize}.",
+                : $"Invalid limit {request.Limit}. Use at most {RequestFields.MaxPageSize}.",
         Run = (request, call) => ReadAsync(call, read => read.ListChildren(request)),
         Errors = [NodeNotFound, NodeAccessDenied],
     };

@@ -11,12 +11,8 @@ internal sealed class EventQueue(WatchedTree tree, ZooKeeperClient client) : IWa
     /// </summary>
     private const int MaxEvents = 8 * TreeRules.MaxEphemeralsPerLease;
 
-    /// <summary>
-    /// The limit that applies instead while the queues of all connections together use too much memory.
-    /// </summary>
-    private const int MaxEventsWhenMemoryIsLow = 100;
-
     private readonly Channel<WatchEvent> _events = Channel.CreateBounded<WatchEvent>(MaxEvents);
+    private readonly UnsentEventLimiter.Account _memory = tree.UnsentEvents.OpenAccount();
     private Task _notEmpty = Task.CompletedTask;
 
     public ZooKeeperClient Client => client;
@@ -25,13 +21,13 @@ internal sealed class EventQueue(WatchedTree tree, ZooKeeperClient client) : IWa
 
     public void Notify(in WatchEvent watchEvent)
     {
-        var hasMemory = tree.CountUnsentEvents(Measure(watchEvent)) || _events.Reader.Count < MaxEventsWhenMemoryIsLow;
-        if (!hasMemory || !_events.Writer.TryWrite(watchEvent))
+        if (!_memory.TryReserve(Measure(watchEvent)) || !_events.Writer.TryWrite(watchEvent))
         {
-            tree.CountUnsentEvents(-Measure(watchEvent));
             client.Disconnect("The client does not read its watch events fast enough.");
         }
     }
+
+    public void OnEvicted() => client.Disconnect("One transaction has triggered too many watches on this member.");
 
     /// <summary>Takes the oldest event, unless it lies after the given log position.</summary>
     public bool TryDequeue(ulong upToPosition, out WatchEvent watchEvent)
@@ -41,7 +37,7 @@ internal sealed class EventQueue(WatchedTree tree, ZooKeeperClient client) : IWa
             return false;
         }
 
-        tree.CountUnsentEvents(-Measure(watchEvent));
+        _memory.Release(Measure(watchEvent));
         return _events.Reader.TryRead(out _);
     }
 
@@ -52,10 +48,7 @@ internal sealed class EventQueue(WatchedTree tree, ZooKeeperClient client) : IWa
     public void Dispose()
     {
         tree.UseWatches((watches, _) => watches.Remove(this));
-        while (_events.Reader.TryRead(out var unsent))
-        {
-            tree.CountUnsentEvents(-Measure(unsent));
-        }
+        _memory.Dispose();
     }
 
     private static long Measure(in WatchEvent watchEvent) => 64 + (sizeof(char) * watchEvent.Path.Length);

@@ -17,10 +17,12 @@ internal readonly record struct PublishedTree(TreeVersion Tree, ulong Position);
 /// </param>
 internal sealed class WatchedTree(long maxBytes) : IStateListener
 {
+    private readonly long _maxWatchBytes = maxBytes;
     private readonly Lock _lock = new();
     private readonly WatchTable _watches = new();
     private PublishedTree _current;
-    private long _unsentEventBytes;
+
+    public UnsentEventLimiter UnsentEvents { get; } = new(maxBytes);
 
     /// <summary>The latest version. It is available once the member has started, and thus to every session.</summary>
     public PublishedTree Current
@@ -49,7 +51,7 @@ internal sealed class WatchedTree(long maxBytes) : IStateListener
         lock (_lock)
         {
             action(_watches, _current);
-            if (_watches.MemoryBytes > maxBytes && _watches.GetLargestWatcher() is EventQueue largest)
+            if (_watches.MemoryBytes > _maxWatchBytes && _watches.GetLargestWatcher() is EventQueue largest)
             {
                 largest.Client.Disconnect("The member has too many watches, and this client has the most.");
                 _watches.Remove(largest);
@@ -58,11 +60,6 @@ internal sealed class WatchedTree(long maxBytes) : IStateListener
             return _current;
         }
     }
-
-    /// <summary>
-    /// Counts events that were queued (positive) or sent (negative). Returns whether the total is within the limit.
-    /// </summary>
-    public bool CountUnsentEvents(long bytes) => Interlocked.Add(ref _unsentEventBytes, bytes) <= maxBytes;
 
     public void OnEvents(IReadOnlyList<StateEvent> events, IStateView state)
     {

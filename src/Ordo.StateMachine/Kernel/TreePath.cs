@@ -9,8 +9,11 @@ namespace Ordo.StateMachine;
 /// <remarks>The rules are those of the ZooKeeper Programmer's Guide, section "The ZooKeeper Data Model".</remarks>
 public static class TreePath
 {
-    /// <summary>The longest path, in UTF-8 bytes. This also limits the depth of the tree.</summary>
+    /// <summary>The longest path, in UTF-8 bytes.</summary>
     public const int MaxBytes = 4096;
+
+    /// <summary>The most names in a path. Each change of a node looks for watches on all of its ancestors.</summary>
+    public const int MaxDepth = 64;
 
     public const string Root = "/";
 
@@ -52,7 +55,8 @@ public static class TreePath
     public static bool IsInSubtree(ReadOnlySpan<char> path, ReadOnlySpan<char> subtree) =>
         path.StartsWith(subtree) && (subtree is Root || path.Length == subtree.Length || path[subtree.Length] == '/');
 
-    internal static bool IsTooLong(ReadOnlySpan<char> path) => Encoding.UTF8.GetByteCount(path) > MaxBytes;
+    internal static bool IsTooLong(ReadOnlySpan<char> path) =>
+        Encoding.UTF8.GetByteCount(path) > MaxBytes || path.Count('/') > MaxDepth;
 
     /// <summary>
     /// Looks for control characters, surrogates, private-use characters and Unicode's "Specials" block.

@@ -45,8 +45,8 @@ internal static class TreeGuideSamples
         {
             if (item.HasMissedChanges)
             {
-                var children = await client.Tree.GetChildrenAsync("/workers");
-                Console.WriteLine($"Workers: {string.Join(", ", children.Names)}");
+                var nodes = await client.Tree.GetSubtreeAsync("/workers");
+                Console.WriteLine($"Nodes: {string.Join(", ", nodes.Select(node => node.Path))}");
             }
 
             foreach (NodeChange change in item.Changes)

@@ -34,6 +34,23 @@ public sealed class LeaseExpirerTests
     }
 
     [Fact]
+    public void Leases_with_many_ephemeral_nodes_expire_in_separate_steps()
+    {
+        ulong[] leases = [_lease, Apply(new GrantLeaseCommand(TtlMs)).GetPayload<GrantedLease>().LeaseId];
+        var create = new CreateNode("/", null, NodeLifetime.Ephemeral, IsSequential: true);
+        foreach (var lease in leases)
+        {
+            Apply(new UpdateTreeCommand([.. Enumerable.Repeat(create, 1000)], AclIdentity.Anyone, lease));
+        }
+
+        Apply(new RenewLeasesCommand(leases));
+
+        _cluster.RunUntil(() => Leases.Count < 2);
+        Assert.Equal(1, Leases.Count);
+        _cluster.RunUntil(() => Leases.Count == 0, ToleranceMs);
+    }
+
+    [Fact]
     public void Each_renewal_gives_a_full_ttl()
     {
         for (var i = 0; i < 3; i++)

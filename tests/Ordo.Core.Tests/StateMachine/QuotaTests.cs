@@ -150,6 +150,23 @@ public sealed class QuotaTests
     }
 
     [Fact]
+    public void Child_statistics_count_against_the_owner_of_the_node()
+    {
+        var first = _driver.CreateOrUpdateUserWithPermission("first", Permission.Write);
+        var second = _driver.CreateOrUpdateUserWithPermission("second", Permission.Write);
+        var quotas = _driver.State.Quotas;
+        _driver.SenderPrincipal = first.TokenPrincipal;
+        _driver.ChangeTree(new CreateNode("/a", null), new CreateNode("/a/b", null), new DeleteNode("/a/b"));
+        Assert.Equal(quotas.GetUsage(QuotaResource.Tree), quotas.GetUsage(QuotaResource.Tree, first));
+
+        _driver.SenderPrincipal = second.TokenPrincipal;
+        _driver.ChangeTree(new SetNodeData("/a", null));
+
+        Assert.Equal(default, quotas.GetUsage(QuotaResource.Tree, first));
+        Assert.Equal(quotas.GetUsage(QuotaResource.Tree), quotas.GetUsage(QuotaResource.Tree, second));
+    }
+
+    [Fact]
     public void A_node_counts_against_the_user_who_last_wrote_it()
     {
         var first = _driver.CreateOrUpdateUserWithPermission("first", Permission.Write);

@@ -100,6 +100,13 @@ public sealed class TreeLimitsTests
         AssertStatus(CommandStatus.InvalidAcl, new SetNodeAcl("/", [LargestEntry with { Id = LargestEntry.Id + "x" }]));
         AssertStatus(CommandStatus.InvalidAcl, new SetNodeAcl("/", []));
 
+        var entries = Enumerable
+            .Range(0, TreeRules.MaxAclEntries)
+            .Select(i => new AclEntry(NodePermissions.All, AclEntry.IpScheme, $"10.0.0.{i}"))
+            .ToList();
+        AssertStatus(CommandStatus.InvalidAcl, new CreateNode("/entries", null, Acl: [.. entries, AclEntry.Open]));
+        AssertStatus(CommandStatus.Ok, new CreateNode("/entries", null, Acl: entries));
+
         void AssertStatus(CommandStatus status, TreeOperation operation) =>
             Assert.Equal(status, _driver.UpdateTree(operation).Status);
     }
@@ -126,12 +133,14 @@ public sealed class TreeLimitsTests
     [Fact]
     public void The_deepest_tree_loads_from_a_snapshot()
     {
-        for (var path = "/a"; path.Length <= TreePath.MaxBytes; path += "/a")
+        var path = "/a";
+        for (var depth = 1; depth <= TreePath.MaxDepth; depth++, path += "/a")
         {
             _driver.ChangeTree(new CreateNode(path, null));
         }
 
-        Assert.Equal(2047, _driver.Restart().State.Tree.CountDescendants("/a"));
+        Assert.Equal(CommandStatus.InvalidPath, _driver.UpdateTree(new CreateNode(path, null)).Status);
+        Assert.Equal(TreePath.MaxDepth - 1, _driver.Restart().State.Tree.CountDescendants("/a"));
     }
 
     [Fact]
@@ -152,6 +161,34 @@ public sealed class TreeLimitsTests
 
         _driver.ExpireLease(lease);
         Assert.Equal(["a", "zookeeper"], _driver.State.Tree.EnumerateChildren("/"));
+    }
+
+    [Fact]
+    public void The_paths_of_a_lease_are_limited_in_total()
+    {
+        const int pathLength = 4000;
+        var lease = _driver.GrantLease();
+        for (var i = 0; i < TreeRules.MaxEphemeralPathLengthPerLease / pathLength; i++)
+        {
+            Assert.Equal(CommandStatus.Ok, _driver.CreateEphemeral(GetPath(i), lease));
+        }
+
+        var restarted = _driver.Restart();
+        Assert.Equal(CommandStatus.TooManyEphemerals, restarted.CreateEphemeral("/a", lease));
+        restarted.ChangeTree(new DeleteNode(GetPath(0)));
+        Assert.Equal(CommandStatus.Ok, restarted.CreateEphemeral("/a", lease));
+
+        static string GetPath(int number) => $"/{number}".PadRight(pathLength, 'x');
+    }
+
+    [Fact]
+    public void The_size_of_a_transaction_includes_the_replacements_of_auth_entries()
+    {
+        var create = new CreateNode("/a", null, Acl: [new(NodePermissions.All, AclEntry.AuthScheme, "")]);
+        TreeOperation[] operations = [.. Enumerable.Repeat(create, 1000)];
+
+        Assert.Null(new UpdateTreeCommand(operations, new AclIdentity(["user:hash"])).Validate());
+        Assert.NotNull(new UpdateTreeCommand(operations, LargestIdentity).Validate());
     }
 
     private static AclEntry[] CreateAcl(int count) =>

@@ -46,6 +46,8 @@ internal sealed class TreeConnection(
         }
     }
 
+    public void OnEvicted() => throw new InvalidOperationException("No simulated command matches that many watches.");
+
     public void Submit(Command command, Action<CommandResult, ulong> onReply)
     {
         var request = new Request(this) { OnResult = onReply };

@@ -85,13 +85,26 @@ public readonly record struct AclEntry(NodePermissions Permissions, string Schem
         }
     }
 
-    /// <summary>Returns an upper bound for the bytes that <see cref="WriteList"/> needs for the entries.</summary>
-    internal static long MeasureList(IReadOnlyList<AclEntry> entries)
+    /// <summary>
+    /// Returns an upper bound for the encoded size of the entries, both before and after each <see cref="AuthScheme"/>
+    /// entry is replaced with the sender's digest IDs.
+    /// </summary>
+    internal static long MeasureList(IReadOnlyList<AclEntry>? entries, AclIdentity sender)
     {
-        const long permissionsAndLengthsBytes = 11;
-        return entries.Sum(entry =>
-            permissionsAndLengthsBytes + Encoding.UTF8.GetByteCount(entry.Scheme) + Encoding.UTF8.GetByteCount(entry.Id)
-        );
+        if (entries is null)
+        {
+            return 0;
+        }
+
+        var authEntryCount = entries.Count(entry => entry.Scheme == AuthScheme);
+        var replacementBytes = sender.DigestIds.Sum(id => Measure(DigestScheme, id));
+        return entries.Sum(entry => Measure(entry.Scheme, entry.Id)) + (authEntryCount * replacementBytes);
+
+        static long Measure(string scheme, string id)
+        {
+            const long permissionsAndLengthsBytes = 11;
+            return permissionsAndLengthsBytes + Encoding.UTF8.GetByteCount(scheme) + Encoding.UTF8.GetByteCount(id);
+        }
     }
 
     /// <summary>Returns whether the encoded ACL of a node gives a client at least one of the permissions.</summary>

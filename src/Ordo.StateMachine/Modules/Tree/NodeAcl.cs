@@ -52,9 +52,9 @@ public readonly record struct NodeAcl
                 return null;
             }
 
-            if (entries.Count > TreeRules.MaxAclBytes)
+            if (entries.Count > TreeRules.MaxAclEntries)
             {
-                return null; // Stop early, because the entries cannot fit.
+                return null;
             }
         }
 
@@ -66,7 +66,4 @@ public readonly record struct NodeAcl
     /// <summary>Returns whether the client has at least one of the permissions.</summary>
     internal bool AllowsAny(NodePermissions permissions, AclIdentity identity) =>
         Encoded.IsEmpty || AclEntry.ListAllowsAny(Encoded.Span, permissions, identity);
-
-    /// <summary>Returns a copy that does not keep the node's whole record in memory.</summary>
-    internal NodeAcl Copy() => new(Encoded.ToArray());
 }

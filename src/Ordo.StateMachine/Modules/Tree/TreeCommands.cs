@@ -30,7 +30,7 @@ public sealed record UpdateTreeCommand(
             long total = 0;
             for (var i = 0; i < Operations.Count; i++)
             {
-                total += Operations[i].MaxEncodedBytes;
+                total += Operations[i].Measure(Identity);
             }
 
             return total;

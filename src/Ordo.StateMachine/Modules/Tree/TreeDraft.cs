@@ -1,6 +1,5 @@
 using System;
 using System.Collections.Generic;
-using System.Collections.Immutable;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
@@ -62,7 +61,7 @@ internal sealed class TreeDraft
         UpdateSweepQueue(node.Path, node.SweepAtMs, next: null);
         if (node.Lifetime == NodeLifetime.Ephemeral)
         {
-            SetEphemerals(node.LeaseId, Tree.GetEphemerals(node.LeaseId).Remove(node.Path));
+            SetEphemerals(node.LeaseId, Tree.GetEphemeralPaths(node.LeaseId).Remove(node.Path));
         }
 
         var parent = Tree.Find(TreePath.GetParent(node.Path).ToString())!;
@@ -90,10 +89,16 @@ internal sealed class TreeDraft
         if (previous is not null)
         {
             CountNode(previous, replaced!, sign: -1);
+            if (previous.OwnerUserId != node.OwnerUserId)
+            {
+                var childRecord = Tree.ChildRecords.Find(TreeKey.OfRecord(record));
+                CountChildRecord(previous, childRecord, sign: -1);
+                CountChildRecord(node, childRecord, sign: 1);
+            }
         }
         else if (node.Lifetime == NodeLifetime.Ephemeral)
         {
-            SetEphemerals(node.LeaseId, Tree.GetEphemerals(node.LeaseId).Add(node.Path));
+            SetEphemerals(node.LeaseId, Tree.GetEphemeralPaths(node.LeaseId).Add(node.Path));
         }
     }
 
@@ -116,8 +121,7 @@ internal sealed class TreeDraft
         }
     }
 
-    public void Report(TreeChangeKind kind, TreeNode node) =>
-        Changes.Add(new TreeChange(kind, node.Path, node.Acl.Copy()));
+    public void Report(TreeChangeKind kind, TreeNode node) => Changes.Add(new TreeChange(kind, node.Path, node.Acl));
 
     private static ulong Hash(byte[]? record) =>
         record is null ? 0 : IncrementalStateHash.ComputeRecordHash(record, seed: 0);
@@ -136,21 +140,22 @@ internal sealed class TreeDraft
         );
     }
 
-    /// <summary>
-    /// Counts child statistics against the quota of the cluster only, because many users may change them.
-    /// </summary>
+    /// <summary>Counts the child statistics of a node against the quota of the node's owner.</summary>
     private void CountChildRecord(TreeNode node, byte[]? record, int sign)
     {
         if (record is not null && !node.IsBuiltIn)
         {
-            UsageChanges.Add((OwnerUserId: 0, new QuotaUsage(0, sign * (RecordOverheadBytes + record.Length))));
+            UsageChanges.Add((node.OwnerUserId, new QuotaUsage(0, sign * (RecordOverheadBytes + record.Length))));
         }
     }
 
-    private void SetEphemerals(ulong leaseId, ImmutableSortedSet<string> paths)
+    private void SetEphemerals(ulong leaseId, EphemeralPaths ephemerals)
     {
         var index = Tree.EphemeralsByLease;
-        Tree = Tree with { EphemeralsByLease = paths.IsEmpty ? index.Remove(leaseId) : index.SetItem(leaseId, paths) };
+        Tree = Tree with
+        {
+            EphemeralsByLease = ephemerals.Paths.IsEmpty ? index.Remove(leaseId) : index.SetItem(leaseId, ephemerals),
+        };
     }
 
     private void UpdateSweepQueue(string path, long? previous, long? next)

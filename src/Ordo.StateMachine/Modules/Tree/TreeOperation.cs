@@ -25,15 +25,15 @@ public abstract record TreeOperation(string Path)
         Check = 5,
     }
 
-    /// <summary>An upper bound for the encoded size of the operation.</summary>
-    internal long MaxEncodedBytes =>
+    /// <summary>Returns an upper bound for the encoded size of the operation.</summary>
+    internal long Measure(AclIdentity sender) =>
         MaxFixedBytes
         + Encoding.UTF8.GetByteCount(Path)
         + this switch
         {
-            CreateNode create => (create.Data?.Length ?? 0) + AclEntry.MeasureList(create.Acl ?? []),
+            CreateNode create => (create.Data?.Length ?? 0) + AclEntry.MeasureList(create.Acl, sender),
             SetNodeData set => set.Data?.Length ?? 0,
-            SetNodeAcl set => AclEntry.MeasureList(set.Acl),
+            SetNodeAcl set => AclEntry.MeasureList(set.Acl, sender),
             _ => 0,
         };
 

@@ -5,8 +5,11 @@ public static class TreeRules
 {
     public const int MaxDataBytes = 1024 * 1024;
 
-    /// <summary>The largest encoded ACL of a node. It holds about 80 digest entries.</summary>
+    /// <summary>The largest encoded ACL of a node.</summary>
     public const int MaxAclBytes = 4096;
+
+    /// <summary>The most entries in an ACL. Each operation of a transaction may have to check all of them.</summary>
+    public const int MaxAclEntries = 80;
 
     /// <summary>
     /// The most operations in a transaction. A transaction blocks the event loop while it is applied.
@@ -18,6 +21,9 @@ public static class TreeRules
 
     /// <summary>The most ephemeral nodes of one lease. The command that ends the lease deletes all of them.</summary>
     public const int MaxEphemeralsPerLease = 25_000;
+
+    /// <summary>The most characters in the paths of one lease's ephemeral nodes together.</summary>
+    public const int MaxEphemeralPathLengthPerLease = 2_000_000;
 
     /// <summary>The longest TTL of a node, about 35 years. ZooKeeper has the same limit.</summary>
     public const long MaxTtlMs = (1L << 40) - 1;

@@ -93,7 +93,7 @@ internal readonly struct TreeTransaction(TreeDraft draft, UpdateTreeCommand comm
         }
 
         var leaseId = create.Lifetime == NodeLifetime.Ephemeral ? command.LeaseId : 0;
-        if (leaseId != 0 && draft.Tree.GetEphemerals(leaseId).Count >= TreeRules.MaxEphemeralsPerLease)
+        if (leaseId != 0 && !draft.Tree.GetEphemeralPaths(leaseId).HasCapacityFor(path))
         {
             return CommandStatus.TooManyEphemerals;
         }

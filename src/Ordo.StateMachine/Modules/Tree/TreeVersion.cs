@@ -12,10 +12,6 @@ namespace Ordo.StateMachine;
 /// <remarks>The methods check no permissions. See <see cref="TreeAccess"/>.</remarks>
 public sealed record TreeVersion
 {
-    private static readonly ImmutableSortedSet<string> NoPaths = ImmutableSortedSet.Create<string>(
-        StringComparer.Ordinal
-    );
-
     private TreeVersion() { }
 
     public int NodeCount { get; internal init; }
@@ -40,8 +36,8 @@ public sealed record TreeVersion
     /// <summary>The sum of the hashes of all records.</summary>
     internal ulong ContentHash { get; init; }
 
-    internal ImmutableSortedDictionary<ulong, ImmutableSortedSet<string>> EphemeralsByLease { get; init; } =
-        ImmutableSortedDictionary<ulong, ImmutableSortedSet<string>>.Empty;
+    internal ImmutableSortedDictionary<ulong, EphemeralPaths> EphemeralsByLease { get; init; } =
+        ImmutableSortedDictionary<ulong, EphemeralPaths>.Empty;
 
     /// <summary>The nodes that have a <see cref="TreeNode.SweepAtMs"/>.</summary>
     internal ImmutableSortedSet<SweepEntry> SweepQueue { get; init; } = [];
@@ -87,8 +83,10 @@ public sealed record TreeVersion
             .Sum();
 
     /// <summary>Returns the paths of a lease's ephemeral nodes, in ordinal order.</summary>
-    public ImmutableSortedSet<string> GetEphemerals(ulong leaseId) =>
-        EphemeralsByLease.GetValueOrDefault(leaseId, NoPaths);
+    public ImmutableSortedSet<string> GetEphemerals(ulong leaseId) => GetEphemeralPaths(leaseId).Paths;
+
+    internal EphemeralPaths GetEphemeralPaths(ulong leaseId) =>
+        EphemeralsByLease.GetValueOrDefault(leaseId, EphemeralPaths.Empty);
 
     private IEnumerable<byte[]> EnumerateRecords(byte[] prefix, byte[] from) =>
         NodeRecords.EnumerateFrom(from).TakeWhile(record => TreeKey.OfRecord(record).StartsWith(prefix));

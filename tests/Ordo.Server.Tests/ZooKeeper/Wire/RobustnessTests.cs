@@ -6,6 +6,7 @@ namespace Ordo.Server.Tests.ZooKeeper.Wire;
 /// <summary>Tests input that Ordo handles differently from ZooKeeper, or that would harm ZooKeeper.</summary>
 public sealed class RobustnessTests(WireServers servers) : WireTest(servers.GetOrdoPortAsync())
 {
+    private const int MaxPathDepth = 64;
     private const int MaxPathBytes = 4_096;
     private const int MaxMultiOperations = 10_000;
 
@@ -66,14 +67,18 @@ public sealed class RobustnessTests(WireServers servers) : WireTest(servers.GetO
     }
 
     [Fact]
-    public async Task Tree_can_be_as_deep_as_the_path_limit_allows()
+    public async Task Depth_and_length_of_a_path_are_limited()
     {
         List<string> paths = [];
-        for (var path = $"{Root}/aa"; path.Length <= MaxPathBytes; path += "/a")
+        for (var path = $"{Root}/aa"; path.AsSpan().Count('/') <= MaxPathDepth; path += "/a")
             paths.Add(path);
         await Client.SucceedsAsync(paths.Select(path => Create(path)));
 
-        await Client.FailsAsync(ZkError.BadArguments, Create($"{paths[^1]}/a"), Create($"{paths[^1]}a"));
+        await Client.FailsAsync(
+            ZkError.BadArguments,
+            Create($"{paths[^1]}/a"),
+            Create(paths[^1].PadRight(MaxPathBytes + 1, 'a'))
+        );
         Assert.Equal(paths.Count, (await Client.SucceedsAsync(GetAllChildrenNumber(Root))).Count);
         await Client.SucceedsAsync(AddWatch(Root, recursive: true), Delete(paths[^1]));
         Assert.Equal([$"Deleted {paths[^1]}"], await Client.ReceiveEventsAsync());

@@ -66,4 +66,10 @@ public interface IWatcher
     TreeAccess? Access { get; }
 
     void Notify(in WatchEvent watchEvent);
+
+    /// <summary>
+    /// Reports that the table has removed all watches of this watcher, because one command matched too many watches.
+    /// The client has missed events, so it must be disconnected.
+    /// </summary>
+    void OnEvicted();
 }

@@ -2,6 +2,7 @@ using System;
 using System.Collections.Generic;
 using System.Diagnostics;
 using System.Linq;
+using System.Runtime.InteropServices;
 
 namespace Ordo.StateMachine;
 
@@ -12,15 +13,29 @@ namespace Ordo.StateMachine;
 /// </remarks>
 public sealed class WatchTable
 {
+    /// <summary>
+    /// Limits how long one command can keep the event loop busy with watches, which would otherwise grow with the
+    /// product of its changes and their watchers. One unit is the work of notifying one watcher of one change.
+    /// </summary>
+    internal const int MaxWorkPerCommand = 500_000;
+
+    /// <summary>Checking this many bytes of an ACL counts as one unit of work.</summary>
+    private const int AclBytesPerWorkUnit = 16;
+
     private const WatchKinds OneTimeKinds = WatchKinds.Data | WatchKinds.Children;
 
     private readonly Dictionary<string, Dictionary<IWatcher, WatchKinds>> _watchersByPath = [];
     private readonly Dictionary<IWatcher, WatchedPaths> _pathsByWatcher = [];
 
+    /// <summary>An index of the recursive watches, so that a change skips the other watches on its ancestors.</summary>
+    private readonly Dictionary<string, HashSet<IWatcher>> _recursiveWatchersByPath = [];
+
     /// <summary>
     /// The watchers that have received the current event. Each gets it once, even if several watches match.
     /// </summary>
     private readonly HashSet<IWatcher> _notified = [];
+
+    private long _workForCommand;
 
     /// <summary>The number of pairs of a watcher and a path.</summary>
     public int Count { get; private set; }
@@ -47,6 +62,11 @@ public sealed class WatchTable
         if (watched.Paths.Add(path))
         {
             CountPath(watched, path, sign: 1);
+        }
+
+        if (kinds.HasFlag(WatchKinds.Recursive))
+        {
+            (CollectionsMarshal.GetValueRefOrAddDefault(_recursiveWatchersByPath, path, out _) ??= []).Add(watcher);
         }
     }
 
@@ -109,6 +129,15 @@ public sealed class WatchTable
             _watchersByPath.Remove(path);
         }
 
+        if (kinds.HasFlag(WatchKinds.Recursive) && _recursiveWatchersByPath.TryGetValue(path, out var recursive))
+        {
+            recursive.Remove(watcher);
+            if (recursive.Count == 0)
+            {
+                _recursiveWatchersByPath.Remove(path);
+            }
+        }
+
         return true;
     }
 
@@ -136,6 +165,7 @@ public sealed class WatchTable
     /// <summary>Fires the watches that a command's changes match. A node's event precedes that of its parent.</summary>
     public void Fire(TreeChanged changed)
     {
+        _workForCommand = 0;
         for (var i = 0; i < changed.Changes.Count && Count > 0; i++)
         {
             var change = changed.Changes[i];
@@ -171,7 +201,11 @@ public sealed class WatchTable
         // A dictionary allows overwriting and removing entries while it is enumerated.
         foreach (var (watcher, kinds) in watchers)
         {
-            if ((kinds & matchingKinds) != WatchKinds.None && watcher.Access?.MayReadStat(watchEvent.Path) == true)
+            if (
+                CountWorkOrEvict(watcher, work: 1)
+                && (kinds & matchingKinds) != WatchKinds.None
+                && watcher.Access?.MayReadStat(watchEvent.Path) == true
+            )
             {
                 _notified.Add(watcher);
                 watcher.Notify(watchEvent);
@@ -182,9 +216,10 @@ public sealed class WatchTable
 
     private void FireOnAncestors(in WatchEvent watchEvent, in TreeChange change)
     {
-        var watchersByPath = _watchersByPath.GetAlternateLookup<ReadOnlySpan<char>>();
+        var work = 1 + (change.Acl.Encoded.Length / AclBytesPerWorkUnit);
+        var watchersByPath = _recursiveWatchersByPath.GetAlternateLookup<ReadOnlySpan<char>>();
         var ancestor = change.Path.AsSpan();
-        while (ancestor is not TreePath.Root)
+        while (ancestor is not TreePath.Root && _recursiveWatchersByPath.Count > 0)
         {
             ancestor = TreePath.GetParent(ancestor);
             if (!watchersByPath.TryGetValue(ancestor, out var watchers))
@@ -192,10 +227,10 @@ public sealed class WatchTable
                 continue;
             }
 
-            foreach (var (watcher, kinds) in watchers)
+            foreach (var watcher in watchers)
             {
                 if (
-                    kinds.HasFlag(WatchKinds.Recursive)
+                    CountWorkOrEvict(watcher, work)
                     && watcher.Access?.MayObserve(change) == true
                     && _notified.Add(watcher)
                 )
@@ -204,6 +239,20 @@ public sealed class WatchTable
                 }
             }
         }
+    }
+
+    /// <summary>Returns true if the command may do this work for a watcher. Otherwise, evicts the watcher.</summary>
+    private bool CountWorkOrEvict(IWatcher watcher, int work)
+    {
+        _workForCommand += work;
+        if (_workForCommand <= MaxWorkPerCommand)
+        {
+            return true;
+        }
+
+        Remove(watcher);
+        watcher.OnEvicted();
+        return false;
     }
 
     private void CountPath(WatchedPaths watched, string path, int sign)

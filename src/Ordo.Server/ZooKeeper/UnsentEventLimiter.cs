@@ -1,0 +1,52 @@
+namespace Ordo.Server.ZooKeeper;
+
+/// <summary>Limits the memory of the watch events that all connections have yet to send. It is thread-safe.</summary>
+/// <remarks>
+/// Even after the limit is reached, each connection may use an equal share of it. Clients that do not read therefore
+/// cannot get other clients disconnected. In exchange, the total can exceed the limit by those shares.
+/// </remarks>
+internal sealed class UnsentEventLimiter(long maxBytes)
+{
+    private long _totalBytes;
+    private int _accountCount;
+
+    public Account OpenAccount()
+    {
+        Interlocked.Increment(ref _accountCount);
+        return new Account(this);
+    }
+
+    private bool Allows(long accountBytes, long addedBytes) =>
+        _totalBytes + addedBytes <= maxBytes || accountBytes + addedBytes <= maxBytes / _accountCount;
+
+    /// <summary>The memory of one connection. Disposing of the account releases all of it.</summary>
+    public sealed class Account(UnsentEventLimiter limiter) : IDisposable
+    {
+        private long _bytes;
+
+        public bool TryReserve(long bytes)
+        {
+            if (!limiter.Allows(_bytes, bytes))
+            {
+                return false;
+            }
+
+            Add(bytes);
+            return true;
+        }
+
+        public void Release(long bytes) => Add(-bytes);
+
+        public void Dispose()
+        {
+            Release(_bytes);
+            Interlocked.Decrement(ref limiter._accountCount);
+        }
+
+        private void Add(long bytes)
+        {
+            Interlocked.Add(ref _bytes, bytes);
+            Interlocked.Add(ref limiter._totalBytes, bytes);
+        }
+    }
+}

@@ -1,0 +1,73 @@
+namespace Ordo.StateMachine.Tests;
+
+/// <summary>Tests the limit on the work that one command can cause in a <see cref="WatchTable"/>.</summary>
+public sealed class WatchTableTests
+{
+    private const int WatchersAtLimit = WatchTable.MaxWorkPerCommand / TreeRules.MaxOperations;
+
+    private readonly WatchTable _table = new();
+
+    [Fact]
+    public void Commands_within_the_limit_notify_every_watcher()
+    {
+        var watchers = AddWatchers(WatchersAtLimit, "/", WatchKinds.Recursive);
+
+        FireLargestCommand();
+        FireLargestCommand();
+
+        Assert.All(watchers, watcher => Assert.Equal(2 * TreeRules.MaxOperations, watcher.EventCount));
+        Assert.DoesNotContain(watchers, watcher => watcher.IsEvicted);
+    }
+
+    [Theory]
+    [InlineData("/", WatchKinds.Recursive)]
+    [InlineData("/a", WatchKinds.Persistent)]
+    public void A_command_above_the_limit_evicts_only_the_watchers_that_miss_events(string path, WatchKinds kinds)
+    {
+        var watchers = AddWatchers(WatchersAtLimit + 1, path, kinds);
+        var others = AddWatchers(1, "/", WatchKinds.Persistent);
+
+        FireLargestCommand();
+
+        Assert.Equal(WatchTable.MaxWorkPerCommand, watchers.Sum(watcher => watcher.EventCount));
+        Assert.All(watchers, watcher => Assert.True(watcher.IsEvicted));
+        Assert.Equal(others, _table.Enumerate().Select(watch => watch.Watcher));
+    }
+
+    [Fact]
+    public void Checking_a_long_acl_counts_as_work()
+    {
+        var watcher = AddWatchers(1, "/", WatchKinds.Recursive)[0];
+        var entry = new AclEntry(NodePermissions.All, AclEntry.DigestScheme, "user:" + new string('x', 4000));
+
+        FireLargestCommand(NodeAcl.Resolve([entry], AclIdentity.Anyone)!.Value);
+
+        Assert.True(watcher.IsEvicted);
+    }
+
+    private List<CountingWatcher> AddWatchers(int count, string path, WatchKinds kinds)
+    {
+        var watchers = Enumerable.Range(0, count).Select(_ => new CountingWatcher()).ToList();
+        watchers.ForEach(watcher => _table.Add(watcher, path, kinds));
+        return watchers;
+    }
+
+    private void FireLargestCommand(NodeAcl acl = default)
+    {
+        var change = new TreeChange(TreeChangeKind.DataChanged, "/a", acl);
+        _table.Fire(new TreeChanged([.. Enumerable.Repeat(change, TreeRules.MaxOperations)]));
+    }
+
+    private sealed class CountingWatcher : IWatcher
+    {
+        public int EventCount { get; private set; }
+
+        public bool IsEvicted { get; private set; }
+
+        public TreeAccess? Access => new TreeAccess(User: null, AclIdentity.Anyone);
+
+        public void Notify(in WatchEvent watchEvent) => EventCount++;
+
+        public void OnEvicted() => IsEvicted = true;
+    }
+}

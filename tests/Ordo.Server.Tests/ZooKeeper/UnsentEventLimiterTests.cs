@@ -1,0 +1,23 @@
+using Ordo.Server.ZooKeeper;
+
+namespace Ordo.Server.Tests.ZooKeeper;
+
+public sealed class UnsentEventLimiterTests
+{
+    [Fact]
+    public void A_client_that_does_not_read_leaves_the_others_their_share()
+    {
+        var limiter = new UnsentEventLimiter(maxBytes: 900);
+        using var reading = limiter.OpenAccount();
+        using var idle = limiter.OpenAccount();
+        using (var stalled = limiter.OpenAccount())
+        {
+            Assert.True(stalled.TryReserve(900));
+            Assert.False(stalled.TryReserve(1));
+            Assert.True(reading.TryReserve(300));
+            Assert.False(reading.TryReserve(1));
+        }
+
+        Assert.True(reading.TryReserve(600));
+    }
+}
