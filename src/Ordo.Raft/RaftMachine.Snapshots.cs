@@ -39,7 +39,8 @@ public sealed partial class RaftMachine
     /// </remarks>
     public void DiscardReplicatedEntries()
     {
-        // Compaction moves the remaining entries. Waiting until half of the log can go keeps the cost per entry constant.
+        // Compaction moves the remaining entries. Waiting until half of the log can go keeps the cost per entry
+        // constant.
         var index = LogIndex.Min(_replicatedIndex, _lastApplied);
         if (index - _log.LastCompactedIndex >= _log.LastIndex - index)
         {

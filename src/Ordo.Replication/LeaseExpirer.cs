@@ -50,7 +50,9 @@ internal sealed class LeaseExpirer(ProposalQueue proposals, LinearizableReadQueu
     /// <summary>When <see cref="EndStep"/> must be called again, even if nothing happens.</summary>
     public Instant NextStepAt { get; private set; } = Instant.DistantFuture;
 
-    /// <summary>Call this in every step, after entries are applied and completed reads are added to the effects.</summary>
+    /// <summary>
+    /// Call this in every step, after entries are applied and completed reads are added to the effects.
+    /// </summary>
     /// <param name="isEnabled">
     /// Whether this member should expire leases now. When this becomes true again, every lease gets a full TTL.
     /// </param>

@@ -39,6 +39,7 @@ public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
     private bool _isPendingRecordWritten;
     private LogIndex _releaseSegmentsUpToIndex;
     private bool _isSegmentReleasePending;
+    private bool _isRecordNext;
     private bool _hasReportedDiskFull;
     private bool _wasIdle;
     private bool _hasTailMarker;
@@ -66,11 +67,15 @@ public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
     /// <summary>Performs the most urgent work, and returns what the caller must do next.</summary>
     public LogWorkerAction Step()
     {
-        if (_isSegmentReleasePending && !_isPendingRecordWritten)
+        // Deleting a segment takes milliseconds, and a large snapshot frees many. Records and segments therefore
+        // alternate. On a full disk the segments go first, because the record may need their space.
+        var isRecordDue = _isPendingRecordWritten || (_isRecordNext && _pendingRecord is not null);
+        _isRecordNext = false;
+        if (_isSegmentReleasePending && !isRecordDue)
         {
-            // Free the obsolete log segments first, because the pending record may need their disk space.
-            storage.ReleaseSegmentsUpTo(_releaseSegmentsUpToIndex);
-            _isSegmentReleasePending = _hasTailMarker = false;
+            _isSegmentReleasePending = storage.ReleaseOldestSegment(_releaseSegmentsUpToIndex);
+            _isRecordNext = _isSegmentReleasePending && storage.HasFreeSpace && !IsWaitingForDiskSpace;
+            _hasTailMarker = false;
             return LogWorkerAction.Continue;
         }
 

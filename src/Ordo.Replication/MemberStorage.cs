@@ -174,12 +174,13 @@ public sealed class MemberStorage : IDisposable
     /// <summary>Marks the end of an idle log. See <see cref="WriteAheadLog.AppendAndFlushEmptyTailRecord"/>.</summary>
     public void AppendTailMarker() => _wal.AppendAndFlushEmptyTailRecord();
 
-    /// <summary>Recycles or deletes the log segments whose entries are all included in a durable snapshot.</summary>
+    /// <summary>Recycles or deletes the oldest log segment if a durable snapshot includes all its entries.</summary>
     /// <remarks>
-    /// If the segment being written is corrupt, this method removes it too. The method first flushes the term and the
+    /// If the segment being written is corrupt, this method makes it obsolete too. It first flushes the term and the
     /// vote to a new segment, so that they are not lost.
     /// </remarks>
-    public void ReleaseSegmentsUpTo(LogIndex snapshotIndex)
+    /// <returns>Whether another call would release another segment.</returns>
+    public bool ReleaseOldestSegment(LogIndex snapshotIndex)
     {
         if (
             _wal.IsActiveSegmentCorrupt
@@ -191,7 +192,7 @@ public sealed class MemberStorage : IDisposable
             FlushLog();
         }
 
-        while (_closedSegmentBounds.TryPeek(out var oldest) && oldest.LastIndex <= snapshotIndex)
+        if (IsOldestObsolete())
         {
             _closedSegmentBounds.Dequeue();
         }
@@ -201,6 +202,9 @@ public sealed class MemberStorage : IDisposable
                 ? first.SegmentGeneration
                 : _currentSegmentBounds.SegmentGeneration
         );
+        return IsOldestObsolete();
+
+        bool IsOldestObsolete() => _closedSegmentBounds.TryPeek(out var oldest) && oldest.LastIndex <= snapshotIndex;
     }
 
     /// <summary>Verifies the next part of the snapshot and the log. It may run concurrently with writes.</summary>

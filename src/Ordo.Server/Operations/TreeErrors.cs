@@ -38,7 +38,7 @@ internal static class TreeErrors
         {
             CommandStatus.NodeNotFound when isCreation => new(
                 OrdoErrorCode.NodeNotFound,
-                $"The parent of {Quote(path)} does not exist. Create the parent first. In the CLI, you can use --parents."
+                $"The parent of {Quote(path)} does not exist. Create the parent first. In the CLI, use --parents."
             ),
             CommandStatus.NodeNotFound => NodeNotFound(path),
             CommandStatus.NodeExists => new(

@@ -152,7 +152,14 @@ internal sealed class ThreeMemberCluster
         _runningMembers[id] = (
             new Member(options, storage.RecoveredState, (ulong)id.Value, GetStepTime(id)),
             storage,
-            new SnapshotJobFactory(storage, storage.ReleaseSegmentsUpTo, _pendingInputsByMember[id].Add)
+            new SnapshotJobFactory(
+                storage,
+                index =>
+                {
+                    while (storage.ReleaseOldestSegment(index)) { }
+                },
+                _pendingInputsByMember[id].Add
+            )
         );
     }
 

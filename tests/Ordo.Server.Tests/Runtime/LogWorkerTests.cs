@@ -68,6 +68,22 @@ public sealed class LogWorkerTests
     }
 
     [Fact]
+    public void A_record_waits_for_the_release_of_only_one_segment()
+    {
+        var last = TestStorage.AppendUntilSegmentCount(_storage, 4);
+        _worker.AddJob(new LogJob(Record: null, new LogIndex(last)));
+        _worker.AddJob(new LogJob(TestStorage.CreateLogRecord(last + 1), default));
+
+        Assert.Equal(LogWorkerAction.Continue, _worker.Step());
+        Assert.Equal(3, _storage.LogSegmentCount);
+        Assert.Equal(LogWorkerAction.Flush, _worker.Step());
+
+        _worker.FlushAndReportRecord();
+        StepUntilIdleAndGetWaitTime();
+        Assert.Equal(1, _storage.LogSegmentCount);
+    }
+
+    [Fact]
     public void Second_record_before_a_flush_violates_an_invariant()
     {
         _worker.AddJob(new LogJob(TestStorage.CreateLogRecord(1), default));
