@@ -4,7 +4,7 @@ namespace Ordo.EndToEnd.Tests.Clusters;
 internal static class OlderVersionBuild
 {
     /// <summary>The commit to upgrade from. It must use the current storage and peer formats.</summary>
-    private const string BaselineCommit = "4be3762249c2ad64de4366f89d53117ff13bc6dd";
+    private const string BaselineCommit = "da11120ea37d9887331de71efbbb2ec0c16209ff";
 
     /// <summary>
     /// Returns the path of the older executable, and builds it if necessary. As a <see cref="Prerequisite"/>, the Git
