@@ -216,7 +216,9 @@ public sealed partial class RaftMachine
     /// </summary>
     private void AssertCommittedEntryMatches(MemberId leader, LogIndex index, Term term)
     {
-        if (_log.TermAt(index) is { } localTerm && localTerm != term)
+        // The term of a compacted entry is unknown, but terms never decrease along a log.
+        var conflicts = _log.TermAt(index) is { } localTerm ? localTerm != term : term > _log.LastCompactedTerm;
+        if (conflicts)
         {
             throw new RaftInvariantException(
                 $"The log of leader {leader} conflicts with committed entry {index}. The leader was elected by "

@@ -24,7 +24,7 @@ internal sealed class LeaseExpirer(ProposalQueue proposals, LinearizableReadQueu
     private const int MaxPendingExpiries = 1000;
 
     /// <summary>
-    /// No further expiry joins a batch that deletes this many ephemeral nodes. The members apply a batch without a
+    /// A batch of expiries ends once it deletes this many ephemeral nodes. The members apply a batch without a
     /// pause, and a long pause would cause an election.
     /// </summary>
     private const int MaxEphemeralsPerBatch = 1000;

@@ -580,6 +580,7 @@ public sealed class Member
     /// as the state, so the cost per command stays constant as the state grows. A snapshot is also saved as soon as the
     /// feature level (the version of the command set) rises. An older version of Ordo cannot load that snapshot, so an
     /// unsafe downgrade stops at startup, before it writes anything.
+    /// Finally, the log backend can request a snapshot for a member that needs one to catch up.
     /// </remarks>
     private void SaveSnapshotIfDue()
     {
@@ -601,7 +602,7 @@ public sealed class Member
     }
 
     /// <remarks>
-    /// Members with different IDs use different fractions of the state's size, from 9/16 to 16/16. They then rarely
+    /// Members with consecutive IDs use different fractions of the state's size, from 9/16 to 16/16. They then rarely
     /// write a large snapshot at the same time, which would slow down every quorum.
     /// </remarks>
     private long GetSnapshotIntervalBytes()

@@ -2,8 +2,8 @@ namespace Ordo.Server.ZooKeeper;
 
 /// <summary>Limits the memory of the watch events that all connections have yet to send. It is thread-safe.</summary>
 /// <remarks>
-/// Even after the limit is reached, each connection may use an equal share of it. Clients that do not read therefore
-/// cannot get other clients disconnected. In exchange, the total can exceed the limit by those shares.
+/// Once half of the memory is in use, a connection may grow only up to an equal share of that half. The memory that
+/// remains is thus kept for short queues, and the clients that do not read are disconnected first.
 /// </remarks>
 internal sealed class UnsentEventLimiter(long maxBytes)
 {
@@ -16,8 +16,12 @@ internal sealed class UnsentEventLimiter(long maxBytes)
         return new Account(this);
     }
 
-    private bool Allows(long accountBytes, long addedBytes) =>
-        _totalBytes + addedBytes <= maxBytes || accountBytes + addedBytes <= maxBytes / _accountCount;
+    private bool Allows(long accountBytes, long addedBytes)
+    {
+        var totalBytes = _totalBytes + addedBytes;
+        var isWithinShare = accountBytes + addedBytes <= maxBytes / 2 / _accountCount;
+        return totalBytes <= (isWithinShare ? maxBytes : maxBytes / 2);
+    }
 
     /// <summary>The memory of one connection. Disposing of the account releases all of it.</summary>
     public sealed class Account(UnsentEventLimiter limiter) : IDisposable

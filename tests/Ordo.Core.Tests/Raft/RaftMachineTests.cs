@@ -13,6 +13,18 @@ public sealed class RaftMachineTests
     private static readonly Instant StartTime = new(0);
 
     [Fact]
+    public void Conflict_with_a_compacted_entry_violates_an_invariant()
+    {
+        var machine = CreateFollowerWithCommitIndex(commit: 4, 1, 1, 1, 1);
+        machine.EndStepAndCollectEffects(diskIdle: true);
+        machine.CompactLog(new LogIndex(4), retainEntries: 0, retainBytes: 0);
+        Assert.Null(machine.TermAt(new LogIndex(2)));
+
+        var request = CreateAppendRequest(2, prevIndex: 1, prevTerm: 1, commit: 0, CreateEntry(2, 2));
+        Assert.Throws<RaftInvariantException>(() => machine.Receive(Member2Id, request, StartTime));
+    }
+
+    [Fact]
     public void Large_entries_are_applied_in_separate_steps()
     {
         var options = CreateOptions(LocalMemberId, Member2Id, Member3Id);

@@ -25,7 +25,7 @@ public sealed class WatchTableTests
     public void A_command_above_the_limit_evicts_only_the_watchers_that_miss_events(string path, WatchKinds kinds)
     {
         var watchers = AddWatchers(WatchersAtLimit + 1, path, kinds);
-        var others = AddWatchers(1, "/", WatchKinds.Persistent);
+        var others = AddWatchers(1, "/", WatchKinds.Persistent).Concat(AddWatchers(1, "/a", WatchKinds.Children));
 
         FireLargestCommand();
 

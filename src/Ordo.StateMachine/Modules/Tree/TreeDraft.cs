@@ -19,6 +19,12 @@ internal sealed class TreeDraft
     /// <summary>The memory of a node's entry in an index, without the characters of the path.</summary>
     private const int IndexEntryBytes = 80;
 
+    /// <summary>
+    /// The size of child statistics without their key. It is a fixed estimate, so that deleting a child never increases
+    /// the usage of the parent's owner.
+    /// </summary>
+    private const int ChildStatisticsBytes = 18;
+
     private readonly ByteWriter _scratch = new();
 
     public TreeVersion Tree { get; private set; } = TreeVersion.Empty;
@@ -145,7 +151,8 @@ internal sealed class TreeDraft
     {
         if (record is not null && !node.IsBuiltIn)
         {
-            UsageChanges.Add((node.OwnerUserId, new QuotaUsage(0, sign * (RecordOverheadBytes + record.Length))));
+            var bytes = RecordOverheadBytes + TreeKey.OfRecord(record).Length + ChildStatisticsBytes;
+            UsageChanges.Add((node.OwnerUserId, new QuotaUsage(0, sign * bytes)));
         }
     }
 

@@ -191,6 +191,7 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
         {
             Commit();
             context.Emit(new TreeChanged(_draft.Changes.ToArray()));
+            _draft.Changes.Clear(); // The changes refer to the records of deleted nodes.
         }
     }
 

@@ -69,7 +69,7 @@ public interface IWatcher
 
     /// <summary>
     /// Reports that the table has removed all watches of this watcher, because one command matched too many watches.
-    /// The client has missed events, so it must be disconnected.
+    /// The client may have missed events, so it must be disconnected.
     /// </summary>
     void OnEvicted();
 }

@@ -31,9 +31,9 @@ public sealed class WatchTable
     private readonly Dictionary<string, HashSet<IWatcher>> _recursiveWatchersByPath = [];
 
     /// <summary>
-    /// The watchers that have received the current event. Each gets it once, even if several watches match.
+    /// The watchers for which the current event has been handled. That happens once, even if several watches match.
     /// </summary>
-    private readonly HashSet<IWatcher> _notified = [];
+    private readonly HashSet<IWatcher> _handledWatchers = [];
 
     private long _workForCommand;
 
@@ -192,7 +192,7 @@ public sealed class WatchTable
 
     private void FireOnNode(in WatchEvent watchEvent, WatchKinds matchingKinds)
     {
-        _notified.Clear();
+        _handledWatchers.Clear();
         if (!_watchersByPath.TryGetValue(watchEvent.Path, out var watchers))
         {
             return;
@@ -202,12 +202,12 @@ public sealed class WatchTable
         foreach (var (watcher, kinds) in watchers)
         {
             if (
-                CountWorkOrEvict(watcher, work: 1)
-                && (kinds & matchingKinds) != WatchKinds.None
+                (kinds & matchingKinds) != WatchKinds.None
+                && CountWorkOrEvict(watcher, work: 1)
                 && watcher.Access?.MayReadStat(watchEvent.Path) == true
             )
             {
-                _notified.Add(watcher);
+                _handledWatchers.Add(watcher);
                 watcher.Notify(watchEvent);
                 Remove(watcher, watchEvent.Path, matchingKinds & OneTimeKinds);
             }
@@ -230,9 +230,9 @@ public sealed class WatchTable
             foreach (var watcher in watchers)
             {
                 if (
-                    CountWorkOrEvict(watcher, work)
+                    _handledWatchers.Add(watcher)
+                    && CountWorkOrEvict(watcher, work)
                     && watcher.Access?.MayObserve(change) == true
-                    && _notified.Add(watcher)
                 )
                 {
                     watcher.Notify(watchEvent);
