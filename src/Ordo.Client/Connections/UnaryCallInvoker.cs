@@ -129,6 +129,11 @@ internal sealed class UnaryCallInvoker(
     )
     {
         ThrowIfClosed();
+        if (semaphore.Wait(TimeSpan.Zero, cancellationToken))
+        {
+            return;
+        }
+
         using var timeoutSource = new CancellationTokenSource(GetRemainingTime(deadline), settings.Clock);
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(
             cancellationToken,

@@ -126,10 +126,13 @@ internal sealed class LockHandle(OrdoClient client, string name, LockOptions opt
             Enqueue = Now < waitUntil,
         };
 
-        // A waiter requests its slot as it joins the lock's queue, and keeps it between polls. If there are more
-        // waiters than slots, those at the front of the queue therefore have the slots, and see their grants at once.
-        using var slot = client.LongPollInvoker.RequestSlot();
-        var token = await client.SendLockRequestAsync(name, acquisition, cancellationToken).ConfigureAwait(false);
+        var (token, slot) = await client
+            .LongPollInvoker.JoinQueueAsync(
+                () => client.SendLockRequestAsync(name, acquisition, cancellationToken),
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        using var slotScope = slot;
         while (token == 0 && Now < waitUntil)
         {
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lease.Lost);
