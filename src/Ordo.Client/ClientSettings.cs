@@ -30,6 +30,9 @@ internal sealed record ClientSettings(
     /// <inheritdoc cref="OrdoClientOptions.UseSessions"/>
     public bool UseSessions { get; init; } = true;
 
+    /// <summary>Whether concurrent requests for one ID may form a <see cref="Requests.RequestGroup"/>.</summary>
+    public bool MergeIdRequests { get; init; } = true;
+
     /// <summary>
     /// How long the client waits for the other endpoints to report their cluster IDs when it first connects. The client
     /// uses the IDs to check that all endpoints belong to one cluster.

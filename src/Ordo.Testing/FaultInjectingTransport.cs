@@ -19,12 +19,16 @@ internal sealed class FaultInjectingTransport(IClientTransport inner, OrdoFaults
     /// <remarks>
     /// The client retries an error only once, so a call with a fault does not wait for its timeout. The client's
     /// replicas save a checkpoint after the first command, so that even a short test detects a state that cannot be
-    /// serialized. A replica with such a state stops.
+    /// serialized. A replica with such a state stops. Requests are not merged, so one fault affects exactly one call.
     /// </remarks>
     public static OrdoClient CreateClient(InProcessTransport transport, OrdoFaults faults, TimeSpan timeout)
     {
         var settings = InProcessTransport.CreateClientSettings(timeout);
-        settings = settings with { RetryPolicy = settings.RetryPolicy with { MaxRetries = 1 } };
+        settings = settings with
+        {
+            RetryPolicy = settings.RetryPolicy with { MaxRetries = 1 },
+            MergeIdRequests = false,
+        };
         return new OrdoClient(settings, new FaultInjectingTransport(transport, faults))
         {
             Replicas = { IsUnderTest = true },

@@ -54,6 +54,9 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
     /// </summary>
     public ulong RequestNumber { get; set; }
 
+    /// <summary>The requests that shared an item with this one in its latest attempt, including this one.</summary>
+    public RequestGroup Group { get; set; }
+
     public long Deadline { get; set; }
     public long StartedAt { get; private set; }
 
@@ -86,6 +89,18 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
     /// </summary>
     public short ValueTaskVersion => _completionSource.Version;
 
+    /// <summary>Whether this is a new request for one ID that has no idempotency key or trace of its own.</summary>
+    private bool IsMergeable =>
+        this is { WasSent: false, RequestedIdCount: 1, Payload: null, IdempotencyKey: null, TraceParent: null };
+
+    /// <summary>Whether the two requests can be in one <see cref="RequestGroup"/>.</summary>
+    public bool CanMergeWith(PendingRequest other) =>
+        IsMergeable
+        && other.IsMergeable
+        && SequenceOrTopicName == other.SequenceOrTopicName
+        && MustExist == other.MustExist
+        && Fence == other.Fence;
+
     public void Initialize(
         string name,
         int count,
@@ -109,6 +124,7 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
         ExpectedOffset = expectedOffset;
         Fence = fence;
         IsAwaitingReply = false;
+        Group = default;
         (StartedAt, Deadline, CancellationToken) = (startedAt, deadline, cancellationToken);
         TraceParent = Activity.Current is { Recorded: true, IdFormat: ActivityIdFormat.W3C } activity
             ? activity.Id

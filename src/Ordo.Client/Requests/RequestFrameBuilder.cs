@@ -34,6 +34,7 @@ internal sealed class RequestFrameBuilder
         _batchBytes = 0;
     }
 
+    /// <summary>Adds the item that represents the request's whole group.</summary>
     public void Add(PendingRequest request)
     {
         var index = Frame.Items.Count;
@@ -43,11 +44,12 @@ internal sealed class RequestFrameBuilder
         }
 
         var item = _reusableItems[index];
-        item.Number = request.RequestNumber;
+        item.Number = request.Group.LastNumber;
         item.Name = request.SequenceOrTopicName;
 
         // The member treats a count of 0 as 1. Sending 0 saves space, because protobuf omits default values.
-        item.Count = request.RequestedIdCount == 1 ? 0 : (uint)request.RequestedIdCount;
+        var idCount = request.Group.IsMerged ? request.Group.Count : request.RequestedIdCount;
+        item.Count = idCount == 1 ? 0 : (uint)idCount;
         item.MustExist = request.MustExist;
         item.Key = request.IdempotencyKey ?? "";
         item.Fence = request.Fence ?? "";

@@ -40,6 +40,21 @@ internal sealed class RequestWindow
     public PendingRequest? Find(ulong number) =>
         number >= LowestPendingRequestNumber && number < NextRequestNumber ? _requests[number % Capacity] : null;
 
+    /// <summary>Returns the group that awaits the reply with this number, or null if it has no request left.</summary>
+    public RequestGroup? FindGroup(ulong itemNumber)
+    {
+        // An item has the number of its last request, which may have timed out before the others.
+        for (var number = itemNumber; number >= LowestPendingRequestNumber && number < NextRequestNumber; number--)
+        {
+            if (Find(number) is { } request)
+            {
+                return request.IsAwaitingReply && request.Group.LastNumber == itemNumber ? request.Group : null;
+            }
+        }
+
+        return null;
+    }
+
     public bool Remove(PendingRequest request)
     {
         if (!ReferenceEquals(Find(request.RequestNumber), request))

@@ -300,10 +300,18 @@ internal sealed partial class SessionStream
             _lastReplyAt = _settings.Clock.GetTimestamp();
             foreach (var item in frame.Items)
             {
-                if (_requestWindow.Find(item.Number) is { } request)
+                if (_requestWindow.FindGroup(item.Number) is not { } group)
                 {
-                    HandleReply(request, item);
-                    isUnavailable |= request.RetryAt != 0;
+                    continue;
+                }
+
+                for (var number = group.FirstNumber; number <= group.LastNumber; number++)
+                {
+                    if (_requestWindow.Find(number) is { } request)
+                    {
+                        HandleReply(request, item);
+                        isUnavailable |= request.RetryAt != 0;
+                    }
                 }
             }
 
@@ -352,7 +360,8 @@ internal sealed partial class SessionStream
         {
             case StatusCode.OK:
                 RemoveRequest(request);
-                _undeliveredOutcomes.Enqueue((request, ProtocolMapper.ToIdRange(item), null));
+                var ids = request.Group.GetShare(request.RequestNumber, ProtocolMapper.ToIdRange(item));
+                _undeliveredOutcomes.Enqueue((request, ids, null));
                 break;
             case StatusCode.Unavailable:
                 request.UnresolvedAttemptCount--;
@@ -393,6 +402,13 @@ internal sealed partial class SessionStream
             is not { } rejection
         )
         {
+            ScheduleRetry(request);
+        }
+        else if (rejection.ErrorCode == OrdoErrorCode.SequenceExhausted && request.RequestNumber != item.Number)
+        {
+            // Too few IDs are left for the whole group, so its last request is rejected. The others may still get an
+            // ID, and are sent again separately. The rejection is saved in the session, so no attempt had an effect.
+            request.UnresolvedAttemptCount = 0;
             ScheduleRetry(request);
         }
         else if (

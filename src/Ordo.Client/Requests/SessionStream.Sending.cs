@@ -122,8 +122,6 @@ internal sealed partial class SessionStream
                     && _frameBuilder.HasCapacityFor(request)
                 )
                 {
-                    request.RetryAt = 0;
-                    _scheduledRetryCount--;
                     AddToFrame(request);
                 }
             }
@@ -139,6 +137,7 @@ internal sealed partial class SessionStream
                     }
 
                     AddToFrame(request);
+                    _nextRequestNumberToSend = request.Group.LastNumber;
                 }
             }
 
@@ -152,13 +151,41 @@ internal sealed partial class SessionStream
         }
     }
 
+    /// <summary>Adds one item for a request and for the other requests of its group.</summary>
     private void AddToFrame(PendingRequest request)
     {
+        var group = request.UnresolvedAttemptCount > 0 ? request.Group : FormGroup(request);
+        for (var number = group.FirstNumber; number <= group.LastNumber; number++)
+        {
+            if (_requestWindow.Find(number) is { } grouped)
+            {
+                RecordAttempt(grouped, group);
+            }
+        }
+
+        _frameBuilder.Add(request);
+    }
+
+    private RequestGroup FormGroup(PendingRequest first)
+    {
+        var lastNumber = first.RequestNumber;
+        while (_settings.MergeIdRequests && _requestWindow.Find(lastNumber + 1) is { } next && first.CanMergeWith(next))
+        {
+            lastNumber++;
+        }
+
+        return new RequestGroup(first.RequestNumber, lastNumber);
+    }
+
+    private void RecordAttempt(PendingRequest request, RequestGroup group)
+    {
         _resentRequestCountInFrame += request.WasSent ? 1 : 0;
+        _scheduledRetryCount -= request.RetryAt != 0 ? 1 : 0;
+        request.RetryAt = 0;
+        request.Group = group;
         request.WasSent = true;
         request.IsAwaitingReply = true;
         request.UnresolvedAttemptCount++;
-        _frameBuilder.Add(request);
     }
 
     /// <summary>Collects the requests whose retry delay has passed, and returns whether there are any.</summary>

@@ -113,6 +113,12 @@ internal sealed class FakeCluster
                 Last = 0,
                 KeyRetentionMs = 86_400_000,
             };
+            if (sequence.Last > long.MaxValue - (Math.Max(item.Count, 1) * sequence.Step))
+            {
+                var exhausted = ErrorTable.Get(OrdoErrorCode.SequenceExhausted);
+                return responses[item.Number] = CreateErrorReply(item, exhausted.GrpcStatus, exhausted.WireCode);
+            }
+
             var first = sequence.Last + sequence.Step;
             sequence.Last += Math.Max(item.Count, 1) * sequence.Step;
             return responses[item.Number] = new NextItemReply

@@ -41,7 +41,7 @@ public sealed class IdAllocationTests
         var orders = harness.Client.GetSequence("orders");
         member.OnNextIdRequestReceived = item =>
         {
-            if (Interlocked.Increment(ref receivedCount) == 3000)
+            if (Interlocked.Add(ref receivedCount, Math.Max((int)item.Count, 1)) == 3000)
             {
                 allReceived.SetResult();
             }

@@ -30,7 +30,7 @@ public sealed class MemberFailureTests
         }
 
         var orders = harness.Client.GetSequence("orders");
-        var calls = Enumerable.Range(0, 300).Select(_ => orders.NextAsync().AsTask()).ToList();
+        var calls = Enumerable.Range(0, 300).Select(i => orders.NextAsync(idempotencyKey: $"k{i}").AsTask()).ToList();
         Assert.Equal(Enumerable.Range(1, 300).Select(id => (long)id), (await Task.WhenAll(calls)).Order());
         Assert.Equal(300, harness.Cluster.GetIssuedIdCount("orders"));
     }

@@ -43,7 +43,7 @@ public sealed class RequestLoopTests
         random.OnNextDouble = () => throw new InvalidTimeZoneException("A fault of the test.");
         var orders = client.GetSequence("orders");
         var calls = await StartCallsBatchedInOneFrameAsync(member, () =>
-            [orders.NextAsync().AsTask(), orders.NextAsync().AsTask()]
+            [orders.NextAsync().AsTask(), orders.NextAsync(idempotencyKey: "k").AsTask()]
         );
         Assert.Equal(1, await calls[0]);
         Assert.IsType<InvalidTimeZoneException>(
@@ -80,7 +80,7 @@ public sealed class RequestLoopTests
                 AllocateFirstIdAsync(1),
                 AllocateFirstIdAsync(AbandonedCount),
                 AllocateFirstIdAsync(1),
-                AllocateFirstIdAsync(1),
+                orders.NextAsync(idempotencyKey: "k").AsTask(),
             ]
         );
         Assert.Equal(1, await calls[0]);
@@ -117,7 +117,7 @@ public sealed class RequestLoopTests
         };
         var orders = harness.Client.GetSequence("orders");
         var calls = await StartCallsBatchedInOneFrameAsync(member, () =>
-            [.. Enumerable.Range(0, RetriedCount).Select(_ => orders.NextAsync().AsTask())]
+            [.. Enumerable.Range(0, RetriedCount).Select(i => orders.NextAsync(idempotencyKey: $"k{i}").AsTask())]
         );
         Assert.Equal(Enumerable.Range(1, RetriedCount).Select(id => (long)id), (await Task.WhenAll(calls)).Order());
         Assert.Equal(RetriedCount + 1, await orders.NextAsync());

@@ -333,10 +333,16 @@ internal sealed class SessionTable(
             LastUsedAtMs = timeMs,
             LowestPendingRequestNumber = Math.Max(session.Row.LowestPendingRequestNumber, lowestPendingNumber),
         };
-        contentHash.ReplaceRecordAndUpdateHash(ref session.Row, row);
-        var (dropped, hashSum) = session.RemoveResponsesBelow(row.LowestPendingRequestNumber);
-        contentHash.Remove(hashSum);
-        quotas.SubtractUsage(QuotaResource.Responses, row.OwnerUserId, dropped);
+
+        // Usually only the first request of a batch changes the row.
+        if (row != session.Row)
+        {
+            contentHash.ReplaceRecordAndUpdateHash(ref session.Row, row);
+            var (dropped, hashSum) = session.RemoveResponsesBelow(row.LowestPendingRequestNumber);
+            contentHash.Remove(hashSum);
+            quotas.SubtractUsage(QuotaResource.Responses, row.OwnerUserId, dropped);
+        }
+
         if (session.LruNode is { Next: not null } node)
         {
             _byLastUse.Remove(node);

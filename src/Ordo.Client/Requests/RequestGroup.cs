@@ -1,0 +1,33 @@
+namespace Ordo.Client.Requests;
+
+/// <summary>The consecutively numbered requests that one item of a frame represents.</summary>
+/// <remarks>
+/// <para>
+/// Most groups have one request. If several callers each want one ID of the same sequence, the client merges their
+/// requests into one request for a range, and divides the range among them. The cluster then executes one command
+/// instead of many. The client never delays a request to form a group, and never requests IDs in advance.
+/// </para>
+/// <para>
+/// While an attempt may have been executed, every retry must be the identical item, even if some callers have timed
+/// out. The item has the group's last request number. The session therefore keeps the stored response for as long as
+/// any request of the group is pending.
+/// </para>
+/// </remarks>
+internal readonly record struct RequestGroup(ulong FirstNumber, ulong LastNumber)
+{
+    public int Count => (int)(LastNumber - FirstNumber) + 1;
+
+    public bool IsMerged => LastNumber > FirstNumber;
+
+    /// <summary>Returns the part of the item's result that belongs to one request.</summary>
+    public IdRange GetShare(ulong requestNumber, in IdRange ids)
+    {
+        if (!IsMerged)
+        {
+            return ids;
+        }
+
+        var id = ids.First + ((long)(requestNumber - FirstNumber) * ids.Step);
+        return new IdRange(id, id, ids.Step);
+    }
+}

@@ -1,0 +1,143 @@
+using System.Collections.Concurrent;
+using Ordo.Client.Requests;
+using Ordo.Client.Tests.Fakes;
+
+namespace Ordo.Client.Tests.Requests;
+
+/// <summary>Concurrent requests for one ID share an item, but each keeps its own outcome.</summary>
+public sealed class RequestMergingTests : IAsyncLifetime
+{
+    /// <summary>The client cannot connect before this task completes, so all earlier calls share a frame.</summary>
+    private readonly TaskCompletionSource _mayConnect = new();
+
+    private readonly ConcurrentQueue<(ulong Number, uint IdCount)> _receivedItems = new();
+    private ClientHarness _harness = null!;
+
+    private FakeMember Member => _harness.FakeMembers[0];
+
+    private ISequence Orders => _harness.Client.GetSequence("orders");
+
+    public async ValueTask InitializeAsync()
+    {
+        _harness = await ClientHarness.StartAsync();
+        Member.BeforeUnaryCallHook = _ => _mayConnect.Task;
+        Member.OnNextIdRequestReceived = item => _receivedItems.Enqueue((item.Number, Math.Max(item.Count, 1)));
+    }
+
+    public ValueTask DisposeAsync() => _harness.DisposeAsync();
+
+    [Fact]
+    public async Task Range_is_divided_in_the_order_of_the_calls()
+    {
+        CreateOrders(start: 100, step: 10);
+        var calls = StartCalls(3);
+        _mayConnect.SetResult();
+
+        var ids = await Task.WhenAll(calls);
+        Assert.Equal([100, 110, 120], ids);
+        Assert.Equal([(3UL, 3U)], _receivedItems);
+    }
+
+    [Fact]
+    public async Task Different_requests_are_not_merged()
+    {
+        Task[] calls =
+        [
+            .. StartCalls(1),
+            Orders.NextAsync(idempotencyKey: "k").AsTask(),
+            .. StartCalls(1),
+            Orders.NextAsync(2).AsTask(),
+            .. StartCalls(1),
+            _harness.Client.GetSequence("orders", mustExist: true).NextAsync().AsTask(),
+            .. StartCalls(1),
+            _harness.Client.GetSequence("invoices").NextAsync().AsTask(),
+            .. StartCalls(1),
+            Orders.WithFence(new LockFence("job", 1)).NextAsync().AsTask(),
+        ];
+        _mayConnect.SetResult();
+
+        await Task.WhenAll(calls);
+        Assert.Equal(calls.Length, _receivedItems.Count);
+    }
+
+    [Theory]
+    [InlineData(NextIdRequestHandling.ApplyAndDisconnect)]
+    [InlineData(NextIdRequestHandling.ApplyAndReplyOutcomeUnknown)]
+    [InlineData(NextIdRequestHandling.ReplyUnavailable)]
+    internal async Task Group_takes_effect_once_after_a_failed_attempt(NextIdRequestHandling firstAttempt)
+    {
+        HandleFirstItem(firstAttempt);
+        var calls = StartCalls(3);
+        _mayConnect.SetResult();
+
+        Assert.Equal([1, 2, 3], (await Task.WhenAll(calls)).Order());
+        Assert.Equal(3, _harness.Cluster.GetIssuedIdCount("orders"));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Retry_repeats_the_item_even_if_one_of_its_requests_has_timed_out(int expiredIndex)
+    {
+        HandleFirstItem(NextIdRequestHandling.ApplyWithoutReply);
+        PendingRequest[] requests = [Enqueue(), Enqueue(), Enqueue()];
+        var calls = requests
+            .Select(request => new ValueTask<long>(request, request.ValueTaskVersion).AsTask())
+            .ToList();
+        _mayConnect.SetResult();
+        await Wait.UntilTrueAsync(() => !_receivedItems.IsEmpty);
+
+        requests[expiredIndex].Deadline = 0;
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => calls[expiredIndex]);
+        Member.AbortConnections();
+
+        foreach (var index in Enumerable.Range(0, calls.Count).Except([expiredIndex]))
+        {
+            Assert.Equal(index + 1, await calls[index]);
+        }
+
+        Assert.Equal([(3UL, 3U), (3UL, 3U)], _receivedItems);
+
+        PendingRequest Enqueue() =>
+            _harness.Client.EnqueueNextIdRequest(
+                (SequenceHandle)Orders,
+                1,
+                idempotencyKey: null,
+                CancellationToken.None
+            );
+    }
+
+    [Fact]
+    public async Task Last_IDs_of_a_sequence_are_issued_even_if_the_group_needs_more()
+    {
+        CreateOrders(start: long.MaxValue - 1, step: 1);
+        var calls = StartCalls(5);
+        _mayConnect.SetResult();
+
+        var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(() => Task.WhenAll(calls));
+        Assert.Equal(OrdoErrorCode.SequenceExhausted, rejection.ErrorCode);
+        var ids = await Task.WhenAll(calls.Where(call => call.IsCompletedSuccessfully));
+        Assert.Equal([long.MaxValue - 1, long.MaxValue], ids.Order());
+    }
+
+    private List<Task<long>> StartCalls(int count) =>
+        [.. Enumerable.Range(0, count).Select(_ => Orders.NextAsync().AsTask())];
+
+    private void HandleFirstItem(NextIdRequestHandling handling)
+    {
+        var itemCount = 0;
+        Member.NextIdHandlingSelector = _ =>
+            Interlocked.Increment(ref itemCount) == 1 ? handling : NextIdRequestHandling.Apply;
+    }
+
+    private void CreateOrders(long start, long step) =>
+        _harness.Cluster.CreateSequence(
+            new Protocol.V1.CreateRequest
+            {
+                Name = "orders",
+                Start = start,
+                Step = step,
+            }
+        );
+}
