@@ -153,12 +153,19 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     {
         lock (_lock)
         {
-            if (_currentConnection != connection)
+            if (_currentConnection == connection)
+            {
+                _currentConnection = null;
+            }
+            else if (_previousConnections.GetValueOrDefault(connection.Address) == connection)
+            {
+                _previousConnections.Remove(connection.Address);
+            }
+            else
             {
                 return;
             }
 
-            _currentConnection = null;
             _memberSelector.RecordDisconnect(connection.Address, _settings.ElapsedSinceCreation);
             LastFailureMessage = $"{FormatAddress(connection.Address)}: {reason}";
         }
@@ -205,14 +212,8 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
     }
 
-    /// <summary>Closes the connection. A connection that is still being established closes itself.</summary>
-    public void Close()
-    {
-        if (DetachCurrentConnection() is { } connection)
-        {
-            connection.Channel.Dispose();
-        }
-    }
+    /// <summary>Closes all connections. A connection that is still being established closes itself.</summary>
+    public void Close() => DetachConnections().ForEach(connection => connection.Channel.Dispose());
 
     public async ValueTask DisposeAsync()
     {
@@ -227,22 +228,24 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
             await connectTask.ConfigureAwait(false); // The task returns null once the client is closing.
         }
 
-        if (DetachCurrentConnection() is { } connection)
-        {
-            connection.Channel.Dispose();
-        }
+        Close();
+        await _leaderCheck.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private MemberConnection? DetachCurrentConnection()
+    private List<MemberConnection> DetachConnections()
     {
         // The lock prevents a concurrent connection attempt from leaking its connection. If the attempt took the lock
         // first, this method returns its connection. Otherwise, the attempt sees that the client is closing and closes
         // the connection itself.
         lock (_lock)
         {
-            var connection = _currentConnection;
+            var connections = _previousConnections
+                .Values.Append(_currentConnection)
+                .OfType<MemberConnection>()
+                .ToList();
+            _previousConnections.Clear();
             _currentConnection = null;
-            return connection;
+            return connections;
         }
     }
 
@@ -264,6 +267,11 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
             if (next.Delay > TimeSpan.Zero)
             {
                 await Task.Delay(next.Delay, _settings.Clock, _clientClosingToken).ConfigureAwait(false);
+            }
+
+            if (ReturnToPreviousConnection(next.Address) is { } previous)
+            {
+                return previous;
             }
 
             return _transport.SupportsFailover
@@ -514,4 +522,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
 
     [LoggerMessage(EventId = 4, Level = LogLevel.Error, Message = "Ignoring a member of another cluster. {Reason}")]
     private partial void LogClusterMismatch(string reason);
+
+    [LoggerMessage(EventId = 5, Level = LogLevel.Information, Message = "Moved to the leader at {Address}.")]
+    private partial void LogMovedToLeader(string address);
 }

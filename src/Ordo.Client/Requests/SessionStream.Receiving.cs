@@ -125,7 +125,7 @@ internal sealed partial class SessionStream
             {
                 if (!HandleReplyFrame(call.ResponseStream.Current, connection))
                 {
-                    return; // The session has ended. The next stream uses a new one.
+                    return; // The next stream uses a new session or another connection.
                 }
             }
         }
@@ -259,6 +259,7 @@ internal sealed partial class SessionStream
         {
             _requestStream = null;
             _connection = null;
+            _isMovingToNewConnection = false;
             for (
                 var number = _requestWindow.LowestPendingRequestNumber;
                 number < _requestWindow.NextRequestNumber;
@@ -288,12 +289,13 @@ internal sealed partial class SessionStream
     }
 
     /// <summary>
-    /// Handles a batch of replies, and passes the results to the waiting callers. Returns false if the session has
-    /// ended and no more replies are expected, so that the client must open a new session and stream.
+    /// Handles a batch of replies, and passes the results to the waiting callers. Returns false if the stream must be
+    /// replaced and expects no more replies. That happens when the session has ended or the client has changed members.
     /// </summary>
     private bool HandleReplyFrame(NextReplyFrame frame, MemberConnection connection)
     {
         var isUnavailable = false;
+        var hasClientMoved = _connectionManager.CurrentConnection is { } current && current != connection;
         bool keepStreamOpen;
         lock (_lock)
         {
@@ -316,12 +318,17 @@ internal sealed partial class SessionStream
             }
 
             _outcomeCountInLastReplyFrame = _undeliveredOutcomes.Count;
-            keepStreamOpen = !_isSessionLost || HasRequestsInFlight();
+
+            // Before it follows the client to the leader, the stream stops sending and awaits its replies. New requests
+            // could otherwise overtake those that the follower is still forwarding.
+            _isMovingToNewConnection |= hasClientMoved;
+            keepStreamOpen = !(_isSessionLost || _isMovingToNewConnection) || HasRequestsInFlight();
         }
 
         if (_undeliveredOutcomes.Count > 0)
         {
             _connectionManager.ReportCallSuccess(connection);
+            _connectionManager.ReportWriteReplies();
         }
         else if (isUnavailable)
         {
@@ -440,7 +447,7 @@ internal sealed partial class SessionStream
             number++
         )
         {
-            if (_requestWindow.Find(number) is { UnresolvedAttemptCount: > 0, RetryAt: 0 })
+            if (_requestWindow.Find(number) is { IsAwaitingReply: true })
             {
                 return true;
             }

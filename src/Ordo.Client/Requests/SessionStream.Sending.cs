@@ -106,7 +106,7 @@ internal sealed partial class SessionStream
     {
         lock (_lock)
         {
-            if (_requestStream is null || _isSessionLost)
+            if (_requestStream is null || _isSessionLost || _isMovingToNewConnection)
             {
                 _isSendLoopRunning = false;
                 return null;

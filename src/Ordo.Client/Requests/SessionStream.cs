@@ -31,6 +31,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
     private int _resentRequestCountInFrame;
     private long _lastReplyAt;
     private bool _isSessionLost;
+    private bool _isMovingToNewConnection;
     private bool _isSendLoopRunning;
     private bool _isReceiveLoopRunning;
     private bool _isClosed;

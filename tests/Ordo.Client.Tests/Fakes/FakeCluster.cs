@@ -22,6 +22,9 @@ internal sealed class FakeCluster
     /// <summary>Whether the cluster has been bootstrapped. Until then, its members report no cluster ID.</summary>
     public bool IsBootstrapped { get; set; } = true;
 
+    /// <summary>The leader that all members report, or 0 for none.</summary>
+    public int LeaderId { get; set; } = 1;
+
     public ConcurrentBag<FakeMember> Members { get; } = [];
 
     /// <summary>The TTLs of the open leases by ID. These leases never expire.</summary>

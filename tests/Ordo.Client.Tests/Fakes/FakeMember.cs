@@ -194,7 +194,7 @@ internal sealed class FakeMember : IAsyncDisposable
         new()
         {
             ResponderId = (uint)_memberId,
-            Leader = 1,
+            Leader = (uint)_cluster.LeaderId,
             Term = 7,
             ClusterId = _cluster.IsBootstrapped ? _cluster.ClusterId.ToString() : "",
             Members =
@@ -204,7 +204,7 @@ internal sealed class FakeMember : IAsyncDisposable
                     .Select(member => new Member
                     {
                         Id = (uint)member._memberId,
-                        Role = member._memberId == 1 ? "leader" : "follower",
+                        Role = member._memberId == _cluster.LeaderId ? "leader" : "follower",
                         Voter = true,
                         Address = member.Address,
                     }),

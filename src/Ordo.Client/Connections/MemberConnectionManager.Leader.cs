@@ -1,0 +1,148 @@
+using Ordo.Protocol.V1;
+
+namespace Ordo.Client.Connections;
+
+// Moves a busy client to the leader, because a follower has to forward every write.
+//
+// The move is only an optimization, so no call waits for it. After a failure, the client first uses any member. It moves
+// only to its configured endpoints, and therefore never bypasses a proxy to reach the leader.
+internal sealed partial class MemberConnectionManager
+{
+    /// <summary>A client looks for the leader only after this many replies, so an idle client never polls.</summary>
+    public const int RepliesPerLeaderCheck = 100;
+
+    private static readonly TimeSpan LeaderCheckInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LeaderCheckIntervalAfterFailure = TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// The connections that the client has moved away from. They stay open, because calls such as subscriptions may
+    /// still use them. The client reuses one when it returns to its member, so there is at most one for each address.
+    /// </summary>
+    private readonly Dictionary<Uri, MemberConnection> _previousConnections = [];
+
+    private Task _leaderCheck = Task.CompletedTask;
+    private TimeSpan _nextLeaderCheckAt;
+    private long _repliesSinceLeaderCheck;
+
+    /// <summary>Counts a frame of replies to writes, and starts to look for the leader if that is due.</summary>
+    public void ReportWriteReplies()
+    {
+        if (!_transport.SupportsFailover || _configuredEndpoints.Count < 2)
+        {
+            return;
+        }
+
+        lock (_lock)
+        {
+            _repliesSinceLeaderCheck++;
+            var isDue =
+                _repliesSinceLeaderCheck >= RepliesPerLeaderCheck
+                && _settings.ElapsedSinceCreation >= _nextLeaderCheckAt;
+            if (isDue && _leaderCheck.IsCompleted && _currentConnection is { } current)
+            {
+                _repliesSinceLeaderCheck = 0;
+                _leaderCheck = DetachedExecutionContext.RunAsync(() => FollowLeaderAsync(current));
+            }
+        }
+    }
+
+    private async Task FollowLeaderAsync(MemberConnection current)
+    {
+        // No member leads during an election, or if the cluster uses the etcd backend.
+        var status = await TryDescribeAsync(current).ConfigureAwait(false);
+        var shouldMove = status is { Leader: not 0 } && !IsFromLeader(status);
+        foreach (var address in _configuredEndpoints.Where(address => address != current.Address))
+        {
+            shouldMove = shouldMove && !await TryMoveIfLeaderAsync(current, address).ConfigureAwait(false);
+        }
+
+        lock (_lock)
+        {
+            var interval = shouldMove ? LeaderCheckIntervalAfterFailure : LeaderCheckInterval;
+            _nextLeaderCheckAt = _settings.ElapsedSinceCreation + interval;
+        }
+    }
+
+    private async Task<bool> TryMoveIfLeaderAsync(MemberConnection current, Uri address)
+    {
+        if (FindPreviousConnection(address) is { } previous)
+        {
+            if (await TryDescribeAsync(previous).ConfigureAwait(false) is { } status)
+            {
+                return IsFromLeader(status) && TryMove(current, previous);
+            }
+
+            // The member has probably restarted since the client left it.
+            ReportFailureAndDisconnect(previous, "The member did not answer.");
+        }
+
+        var candidate = new MemberConnection(address, OpenChannel(address));
+        var hasMoved =
+            IsFromLeader(await TryDescribeAsync(candidate).ConfigureAwait(false)) && TryMove(current, candidate);
+        if (hasMoved)
+        {
+            OrdoClientTelemetry.RecordConnectionOpened(FormatAddress(address));
+        }
+        else
+        {
+            candidate.Channel.Dispose();
+        }
+
+        return hasMoved;
+    }
+
+    /// <summary>Replaces the current connection, unless it has failed or the client has closed in the meantime.</summary>
+    private bool TryMove(MemberConnection from, MemberConnection to)
+    {
+        lock (_lock)
+        {
+            if (_currentConnection != from)
+            {
+                return false;
+            }
+
+            _previousConnections.Remove(to.Address);
+            _previousConnections[from.Address] = from;
+            _currentConnection = to;
+        }
+
+        LogMovedToLeader(FormatAddress(to.Address));
+        return true;
+    }
+
+    private MemberConnection? FindPreviousConnection(Uri address)
+    {
+        lock (_lock)
+        {
+            return _previousConnections.GetValueOrDefault(address);
+        }
+    }
+
+    /// <summary>Makes the previous connection to a member current again. Returns null if there is none.</summary>
+    private MemberConnection? ReturnToPreviousConnection(Uri address)
+    {
+        lock (_lock)
+        {
+            _previousConnections.Remove(address, out _currentConnection);
+            return _currentConnection;
+        }
+    }
+
+    private bool IsFromLeader(DescribeReply? status) =>
+        status is not null
+        && status.Leader == status.ResponderId
+        && Guid.TryParse(status.ClusterId, out var clusterId)
+        && clusterId == _expectedClusterId;
+
+    private async Task<DescribeReply?> TryDescribeAsync(MemberConnection connection)
+    {
+        try
+        {
+            return await DescribeClusterAsync(connection.Channel, _settings.StallTimeout).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is MemberCallException or OperationCanceledException)
+        {
+            return null;
+        }
+    }
+}

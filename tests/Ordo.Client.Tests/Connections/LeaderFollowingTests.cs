@@ -1,0 +1,110 @@
+using Ordo.Client.Connections;
+using Ordo.Client.Tests.Fakes;
+
+namespace Ordo.Client.Tests.Connections;
+
+public sealed class LeaderFollowingTests
+{
+    [Fact]
+    public async Task Busy_client_follows_each_new_leader_without_resending_or_leaking_connections()
+    {
+        await using var harness = await ClientHarness.StartAsync(members: 3);
+        long requestedIdCount = 0;
+        foreach (var member in harness.FakeMembers)
+        {
+            member.OnNextIdRequestReceived = item => Interlocked.Add(ref requestedIdCount, Math.Max(item.Count, 1));
+        }
+
+        foreach (var leaderId in new[] { 1, 2, 3, 1, 2 })
+        {
+            await MoveLeaderAsync(harness, leaderId);
+        }
+
+        Assert.Equal(harness.Cluster.GetIssuedIdCount("orders"), requestedIdCount);
+        await Wait.UntilTrueAsync(() => harness.FakeMembers.All(member => member.OpenConnectionCount == 1));
+        await harness.Client.DisposeAsync();
+        await Wait.UntilTrueAsync(() => harness.FakeMembers.All(member => member.OpenConnectionCount == 0));
+    }
+
+    [Fact]
+    public async Task Call_in_flight_completes_at_the_previous_member()
+    {
+        await using var harness = await ClientHarness.StartAsync(members: 2);
+        await MoveLeaderAsync(harness, leaderId: 1);
+        var (received, mayReply) = (new TaskCompletionSource(), new TaskCompletionSource());
+        harness.FakeMembers[0].BeforeUnaryCallHook = method =>
+            method == "Get" && received.TrySetResult() ? mayReply.Task : Task.CompletedTask;
+        var read = harness.Client.GetSequence("orders").GetAsync();
+        await Wait.UntilTrueAsync(() => received.Task.IsCompleted);
+
+        await MoveLeaderAsync(harness, leaderId: 2);
+        var lastId = await harness.Client.GetSequence("orders").NextAsync();
+        mayReply.SetResult();
+
+        Assert.Equal(lastId, (await read)!.LastId);
+    }
+
+    [Fact]
+    public async Task Client_leaves_a_stopped_leader_and_returns_after_its_restart()
+    {
+        await using var harness = await ClientHarness.StartAsync(members: 2);
+        await MoveLeaderAsync(harness, leaderId: 1);
+        await MoveLeaderAsync(harness, leaderId: 2);
+
+        await harness.FakeMembers[1].StopAsync();
+        await WriteUntilServedByAsync(harness, harness.FakeMembers[0]);
+        await harness.FakeMembers[1].StartGrpcServerAsync();
+        await WriteUntilServedByAsync(harness, harness.FakeMembers[1]);
+    }
+
+    [Fact]
+    public async Task Client_does_not_move_to_the_leader_of_another_cluster()
+    {
+        await using var harness = await ClientHarness.StartAsync(members: 2);
+        await MoveLeaderAsync(harness, leaderId: 2);
+        await harness.FakeMembers[0].StopAsync();
+        await using var foreign = await FakeMember.StartAsync(new FakeCluster(), port: harness.FakeMembers[0].Port);
+        harness.Cluster.LeaderId = 1;
+
+        await WriteUntilAsync(harness, () => foreign.TotalAcceptedConnectionCount >= 2);
+        Assert.Empty(foreign.RequestCountsPerReceivedFrame);
+    }
+
+    [Fact]
+    public async Task Client_stays_at_its_only_endpoint()
+    {
+        await using var harness = await ClientHarness.StartAsync(members: 2, options => options.Endpoints.RemoveAt(0));
+        var frames = harness.FakeMembers[1].RequestCountsPerReceivedFrame;
+
+        await WriteUntilAsync(harness, () => frames.Count > 5 * MemberConnectionManager.RepliesPerLeaderCheck);
+        Assert.Equal(0, harness.FakeMembers[0].TotalAcceptedConnectionCount);
+    }
+
+    private static Task MoveLeaderAsync(ClientHarness harness, int leaderId)
+    {
+        harness.Cluster.LeaderId = leaderId;
+        return WriteUntilServedByAsync(harness, harness.FakeMembers[leaderId - 1]);
+    }
+
+    private static Task WriteUntilServedByAsync(ClientHarness harness, FakeMember member)
+    {
+        var framesBefore = member.RequestCountsPerReceivedFrame.Count;
+        return WriteUntilAsync(harness, () => member.RequestCountsPerReceivedFrame.Count > framesBefore);
+    }
+
+    private static async Task WriteUntilAsync(ClientHarness harness, Func<bool> isDone)
+    {
+        using var timeout = new CancellationTokenSource(Wait.DefaultTimeout);
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 4)
+                .Select(async _ =>
+                {
+                    while (!isDone())
+                    {
+                        await harness.Client.GetSequence("orders").NextAsync(timeout.Token);
+                    }
+                })
+        );
+    }
+}
