@@ -21,6 +21,12 @@ public sealed class Member
     /// </summary>
     private static readonly TimeSpan ScrubInterval = TimeSpan.FromSeconds(2);
 
+    /// <summary>
+    /// Replaying the log is much slower than loading a snapshot. To keep restarts short, the log of a large state may
+    /// grow only to this size, or to a quarter of the state if that is more.
+    /// </summary>
+    private const long MaxQuicklyReplayedBytes = 256L * 1024 * 1024;
+
     internal const string DiskFullMessage =
         "The disk of this member is full. Free some disk space, or send the request to another member.";
 
@@ -602,14 +608,15 @@ public sealed class Member
     }
 
     /// <remarks>
-    /// Members with consecutive IDs use different fractions of the state's size, from 9/16 to 16/16. They then rarely
+    /// Members with consecutive IDs use different fractions of the interval, from 9/16 to 16/16. They then rarely
     /// write a large snapshot at the same time, which would slow down every quorum.
     /// </remarks>
     private long GetSnapshotIntervalBytes()
     {
         var stateBytes = _options.ScaleSnapshotIntervalWithStateSize ? State.Quotas.TotalUsedBytes : 0;
         var sixteenths = 16 - ((_options.RaftOptions.Self.Value - 1) % 8);
-        return Math.Max(_options.SnapshotIntervalBytes, stateBytes * sixteenths / 16);
+        var logBytes = Math.Clamp(MaxQuicklyReplayedBytes, stateBytes / 4, stateBytes);
+        return Math.Max(_options.SnapshotIntervalBytes, logBytes * sixteenths / 16);
     }
 
     /// <summary>

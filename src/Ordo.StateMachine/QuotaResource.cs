@@ -1,3 +1,4 @@
+using System;
 using System.Diagnostics;
 
 namespace Ordo.StateMachine;
@@ -40,32 +41,36 @@ public enum QuotaResource
 
 /// <summary>Divides the memory of the state among the resources.</summary>
 /// <remarks>
-/// The tree gets three eighths of <see cref="Quotas.MaxNonTopicStateBytes"/>. The shares of the rest must add up to 100
-/// percent, so they are listed here and not in the modules.
+/// Of the first GiB of <see cref="Quotas.MaxNonTopicStateBytes"/>, the tree gets three eighths, and the other resources
+/// share the rest. That is enough for the tables with a fixed limit in <see cref="StateLimits"/>, so any surplus goes to
+/// the other tables. Each kind of share must add up to 100 percent, so all are listed here and not in the modules.
 /// </remarks>
 internal static class QuotaBudget
 {
     /// <summary>Returns how much of a resource the whole cluster may use.</summary>
     public static QuotaUsage GetLimit(QuotaResource resource, Quotas quotas, StateLimits limits)
     {
-        var treeBytes = quotas.MaxNonTopicStateBytes / 8 * 3;
-        var remainingBytes = quotas.MaxNonTopicStateBytes - treeBytes;
+        var baseBytes = Math.Min(quotas.MaxNonTopicStateBytes, Quotas.Default.MaxNonTopicStateBytes);
+        var surplusBytes = quotas.MaxNonTopicStateBytes - baseBytes;
+        var treeBytes = baseBytes / 8 * 3;
+        var remainingBytes = baseBytes - treeBytes;
         return resource switch
         {
             QuotaResource.Sequences => Share(limits.MaxSequences, percent: 16),
-            QuotaResource.Keys => Share(limits.MaxIdempotencyKeys, percent: 26),
-            QuotaResource.Registers => Share(limits.MaxRetainedRegisterNumbers, percent: 20),
+            QuotaResource.Keys => Share(limits.MaxIdempotencyKeys, percent: 26, surplusPercent: 55),
+            QuotaResource.Registers => Share(limits.MaxRetainedRegisterNumbers, percent: 20, surplusPercent: 17),
             QuotaResource.Sessions => Share(limits.MaxSessions, percent: 3),
             QuotaResource.Responses => Share(limits.MaxStoredResponses, percent: 14),
-            QuotaResource.Topics => Share(limits.MaxTopics, percent: 6),
-            QuotaResource.Consumers => Share(limits.MaxTopics, percent: 1),
+            QuotaResource.Topics => Share(limits.MaxTopics, percent: 6, surplusPercent: 2),
+            QuotaResource.Consumers => Share(limits.MaxTopics, percent: 1, surplusPercent: 1),
             QuotaResource.Leases => Share(limits.MaxLeases, percent: 8),
             QuotaResource.Locks => Share(limits.MaxLockClaims, percent: 6),
-            QuotaResource.Tree => new QuotaUsage(0, treeBytes),
+            QuotaResource.Tree => new QuotaUsage(0, treeBytes + (surplusBytes * 25 / 100)),
             QuotaResource.Messages => new QuotaUsage(0, quotas.MaxTotalTopicBytes),
             _ => throw new UnreachableException(),
         };
 
-        QuotaUsage Share(int recordCount, int percent) => new(recordCount, remainingBytes * percent / 100);
+        QuotaUsage Share(int recordCount, int percent, int surplusPercent = 0) =>
+            new(recordCount, ((remainingBytes * percent) + (surplusBytes * surplusPercent)) / 100);
     }
 }

@@ -9,6 +9,9 @@ namespace Ordo.StateMachine;
 /// </remarks>
 public sealed record StateLimits
 {
+    /// <summary>The limit of a table that may grow with the members' memory. It keeps counts from overflowing.</summary>
+    private const int LimitedByMemory = 1_000_000_000;
+
     public static StateLimits Default { get; } = new();
 
     /// <summary>
@@ -17,13 +20,13 @@ public sealed record StateLimits
     /// </summary>
     public int MaxSequences { get; init; } = 100_000;
 
-    /// <summary>The maximum number of idempotency keys. A key of 36 characters uses about 120 bytes.</summary>
-    public int MaxIdempotencyKeys { get; init; } = 1_000_000;
+    /// <summary>The maximum number of idempotency keys.</summary>
+    public int MaxIdempotencyKeys { get; init; } = LimitedByMemory;
 
     /// <summary>
     /// The maximum number of register entries. An entry with a 36-character idempotency key uses about 70 bytes.
     /// </summary>
-    public int MaxRetainedRegisterNumbers { get; init; } = 1_000_000;
+    public int MaxRetainedRegisterNumbers { get; init; } = LimitedByMemory;
 
     /// <summary>The maximum number of open sessions. An idle session uses about 200 bytes.</summary>
     public int MaxSessions { get; init; } = 65_536;
@@ -36,7 +39,7 @@ public sealed record StateLimits
     /// <summary>
     /// The maximum number of topics. The same limit applies separately to the total number of consumers.
     /// </summary>
-    public int MaxTopics { get; init; } = 10_000;
+    public int MaxTopics { get; init; } = LimitedByMemory;
 
     public int MaxLeases { get; init; } = 150_000;
 
@@ -51,7 +54,7 @@ public sealed record StateLimits
 
     /// <summary>
     /// The maximum number of expired idempotency keys that are removed before each command. A command adds fewer keys
-    /// than this, so expired keys do not accumulate. Removing this many takes about 10 µs.
+    /// than this, so expired keys do not accumulate.
     /// </summary>
     public int MaxIdempotencyKeysExpiredPerCommand { get; init; } = 64;
 

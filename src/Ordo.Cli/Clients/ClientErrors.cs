@@ -1,5 +1,6 @@
 using Ordo.Client;
 using Ordo.CommandLine;
+using Ordo.StateMachine;
 
 namespace Ordo.Cli.Clients;
 
@@ -27,13 +28,13 @@ internal static class ClientErrors
     }
 
     /// <summary>Generates an idempotency key, so that a retried request takes effect only once.</summary>
-    public static string NewIdempotencyKey() => $"cli-{Guid.NewGuid():N}";
+    public static string NewIdempotencyKey() => $"{IdempotencyKeyRules.ShortLivedPrefix}{Guid.NewGuid():N}";
 
     /// <summary>
     /// Adds the generated idempotency key to the error message. The user can safely repeat the command with that key.
     /// </summary>
     public static CommandException WithGeneratedKey(OrdoOutcomeUnknownException failure, string key) =>
-        new($"{GetMessage(failure)} The idempotency key is {key}.");
+        new($"{GetMessage(failure)} The idempotency key is {key}. It expires within an hour.");
 
     /// <param name="kind">"sequence", "topic" or "node".</param>
     public static CommandException NotFound(string kind, string name) => new($"There is no {kind} '{name}'.");

@@ -37,7 +37,7 @@ internal static partial class NumberRegisterCommands
             Description =
                 "Write all numbers in this sequence's register to a new CSV file, and then remove them from the "
                 + "register. With --period, move only the numbers of that period. This frees space for new numbers. "
-                + "All registers together hold at most 1,000,000 numbers.",
+                + "'ordo cluster quotas' shows how full the registers are.",
             HelpName = "FILE",
         };
         var servers = new ServerOption();

@@ -54,10 +54,10 @@ public record MemberSettings
     /// The maximum total size of all topic messages and checkpoints, in bytes (<c>topics:maxBytes</c>).
     /// </summary>
     /// <remarks>
-    /// 1 MiB to 1 GiB. Default 256 MiB. The cluster uses a lower limit if any member has a lower value for this
+    /// 1 MiB to 16 GiB. Default 256 MiB. The cluster uses a lower limit if any member has a lower value for this
     /// setting, or too little memory.
     /// </remarks>
-    [Setting("topics:maxBytes"), Range(1L << 20, 1L << 30, ErrorMessage = "{1} to {2} bytes")]
+    [Setting("topics:maxBytes"), Range(1L << 20, 16L << 30, ErrorMessage = "{1} to {2} bytes")]
     public long MaxTopicBytes { get; set; } = 256L * 1024 * 1024;
 
     /// <summary>

@@ -14,7 +14,7 @@ internal static class QuotaAdvice
             QuotaResource.Sequences => "Remove sequences that are no longer needed. Use 'ordo seq rm NAME'.",
             QuotaResource.Keys =>
                 "Wait for idempotency keys to expire. To keep keys for a shorter time, such as one day, "
-                    + "run 'ordo seq set NAME --key-retention 1d'.",
+                    + "run 'ordo seq set NAME --key-retention 1d'. To raise the quota, give all members more memory.",
             QuotaResource.Registers => "Archive a large register with 'ordo seq register NAME --archive FILE'.",
             QuotaResource.Sessions => "Close sessions, or wait for idle ones to expire.",
             QuotaResource.Responses =>

@@ -202,6 +202,26 @@ public sealed class IdempotencyKeyTests
         Assert.True(driver.NextIds(key: "k4").IsReplayed);
     }
 
+    [Fact]
+    public void Short_lived_key_expires_after_an_hour_even_behind_an_ordinary_key()
+    {
+        const string shortLived = IdempotencyKeyRules.ShortLivedPrefix + "k";
+        _driver.NextIds(key: "k");
+        var expiresAtMs = _driver.NextIds(key: shortLived).Ids.KeyExpiresAtMs;
+        Assert.Equal(_driver.ClusterTimeMs + StateMachineDriver.HourMs, expiresAtMs);
+
+        var restarted = new StateMachineDriver(SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes()));
+        Assert.True(restarted.NextIds(key: shortLived).IsReplayed);
+        restarted.ClusterTimeMs = expiresAtMs;
+        Assert.True(restarted.NextIds(key: "k").IsReplayed);
+        Assert.Equal(1, restarted.State.IdempotencyKeyCount);
+        Assert.False(restarted.NextIds(key: shortLived).IsReplayed);
+
+        restarted.Apply(new RemoveSequenceCommand(restarted.GetSequence().Name));
+        Assert.Equal(default, restarted.State.Quotas.GetUsage(QuotaResource.Keys));
+        restarted.State.CreateSnapshot().VerifyContentHash();
+    }
+
     private static StateMachineDriver CreateDriverWithFullKeyTable()
     {
         var driver = new StateMachineDriver(SmallLimits);

@@ -121,12 +121,18 @@ public sealed class QuotaTests
         Assert.InRange((double)heap / _driver.State.Quotas.GetUsage(QuotaResource.Locks).MemoryBytes, 0.7, 1.2);
     }
 
-    [Fact]
-    public void The_shares_of_the_resources_add_up_to_the_quotas() =>
-        Assert.Equal(
-            SmallQuotas.MaxTotalTopicBytes + SmallQuotas.MaxNonTopicStateBytes,
-            Enum.GetValues<QuotaResource>().Sum(resource => _driver.State.Quotas.GetLimit(resource).MemoryBytes)
-        );
+    [Theory]
+    [InlineData(3_200_000)]
+    [InlineData(10_000_000_000)]
+    public void The_shares_of_the_resources_add_up_to_the_quotas(long otherBytes)
+    {
+        _driver.Apply(new SetQuotasCommand(SmallQuotas with { MaxNonTopicStateBytes = otherBytes }));
+        var resources = Enum.GetValues<QuotaResource>();
+        var shares = resources.Sum(resource => _driver.State.Quotas.GetLimit(resource).MemoryBytes);
+
+        // Each share is rounded down.
+        Assert.InRange(SmallQuotas.MaxTotalTopicBytes + otherBytes - shares, 0, resources.Length);
+    }
 
     [Theory]
     [InlineData(NodeLifetime.Persistent, 8)]
@@ -362,8 +368,8 @@ public sealed class QuotaTests
     [Theory]
     [InlineData(384, 28, 36)]
     [InlineData(1536, 144, 180)]
-    [InlineData(8288, 256, 1024)]
-    [InlineData(16_384, 256, 1024)]
+    [InlineData(5472, 256, 1024)]
+    [InlineData(16_384, 256, 3752)]
     public void The_quotas_follow_the_documented_sizing_rule(long heapMiB, long topicMiB, long tableMiB)
     {
         var quotas = Quotas.FromAvailableMemory(heapMiB << 20, Quotas.Default.MaxTotalTopicBytes);

@@ -33,6 +33,12 @@ internal static class StateRecordBitFlipper
         {
             found.AddRange(FindFlippableRecordsInLog(period.IssuedNumbers));
         }
+        else if (owner is KeyQueue keys && !seen.Contains(keys))
+        {
+            found.AddRange(
+                FindFlippableRecordsInLog(keys.Records).Select(key => (typeof(IdempotencyRecord), key.FlipBit))
+            );
+        }
 
         if (owner is string or Delegate or Type or StateLimits || !seen.Add(owner))
         {
@@ -73,13 +79,10 @@ internal static class StateRecordBitFlipper
             case IStateRecord record:
                 found.Add((record.GetType(), bit => setValue(FlipBitInField(record, bit))));
                 break;
-            case IdempotencyRecord { Bytes: { } bytes } when seen.Add(bytes):
-                found.Add((typeof(IdempotencyRecord), bit => FlipBit(bytes, bit)));
-                break;
             case StoredResponse { Bytes: { } bytes } when seen.Add(bytes):
                 found.Add((typeof(StoredResponse), bit => FlipBit(bytes, bit)));
                 break;
-            case IdempotencyRecord or StoredResponse:
+            case StoredResponse:
                 break;
             default:
                 if (!value.GetType().IsPrimitive)
@@ -137,7 +140,7 @@ internal static class StateRecordBitFlipper
         }
     }
 
-    private static IEnumerable<(Type, Action<int>)> FindFlippableRecordsInLog(RecordLog log)
+    private static IEnumerable<(Type Type, Action<int> FlipBit)> FindFlippableRecordsInLog(RecordLog log)
     {
         for (var offset = log.FirstOffset; offset < log.NextOffset; offset++)
         {

@@ -20,6 +20,12 @@ public static class IdempotencyKeyRules
 
     public const long MaxRetentionMs = 30 * DayMs;
 
+    /// <summary>Marks a key that a program generates only for its own immediate retries.</summary>
+    public const string ShortLivedPrefix = "ordo-retry-";
+
+    /// <summary>The longest time for which a key with the <see cref="ShortLivedPrefix"/> is kept.</summary>
+    public const long ShortLivedRetentionMs = 60 * 60 * 1000;
+
     private const long DayMs = 24L * 60 * 60 * 1000;
 
     private const char MinVisibleChar = '!';

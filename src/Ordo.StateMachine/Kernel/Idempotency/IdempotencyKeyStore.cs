@@ -1,40 +1,49 @@
 using System;
 using System.Collections.Generic;
+using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
 /// <summary>The idempotency keys of all modules. A key is removed when it expires, and never to free space.</summary>
 internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, StateLimits limits, QuotaTable quotas)
 {
-    /// <summary>
-    /// Each sequence or topic has its own table of keys. This queue holds the non-empty tables. The table with the next
-    /// key to expire comes first.
-    /// </summary>
-    private readonly PriorityQueue<IdempotencyKeyTable, ExpiryQueueEntry> _tablesByExpiry = new();
+    /// <summary>The non-empty queues of all resources. The one with the next key to expire comes first.</summary>
+    private readonly PriorityQueue<KeyQueue, ExpiryQueueEntry> _queuesByExpiry = new();
 
-    public int TotalKeyCount { get; private set; }
+    private readonly ByteWriter _scratch = new();
 
-    /// <summary>Whether the store holds the maximum number of keys. A snapshot with more keys is invalid.</summary>
-    public bool IsFull => TotalKeyCount >= limits.MaxIdempotencyKeys;
+    public int TotalKeyCount => (int)quotas.GetUsage(QuotaResource.Keys).RecordCount;
 
     /// <summary>
     /// Returns a rejection if storing the key would exceed the quota. Returns null if the key fits or is empty.
     /// </summary>
     public CommandResult? CheckQuota(ReadOnlySpan<byte> key, CommandContext context) =>
-        key.IsEmpty
-            ? null
-            : quotas.CheckQuota(QuotaResource.Keys, context.User, MemoryFootprint.ForIdempotencyKey(key.Length));
+        key.IsEmpty ? null : quotas.CheckQuota(QuotaResource.Keys, context.User, MemoryFootprint.ForIdempotencyKeys(1));
 
-    /// <summary>Adds a record to a table. The caller must have checked the quota.</summary>
-    public void Add(IdempotencyKeyTable table, IdempotencyRecord record)
+    /// <summary>Adds a record, which hides any older one with the same key. The caller has checked the quota.</summary>
+    public void Add(IdempotencyKeyTable table, in IdempotencyRecord record)
     {
-        contentHash.Add(table.Add(record));
-        TotalKeyCount++;
-        quotas.AddUsage(QuotaResource.Keys, record.OwnerUserId, MemoryFootprint.ForIdempotencyKey(record.Key.Length));
-        if (table.Count == 1)
+        var queue = table.GetOrCreateQueue(record.Key);
+        contentHash.Add(queue.Add(record, _scratch));
+        quotas.AddUsage(QuotaResource.Keys, record.OwnerUserId, MemoryFootprint.ForIdempotencyKeys(1));
+        if (queue.Count == 1)
         {
-            ScheduleExpiry(table);
+            ScheduleExpiry(queue);
         }
+    }
+
+    /// <summary>Adds a record from a snapshot. Returns false if it is out of order or exceeds the limit.</summary>
+    public bool TryLoad(IdempotencyKeyTable table, in IdempotencyRecord record)
+    {
+        var isValid =
+            TotalKeyCount < limits.MaxIdempotencyKeys
+            && record.ExpiresAtMs >= table.GetOrCreateQueue(record.Key).LatestExpiresAtMs;
+        if (isValid)
+        {
+            Add(table, record);
+        }
+
+        return isValid;
     }
 
     /// <summary>
@@ -44,50 +53,42 @@ internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, Stat
     public void RemoveExpired(long timeMs)
     {
         var remaining = limits.MaxIdempotencyKeysExpiredPerCommand;
-        while (remaining > 0 && _tablesByExpiry.TryPeek(out var table, out var expiry) && expiry.ExpiresAtMs <= timeMs)
+        while (remaining > 0 && _queuesByExpiry.TryPeek(out var queue, out var expiry) && expiry.ExpiresAtMs <= timeMs)
         {
             do
             {
-                RefundQuota(table.OldestRecord);
-                contentHash.Remove(table.RemoveOldest());
-                TotalKeyCount--;
+                RefundQuota(queue.Oldest.OwnerUserId, keyCount: 1);
+                contentHash.Remove(queue.RemoveOldest());
                 remaining--;
-            } while (remaining > 0 && table.Count > 0 && table.EarliestExpiresAtMs <= timeMs);
+            } while (remaining > 0 && queue.Count > 0 && queue.Oldest.ExpiresAtMs <= timeMs);
 
-            _tablesByExpiry.Dequeue();
-            if (table.Count > 0)
+            _queuesByExpiry.Dequeue();
+            if (queue.Count > 0)
             {
-                ScheduleExpiry(table);
+                ScheduleExpiry(queue);
             }
         }
     }
 
-    /// <summary>
-    /// Removes all idempotency keys of one sequence or topic. Call this method when you remove the sequence or topic.
-    /// </summary>
+    /// <summary>Removes all idempotency keys of a sequence or topic that is being removed.</summary>
     public void RemoveTable(IdempotencyKeyTable table)
     {
-        if (table.Count > 0)
+        foreach (var queue in table.Queues)
         {
-            contentHash.Remove(table.RecordHashSum);
-            TotalKeyCount -= table.Count;
-            _tablesByExpiry.Remove(table, out _, out _);
-            foreach (var record in table.CaptureSnapshot().EnumerateRecords())
+            contentHash.Remove(queue.RecordHashSum);
+            _queuesByExpiry.Remove(queue, out _, out _);
+            foreach (var (owner, keyCount) in queue.CountsByOwner)
             {
-                RefundQuota(record);
+                RefundQuota(owner, keyCount);
             }
         }
     }
 
-    private void RefundQuota(IdempotencyRecord record) =>
-        quotas.SubtractUsage(
-            QuotaResource.Keys,
-            record.OwnerUserId,
-            MemoryFootprint.ForIdempotencyKey(record.Key.Length)
-        );
+    private void RefundQuota(ulong owner, int keyCount) =>
+        quotas.SubtractUsage(QuotaResource.Keys, owner, MemoryFootprint.ForIdempotencyKeys(keyCount));
 
-    private void ScheduleExpiry(IdempotencyKeyTable table) =>
-        _tablesByExpiry.Enqueue(table, new ExpiryQueueEntry(table.EarliestExpiresAtMs, table.ScopeName));
+    private void ScheduleExpiry(KeyQueue queue) =>
+        _queuesByExpiry.Enqueue(queue, new ExpiryQueueEntry(queue.Oldest.ExpiresAtMs, queue.Name));
 }
 
 /// <summary>

@@ -1,97 +1,59 @@
 using System;
 using System.Collections.Generic;
+using System.Linq;
 using System.Text;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>
-/// The idempotency keys of one sequence or topic, with a set for lookups and a queue for expiry. Only
-/// <see cref="IdempotencyKeyStore"/> changes it.
-/// </summary>
-internal sealed class IdempotencyKeyTable
+/// <summary>The idempotency keys of one sequence or topic. Only <see cref="IdempotencyKeyStore"/> changes it.</summary>
+/// <remarks>Keys expire in the order of their queue, so short-lived keys have a queue of their own.</remarks>
+/// <param name="scopeName">Identifies the resource. It must be unique among all modules.</param>
+internal sealed class IdempotencyKeyTable(string scopeName)
 {
-    private readonly HashSet<IdempotencyRecord> _byKey = new(IdempotencyKeyComparer.Instance);
-    private readonly HashSet<IdempotencyRecord>.AlternateLookup<ReadOnlySpan<byte>> _byKeyBytes;
-    private readonly KeyExpiryQueue _byExpiry = new();
+    private KeyQueue? _ordinary;
+    private KeyQueue? _shortLived;
 
-    public IdempotencyKeyTable(string scopeName)
-    {
-        ScopeName = scopeName;
-        HashSeed = ComputeHashSeed(scopeName);
-        _byKeyBytes = _byKey.GetAlternateLookup<ReadOnlySpan<byte>>();
-    }
+    public IEnumerable<KeyQueue> Queues => new[] { _ordinary, _shortLived }.OfType<KeyQueue>();
 
-    /// <summary>Identifies the resource that the keys belong to. It must be unique among all modules.</summary>
-    public string ScopeName { get; }
-
-    /// <summary>The seed of the record hashes. It makes equal keys of different resources hash differently.</summary>
-    public ulong HashSeed { get; }
-
-    /// <summary>
-    /// The sum of the hashes of this table's records. When the resource is removed, this sum is subtracted from the
-    /// state's content hash, so the records need not be hashed again.
-    /// </summary>
-    public ulong RecordHashSum { get; private set; }
-
-    /// <summary>The number of records, including expired ones that have not been removed yet.</summary>
-    public int Count => _byExpiry.Count;
-
-    /// <summary>The record that expires first. The table must not be empty.</summary>
-    public IdempotencyRecord OldestRecord => _byExpiry.Peek();
-
-    /// <summary>The expiry time of the oldest record. The table must not be empty.</summary>
-    public long EarliestExpiresAtMs => _byExpiry.Peek().ExpiresAtMs;
-
-    /// <summary>The expiry time of the newest record. The table must not be empty.</summary>
-    public long LatestExpiresAtMs => _byExpiry.Last.ExpiresAtMs;
-
+    /// <summary>Computes the seed that makes equal records of different resources hash differently.</summary>
     public static ulong ComputeHashSeed(string scopeName)
     {
         Span<byte> name = stackalloc byte[ResourceNameRules.MaxLength + 1];
         return Hash64.Compute(name[..Encoding.ASCII.GetBytes(scopeName, name)]);
     }
 
-    /// <summary>Finds a key that has not expired.</summary>
-    public bool TryFind(ReadOnlySpan<byte> key, long timeMs, out IdempotencyRecord record) =>
-        _byKeyBytes.TryGetValue(key, out record) && record.ExpiresAtMs > timeMs;
-
-    /// <summary>
-    /// Adds a record and returns its hash. The new record must not expire before any existing record.
-    /// </summary>
-    /// <remarks>
-    /// If the table already has a record with the same key, lookups now return the new record. The old record stays in
-    /// the expiry queue until <see cref="RemoveOldest"/> removes it.
-    /// </remarks>
-    public ulong Add(IdempotencyRecord record)
+    /// <summary>Finds a key that has not expired. Returns false if <paramref name="key"/> is null.</summary>
+    public bool TryFind(KeyDigest? key, long timeMs, out IdempotencyRecord record)
     {
-        _byKey.Remove(record);
-        _byKey.Add(record);
-        _byExpiry.Enqueue(record);
-        var hash = IncrementalStateHash.ComputeRecordHash(record.Bytes, HashSeed);
-        RecordHashSum += hash;
-        return hash;
+        var queue = key is { IsShortLived: true } ? _shortLived : _ordinary;
+        var found = key is null ? null : queue?.Find(key.Value);
+        record = found.GetValueOrDefault();
+        return found?.ExpiresAtMs > timeMs;
     }
 
-    /// <summary>Removes the record that expires first, and returns its hash.</summary>
-    public ulong RemoveOldest()
+    /// <summary>Computes when a new key expires. A key never expires before an older key of its queue.</summary>
+    public long ComputeExpiry(KeyDigest key, long timeMs, long retentionMs)
     {
-        var record = _byExpiry.Dequeue();
-        if (_byKey.TryGetValue(record, out var current) && ReferenceEquals(current.Bytes, record.Bytes))
-        {
-            _byKey.Remove(record);
-        }
-
-        // Release unused capacity. Quotas count only the remaining keys, so they would not account for this memory.
-        if (_byKey.Capacity > 16 && _byKey.Count < _byKey.Capacity / 4)
-        {
-            _byKey.TrimExcess();
-        }
-
-        var hash = IncrementalStateHash.ComputeRecordHash(record.Bytes, HashSeed);
-        RecordHashSum -= hash;
-        return hash;
+        var maxRetentionMs = key.IsShortLived ? IdempotencyKeyRules.ShortLivedRetentionMs : long.MaxValue;
+        return Math.Max(timeMs + Math.Min(retentionMs, maxRetentionMs), GetOrCreateQueue(key).LatestExpiresAtMs);
     }
 
-    public KeyExpiryQueue.KeyQueueSnapshot CaptureSnapshot() => _byExpiry.CaptureSnapshot();
+    public KeyQueue GetOrCreateQueue(KeyDigest key) =>
+        key.IsShortLived
+            ? _shortLived ??= new KeyQueue(scopeName + " (short-lived)", ComputeHashSeed(scopeName))
+            : _ordinary ??= new KeyQueue(scopeName, ComputeHashSeed(scopeName));
+
+    public Snapshot CaptureSnapshot() =>
+        new(_ordinary?.Records.CaptureSnapshot(), _shortLived?.Records.CaptureSnapshot());
+
+    /// <summary>The captured keys, which may be read on another thread. The default value has no keys.</summary>
+    internal readonly struct Snapshot(RecordLog.RecordLogSnapshot? ordinary, RecordLog.RecordLogSnapshot? shortLived)
+    {
+        public void WriteTo(StateSnapshotWriter writer, ulong seed)
+        {
+            ordinary?.WriteTo(writer, seed);
+            shortLived?.WriteTo(writer, seed);
+        }
+    }
 }

@@ -3,90 +3,57 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>
-/// One idempotency key and its result, stored in the same encoding that is used for the state hash and for snapshots.
-/// </summary>
-/// <remarks>
-/// A record holds two numbers that the owning module defines. The fingerprint distinguishes a retry from a different
-/// request with the same key. The "first value", such as the first issued ID, lets the module rebuild the result. Each
-/// record is one small immutable array, so a million keys take about 120 MB, and snapshots can share the arrays.
-/// </remarks>
-internal readonly struct IdempotencyRecord
+/// <summary>One idempotency key and the result of its request.</summary>
+/// <param name="Kind">The kind of the record in the snapshot section of the module that owns it.</param>
+/// <param name="Fingerprint">Distinguishes a retry from a different request with the same key.</param>
+/// <param name="First">The first issued ID or offset, from which the module rebuilds the result.</param>
+/// <param name="ExpiresAtMs">The cluster time at which the key expires, in Unix milliseconds.</param>
+/// <param name="OwnerUserId">The user whose quota the key counts against, or 0.</param>
+internal readonly record struct IdempotencyRecord(
+    byte Kind,
+    KeyDigest Key,
+    ulong Fingerprint,
+    long First,
+    long ExpiresAtMs,
+    ulong OwnerUserId
+)
 {
-    private const int KeyByteOffset = 2;
-
-    private IdempotencyRecord(byte[] bytes) => Bytes = bytes;
-
-    /// <summary>
-    /// The encoded record. It contains the record kind, key length (one byte), key, fingerprint, first value, expiry
-    /// time and owner, in that order.
-    /// </summary>
-    public byte[] Bytes { get; }
-
-    public ReadOnlySpan<byte> Key => Bytes.AsSpan(KeyByteOffset, Bytes[KeyByteOffset - 1]);
-
-    /// <summary>The cluster time at which the key expires, in Unix milliseconds.</summary>
-    public long ExpiresAtMs => ReadFields().ExpiresAtMs;
-
-    /// <summary>The ID of the user whose quota the key counts against, or 0 if the key has no owner.</summary>
-    public ulong OwnerUserId
+    /// <summary>Reads a record that is already part of the state.</summary>
+    public static IdempotencyRecord Read(ReadOnlySpan<byte> bytes)
     {
-        get
-        {
-            var reader = CreateFieldReader();
-            ReadFields(ref reader);
-            return reader.ReadVarUInt64();
-        }
-    }
-
-    public static IdempotencyRecord Create(
-        ByteWriter scratch,
-        byte kind,
-        ReadOnlySpan<byte> key,
-        ulong fingerprint,
-        long first,
-        long expiresAtMs,
-        ulong owner
-    )
-    {
-        scratch.Clear();
-        scratch.WriteByte(kind);
-        scratch.WriteByte((byte)key.Length);
-        scratch.WriteBytes(key);
-        scratch.WriteVarUInt64(fingerprint);
-        scratch.WriteVarUInt64((ulong)first);
-        scratch.WriteVarUInt64((ulong)expiresAtMs);
-        scratch.WriteVarUInt64(owner);
-        return new IdempotencyRecord(scratch.ToArray());
+        var reader = new ByteReader(bytes);
+        return Read(ref reader);
     }
 
     /// <summary>Reads a record from a snapshot. Returns false if it is malformed.</summary>
     public static bool TryRead(ReadOnlySpan<byte> bytes, out IdempotencyRecord record)
     {
-        record = default;
-        if (bytes.Length < KeyByteOffset || bytes.Length - KeyByteOffset < bytes[KeyByteOffset - 1])
-        {
-            return false;
-        }
-
-        record = new IdempotencyRecord(bytes.ToArray());
-        var reader = record.CreateFieldReader();
-        var (_, first, expiresAtMs) = ReadFields(ref reader);
-        reader.ReadVarUInt64(); // The owner.
+        var reader = new ByteReader(bytes);
+        record = Read(ref reader);
         return reader.IsFullyConsumed
-            && IdempotencyKeyRules.IsValid(record.Key)
-            && first >= 0
-            && expiresAtMs is >= 0 and <= CommandCodec.MaxUnixTimeMs + IdempotencyKeyRules.MaxRetentionMs;
+            && record.First >= 0
+            && record.ExpiresAtMs is >= 0 and <= CommandCodec.MaxUnixTimeMs + IdempotencyKeyRules.MaxRetentionMs;
     }
 
-    public (ulong Fingerprint, long First, long ExpiresAtMs) ReadFields()
+    public void WriteTo(ByteWriter writer)
     {
-        var reader = CreateFieldReader();
-        return ReadFields(ref reader);
+        writer.WriteByte(Kind);
+        writer.WriteUInt64((ulong)Key.Value);
+        writer.WriteUInt64((ulong)(Key.Value >> 64));
+        writer.WriteBool(Key.IsShortLived);
+        writer.WriteVarUInt64(Fingerprint);
+        writer.WriteVarUInt64((ulong)First);
+        writer.WriteVarUInt64((ulong)ExpiresAtMs);
+        writer.WriteVarUInt64(OwnerUserId);
     }
 
-    private static (ulong Fingerprint, long First, long ExpiresAtMs) ReadFields(ref ByteReader reader) =>
-        (reader.ReadVarUInt64(), (long)reader.ReadVarUInt64(), (long)reader.ReadVarUInt64());
-
-    private ByteReader CreateFieldReader() => new(Bytes.AsSpan(KeyByteOffset + Bytes[KeyByteOffset - 1]));
+    private static IdempotencyRecord Read(ref ByteReader reader) =>
+        new(
+            reader.ReadByte(),
+            new KeyDigest(new UInt128(lower: reader.ReadUInt64(), upper: reader.ReadUInt64()), reader.ReadBool()),
+            reader.ReadVarUInt64(),
+            (long)reader.ReadVarUInt64(),
+            (long)reader.ReadVarUInt64(),
+            reader.ReadVarUInt64()
+        );
 }

@@ -21,14 +21,9 @@ public readonly record struct QuotaUsage(long RecordCount, long MemoryBytes)
 /// </remarks>
 internal static class MemoryFootprint
 {
-    /// <summary>
-    /// The maximum encoded size of an idempotency record's fingerprint, first value, expiry time and owner.
-    /// </summary>
-    private const int IdempotencyKeyMetadataBytes = 32;
-
     public static QuotaUsage PerSession => new(1, 256);
 
-    public static QuotaUsage ForIdempotencyKey(int keyLength) => new(1, 56 + IdempotencyKeyMetadataBytes + keyLength);
+    public static QuotaUsage ForIdempotencyKeys(int count) => new(count, 64L * count);
 
     public static QuotaUsage ForStoredResponse(int recordLength) => new(1, 40 + recordLength);
 }

@@ -11,6 +11,7 @@ namespace Ordo.StateMachine;
 public readonly record struct Quotas(long MaxTotalTopicBytes, long MaxNonTopicStateBytes) : IStateRecord
 {
     private const long MiB = 1024 * 1024;
+    private const long MaxBytes = MiB * MiB;
 
     /// <summary>The memory that a member needs regardless of its state: the runtime, connections and buffers.</summary>
     private const long BaselineMemoryBytes = 96 * MiB;
@@ -22,11 +23,7 @@ public readonly record struct Quotas(long MaxTotalTopicBytes, long MaxNonTopicSt
     /// </summary>
     private const int MemoryToStateSizeRatio = 4;
 
-    /// <summary>The quotas of a cluster whose members all have enough memory and default settings.</summary>
-    /// <remarks>
-    /// With typical record sizes, these quotas are large enough for the maximum record counts in
-    /// <see cref="StateLimits"/>.
-    /// </remarks>
+    /// <summary>The quotas of a new cluster, until its members have adjusted them to their memory.</summary>
     public static Quotas Default { get; } = new(MaxTotalTopicBytes: 256 * MiB, MaxNonTopicStateBytes: 1024 * MiB);
 
     /// <summary>Returns the largest quotas that fit in a member's memory.</summary>
@@ -38,10 +35,9 @@ public readonly record struct Quotas(long MaxTotalTopicBytes, long MaxNonTopicSt
 
         // Topics may use 50 percent of stateBytes. Replica checkpoints may exceed the topic quota by a quarter, so the
         // quota is set to 40 percent (40 × 1.25 = 50).
-        return new Quotas(
-            Math.Min(maxTopicBytes, stateBytes / 5 * 2),
-            Math.Min(Default.MaxNonTopicStateBytes, stateBytes / 2)
-        );
+        var topicBytes = Math.Min(maxTopicBytes, stateBytes / 5 * 2);
+        var otherBytes = stateBytes - (topicBytes + (topicBytes / 4));
+        return new Quotas(topicBytes, Math.Min(otherBytes, MaxBytes));
     }
 
     /// <summary>Returns the smaller value of each quota.</summary>
@@ -73,8 +69,7 @@ public readonly record struct Quotas(long MaxTotalTopicBytes, long MaxNonTopicSt
     /// Whether both quotas are between 0 and 1 TiB. The upper bound ensures that computing a percentage of a quota
     /// cannot overflow.
     /// </summary>
-    public bool IsValid =>
-        MaxTotalTopicBytes is >= 0 and <= MiB * MiB && MaxNonTopicStateBytes is >= 0 and <= MiB * MiB;
+    public bool IsValid => MaxTotalTopicBytes is >= 0 and <= MaxBytes && MaxNonTopicStateBytes is >= 0 and <= MaxBytes;
 
     void IStateRecord.WriteTo(ByteWriter writer)
     {

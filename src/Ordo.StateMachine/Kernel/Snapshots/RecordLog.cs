@@ -92,6 +92,11 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
 
     private int FindBlockIndex(long offset)
     {
+        if (offset == FirstOffset)
+        {
+            return 0; // Expiry and trimming always read the oldest record.
+        }
+
         int low = 0,
             high = _blocks.Count - 1;
         while (low < high)

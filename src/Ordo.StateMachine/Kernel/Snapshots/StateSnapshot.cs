@@ -13,7 +13,7 @@ public sealed class StateSnapshot
     /// <summary>
     /// The version of the overall snapshot layout. Each section has a separate version for its records.
     /// </summary>
-    public const byte FormatVersion = 9;
+    public const byte FormatVersion = 10;
 
     /// <summary>
     /// The number of buffered bytes at which the snapshot writer outputs a chunk. This size allows efficient writes,
@@ -64,7 +64,7 @@ public sealed class StateSnapshot
         writer.WriteEndRecordAndFlush();
     }
 
-    /// <summary>Computes the sum of the hashes of all records. This takes about 0.1 s for a million keys.</summary>
+    /// <summary>Computes the sum of the hashes of all records.</summary>
     public ulong RecomputeContentHash()
     {
         var writer = new StateSnapshotWriter(sink: null);

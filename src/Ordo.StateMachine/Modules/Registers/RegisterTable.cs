@@ -73,9 +73,10 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         var reader = new ByteReader(command.Fields);
         var request = IssueNumbersFields.Read(ref reader);
         var sequence = _sequences.Find(command.TargetName);
+        var key = KeyDigest.Of(request.IdempotencyKey);
         if (
             sequence?.NumberRegister is { } existingRegister
-            && TryFindIdempotencyRecord(sequence, request.IdempotencyKey, context.ClusterTimeMs, out var keyRecord)
+            && TryFindIdempotencyRecord(sequence, key, context.ClusterTimeMs, out var keyRecord)
         )
         {
             return CreateReplayedResult(existingRegister, keyRecord, request.Count);
@@ -136,11 +137,11 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
                 : request.DocumentDate;
         var first = period.Row.LastIssuedId + 1;
         register.IssueNumbers(period, request.Count, date, context, context.WallClockMs, request.IdempotencyKey);
-        var expiresAtMs = request.IdempotencyKey.IsEmpty
+        var expiresAtMs = key is null
             ? 0
             : _sequences.StoreIdempotencyKey(
                 sequence,
-                request.IdempotencyKey,
+                key.Value,
                 new RequestFingerprint(request.Count, date),
                 first,
                 context
@@ -296,8 +297,12 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
 
         var sequence = _sequences.Find(voidCommand.RegisterName)!;
         if (
-            TryFindIdempotencyRecord(sequence, number.IdempotencyKey, context.ClusterTimeMs, out var record)
-            && IsNumberIssuedUnderIdempotencyKey(record, register, period, id)
+            TryFindIdempotencyRecord(
+                sequence,
+                KeyDigest.Of(number.IdempotencyKey),
+                context.ClusterTimeMs,
+                out var record
+            ) && IsNumberIssuedUnderIdempotencyKey(record, register, period, id)
         )
         {
             if (_idempotencyKeys.CheckQuota(number.IdempotencyKey, context) is { } keyRejection)
@@ -307,7 +312,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
 
             // Mark the key as voided, so that a retry is rejected and the client does not use the number.
             var (fingerprint, first, _) = record.ReadSequenceFields();
-            _sequences.StoreIdempotencyKey(sequence, number.IdempotencyKey, fingerprint.WithVoidedFlag, first, context);
+            _sequences.StoreIdempotencyKey(sequence, record.Key, fingerprint.WithVoidedFlag, first, context);
         }
 
         register.AddVoidedNumber(
@@ -379,7 +384,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
     /// </summary>
     /// <remarks>
     /// A single command removes all archived numbers, so that the removal is atomic. This takes about 50 ms for a
-    /// register of the maximum size.
+    /// million numbers.
     /// </remarks>
     private static CommandResult RemoveArchivedNumbers(
         Register register,
@@ -547,12 +552,12 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
 
     private static bool TryFindIdempotencyRecord(
         Sequence sequence,
-        ReadOnlySpan<byte> key,
+        KeyDigest? key,
         long timeMs,
         out IdempotencyRecord record
     )
     {
         record = default;
-        return !key.IsEmpty && sequence.IdempotencyKeys is { } keys && keys.TryFind(key, timeMs, out record);
+        return sequence.IdempotencyKeys is { } keys && keys.TryFind(key, timeMs, out record);
     }
 }

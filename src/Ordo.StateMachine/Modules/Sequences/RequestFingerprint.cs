@@ -45,9 +45,5 @@ internal static class SequenceIdempotencyRecords
     /// </summary>
     public static (RequestFingerprint Request, long First, long ExpiresAtMs) ReadSequenceFields(
         this IdempotencyRecord record
-    )
-    {
-        var (fingerprint, first, expiresAtMs) = record.ReadFields();
-        return (new RequestFingerprint(fingerprint), first, expiresAtMs);
-    }
+    ) => (new RequestFingerprint(record.Fingerprint), record.First, record.ExpiresAtMs);
 }

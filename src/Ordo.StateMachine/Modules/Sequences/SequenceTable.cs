@@ -11,7 +11,6 @@ namespace Ordo.StateMachine;
 internal sealed partial class SequenceTable(ModuleServices services) : StateModule, ISequencesView
 {
     private readonly SortedNameMap<Sequence> _byName = new();
-    private readonly ByteWriter _scratch = new();
     private readonly IncrementalStateHash _contentHash = services.ContentHash;
     private readonly StateLimits _limits = services.Limits;
     private readonly QuotaTable _quotas = services.Quotas;
@@ -54,11 +53,10 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         var reader = new ByteReader(command.Fields);
         var request = NextIdsFields.Read(ref reader);
         var sequence = _byName.Find(command.TargetName);
-        var hasKey = !request.IdempotencyKey.IsEmpty;
+        var key = KeyDigest.Of(request.IdempotencyKey);
         if (
-            hasKey
-            && sequence is { NumberRegister: null, IdempotencyKeys: { } keys }
-            && keys.TryFind(request.IdempotencyKey, context.ClusterTimeMs, out var keyRecord)
+            sequence is { NumberRegister: null, IdempotencyKeys: { } keys }
+            && keys.TryFind(key, context.ClusterTimeMs, out var keyRecord)
         )
         {
             return ReplayResultOrRejectKeyReuse(sequence.Row, keyRecord, request);
@@ -99,10 +97,10 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
 
         var first = sequence.Row.LastId + advanced.Step;
         _contentHash.ReplaceRecordAndUpdateHash(ref sequence.Row, advanced);
-        var expiresAtMs = hasKey
+        var expiresAtMs = key is not null
             ? StoreIdempotencyKey(
                 sequence,
-                request.IdempotencyKey,
+                key.Value,
                 new RequestFingerprint(request.IdCount, request.CreateIfMissing),
                 first,
                 context
@@ -412,27 +410,11 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
     /// Loads an idempotency key from a snapshot, and adds it to the most recently loaded sequence. Returns false if the
     /// keys are not sorted by expiry.
     /// </summary>
-    private bool TryLoadIdempotencyKey(ReadOnlySpan<byte> bytes)
-    {
-        if (
-            _lastLoadedSequence is null
-            || _idempotencyKeys.IsFull
-            || !IdempotencyRecord.TryRead(bytes, out var record)
-            || !record.ReadSequenceFields().Request.IsValid
-        )
-        {
-            return false;
-        }
-
-        var keys = _lastLoadedSequence.GetOrCreateIdempotencyKeys();
-        if (keys.Count > 0 && keys.LatestExpiresAtMs > record.ExpiresAtMs)
-        {
-            return false;
-        }
-
-        _idempotencyKeys.Add(keys, record);
-        return true;
-    }
+    private bool TryLoadIdempotencyKey(ReadOnlySpan<byte> bytes) =>
+        _lastLoadedSequence is not null
+        && IdempotencyRecord.TryRead(bytes, out var record)
+        && record.ReadSequenceFields().Request.IsValid
+        && _idempotencyKeys.TryLoad(_lastLoadedSequence.GetOrCreateIdempotencyKeys(), record);
 
     private bool IsFull => _byName.Count >= _limits.MaxSequences;
 
@@ -462,27 +444,20 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
 
     private static long ComputeLastId(long step, long first, int count) => first + ((count - 1) * step);
 
-    /// <summary>
-    /// Stores an idempotency key and returns its expiry time. If necessary, the expiry is postponed to that of the
-    /// previous key, so that the queue of keys stays sorted by expiry.
-    /// </summary>
+    /// <summary>Stores an idempotency key and returns its expiry time.</summary>
     internal long StoreIdempotencyKey(
         Sequence sequence,
-        ReadOnlySpan<byte> key,
+        KeyDigest key,
         RequestFingerprint fingerprint,
         long first,
         CommandContext context
     )
     {
         var keys = sequence.GetOrCreateIdempotencyKeys();
-        var expiresAtMs = Math.Max(
-            context.ClusterTimeMs + sequence.Row.IdempotencyKeyRetentionMs,
-            keys.Count > 0 ? keys.LatestExpiresAtMs : 0
-        );
+        var expiresAtMs = keys.ComputeExpiry(key, context.ClusterTimeMs, sequence.Row.IdempotencyKeyRetentionMs);
         _idempotencyKeys.Add(
             keys,
-            IdempotencyRecord.Create(
-                _scratch,
+            new IdempotencyRecord(
                 (byte)SequenceRecordKind.SequenceIdempotencyKey,
                 key,
                 fingerprint.PackedValue,
@@ -542,11 +517,9 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
     )
     {
         record = default;
-        Span<byte> bytes = stackalloc byte[IdempotencyKeyRules.MaxLength];
         return _byName.TryGet(name, out sequence)
             && sequence.IdempotencyKeys is { } keys
-            && IdempotencyKeyRules.Validate(key) is null
-            && keys.TryFind(bytes[..Encoding.ASCII.GetBytes(key, bytes)], timeMs, out record);
+            && keys.TryFind(KeyDigest.Of(key), timeMs, out record);
     }
 }
 

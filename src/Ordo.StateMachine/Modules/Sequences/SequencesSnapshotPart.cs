@@ -21,6 +21,6 @@ internal sealed class SequencesSnapshotPart(SequencesSnapshotPart.SequenceSnapsh
 
     internal readonly record struct SequenceSnapshotEntry(
         SequenceState Sequence,
-        KeyExpiryQueue.KeyQueueSnapshot IdempotencyKeys
+        IdempotencyKeyTable.Snapshot IdempotencyKeys
     );
 }

@@ -102,13 +102,12 @@ internal sealed partial class TopicTable
 
     public override CommandResult? FindResultByIdempotencyKey(Command command, long clusterTimeMs)
     {
-        Span<byte> bytes = stackalloc byte[IdempotencyKeyRules.MaxLength];
         if (
             command is not PublishCommand { IdempotencyKey: { } key } publish
             || !_topics.TryGet(publish.TopicName, out var topic)
             || topic.IdempotencyKeys is not { } keys
-            || !keys.TryFind(bytes[..Encoding.ASCII.GetBytes(key, bytes)], clusterTimeMs, out var keyRecord)
-            || keyRecord.ReadFields().Fingerprint != ComputeFingerprint(publish)
+            || !keys.TryFind(KeyDigest.Of(key), clusterTimeMs, out var keyRecord)
+            || keyRecord.Fingerprint != ComputeFingerprint(publish)
         )
         {
             return null;
@@ -218,16 +217,8 @@ internal sealed partial class TopicTable
     private bool TryLoadIdempotencyKey(Topic topic, ReadOnlySpan<byte> record, ref ByteReader fields)
     {
         fields.ReadBytes(fields.RemainingBytes);
-        var isValid =
-            IdempotencyRecord.TryRead(record, out var key)
-            && !_idempotencyKeys.IsFull
-            && (topic.IdempotencyKeys is not { Count: > 0 } keys || keys.LatestExpiresAtMs <= key.ExpiresAtMs);
-        if (isValid)
-        {
-            _idempotencyKeys.Add(topic.GetOrCreateIdempotencyKeys(), key);
-        }
-
-        return isValid;
+        return IdempotencyRecord.TryRead(record, out var key)
+            && _idempotencyKeys.TryLoad(topic.GetOrCreateIdempotencyKeys(), key);
     }
 
     private bool TryLoadConsumer(Topic topic, ref ByteReader fields)

@@ -116,13 +116,10 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         var request = PublishFields.Read(ref reader);
         var digest = request.IdempotencyKey.IsEmpty ? 0 : Hash64.Compute(request.FingerprintedFields);
         var topic = _topics.Find(command.TargetName);
-        if (
-            topic?.IdempotencyKeys is { } keys
-            && !request.IdempotencyKey.IsEmpty
-            && keys.TryFind(request.IdempotencyKey, context.ClusterTimeMs, out var keyRecord)
-        )
+        var key = KeyDigest.Of(request.IdempotencyKey);
+        if (topic?.IdempotencyKeys is { } keys && keys.TryFind(key, context.ClusterTimeMs, out var keyRecord))
         {
-            return keyRecord.ReadFields().Fingerprint == digest
+            return keyRecord.Fingerprint == digest
                 ? CreateReplayedResult(keyRecord, request.MessageCount)
                 : new ReusedIdempotencyKey(keyRecord.ExpiresAtMs).ToResult();
         }
@@ -159,7 +156,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             TrimMessages(topic, excess);
         }
 
-        var keyExpiresAtMs = StoreIdempotencyKey(topic, request.IdempotencyKey, digest, first, context);
+        var keyExpiresAtMs = StoreIdempotencyKey(topic, key, digest, first, context);
         context.Emit(new MessagesPublished(topic.Row.Name, first, request.MessageCount));
         return CommandResult.Ok(new PublishedOffsets(first, topic.LastOffset, keyExpiresAtMs));
     }
@@ -828,26 +825,20 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     /// Stores an idempotency key for the default retention time, and returns its expiry time in milliseconds. If the
     /// key is empty, stores nothing and returns 0.
     /// </summary>
-    private long StoreIdempotencyKey(
-        Topic topic,
-        ReadOnlySpan<byte> key,
-        ulong digest,
-        long first,
-        CommandContext context
-    )
+    private long StoreIdempotencyKey(Topic topic, KeyDigest? key, ulong digest, long first, CommandContext context)
     {
-        if (key.IsEmpty)
+        if (key is null)
         {
             return 0;
         }
 
-        var expiresAtMs = context.ClusterTimeMs + IdempotencyKeyRules.DefaultRetentionMs;
+        var keys = topic.GetOrCreateIdempotencyKeys();
+        var expiresAtMs = keys.ComputeExpiry(key.Value, context.ClusterTimeMs, IdempotencyKeyRules.DefaultRetentionMs);
         _idempotencyKeys.Add(
-            topic.GetOrCreateIdempotencyKeys(),
-            IdempotencyRecord.Create(
-                _scratch,
+            keys,
+            new IdempotencyRecord(
                 (byte)TopicRecordKind.TopicIdempotencyKey,
-                key,
+                key.Value,
                 digest,
                 first,
                 expiresAtMs,
@@ -859,8 +850,9 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
 
     private static CommandResult CreateReplayedResult(IdempotencyRecord keyRecord, int count)
     {
-        var (_, first, expiresAtMs) = keyRecord.ReadFields();
-        return CommandResult.Ok(new PublishedOffsets(first, first + count - 1, expiresAtMs)) with
+        return CommandResult.Ok(
+            new PublishedOffsets(keyRecord.First, keyRecord.First + count - 1, keyRecord.ExpiresAtMs)
+        ) with
         {
             Replay = ReplaySource.IdempotencyKey,
         };

@@ -85,7 +85,7 @@ internal sealed class TopicsSnapshotPart(List<TopicsSnapshotPart.TopicSnapshotEn
         TopicRow Topic,
         ulong HashSeed,
         RecordLog.RecordLogSnapshot Messages,
-        KeyExpiryQueue.KeyQueueSnapshot IdempotencyKeys,
+        IdempotencyKeyTable.Snapshot IdempotencyKeys,
         KeyValuePair<string, ConsumerState>[] Consumers,
         long[] SkippedOffsets,
         (Checkpoint, byte[][])[] Checkpoints

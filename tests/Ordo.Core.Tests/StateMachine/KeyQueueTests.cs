@@ -1,0 +1,60 @@
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine.Tests;
+
+public sealed class KeyQueueTests
+{
+    [Theory]
+    [InlineData(10, 1L)]
+    [InlineData(50_000, uint.MaxValue - 20_000L)] // The index is sharded, and its 32-bit offsets wrap around.
+    public void Finds_the_same_records_as_a_dictionary_while_it_grows_and_shrinks(int maxCount, long firstOffset)
+    {
+        var seed = TestSeed.Get();
+        var random = new Random(seed);
+        var scratch = new ByteWriter();
+        var queue = new KeyQueue("orders", hashSeed: 0);
+        queue.Records.SetFirstOffset(firstOffset);
+        var newestByKey = new Dictionary<KeyDigest, IdempotencyRecord?>();
+        var isGrowing = true;
+        for (var step = 0; step < 300_000; step++)
+        {
+            isGrowing = queue.Count == 0 || (isGrowing && queue.Count < maxCount);
+            var key = new KeyDigest((UInt128)random.Next(2 * maxCount), IsShortLived: false);
+            if (newestByKey.GetValueOrDefault(key) != queue.Find(key))
+            {
+                Assert.Fail($"Seed {seed}, step {step}: the lookup of {key} returned '{queue.Find(key)}'.");
+            }
+
+            if (queue.Count == 0 || random.NextDouble() < (isGrowing ? 0.8 : 0.2))
+            {
+                var record = new IdempotencyRecord(
+                    Kind: 1,
+                    key,
+                    Fingerprint: 0,
+                    step,
+                    ExpiresAtMs: step,
+                    OwnerUserId: 0
+                );
+                queue.Add(record, scratch);
+                newestByKey[key] = record;
+                continue;
+            }
+
+            if (newestByKey[queue.Oldest.Key] == queue.Oldest)
+            {
+                newestByKey.Remove(queue.Oldest.Key);
+            }
+
+            queue.RemoveOldest();
+        }
+    }
+
+    /// <summary>The expected bytes begin the SHA-256 example in FIPS 180-2, appendix B.1.</summary>
+    [Fact]
+    public void Record_holds_the_first_half_of_the_SHA256_hash_of_its_key()
+    {
+        var writer = new ByteWriter();
+        new IdempotencyRecord { Key = KeyDigest.Of("abc")!.Value }.WriteTo(writer);
+        Assert.Equal("BA7816BF8F01CFEA414140DE5DAE2223", Convert.ToHexString(writer.WrittenSpan[1..17]));
+    }
+}
