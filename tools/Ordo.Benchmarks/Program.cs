@@ -1,4 +1,5 @@
 using Ordo.Benchmarks;
+using Ordo.Benchmarks.Capacity;
 using Ordo.Benchmarks.Locks;
 using Ordo.Benchmarks.Primary;
 using Ordo.Benchmarks.Tree;
@@ -27,6 +28,8 @@ return OrdoProgram.Run(
     ("tree-memory", TreeMemoryBench.CreateCommand),
     ("tree-watchers", TreeWatchersBench.CreateCommand),
     ("zookeeper-failover", SessionFailoverBench.CreateCommand),
+    (KeyCapacityBench.CommandName, KeyCapacityBench.CreateCommand),
+    (TopicCapacityBench.CommandName, TopicCapacityBench.CreateCommand),
     (LeaderProcess.CommandName, LeaderProcess.CreateCommand),
     ("tcp-ids", BenchmarkCommands.CreateTcpIdsBenchCommand)
 );

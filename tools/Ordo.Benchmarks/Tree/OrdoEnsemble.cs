@@ -16,7 +16,7 @@ internal sealed class OrdoEnsemble(TemporaryCluster cluster) : Ensemble
 
     public override IReadOnlyList<int> ProcessIds => [.. cluster.Members.Select(cluster.GetProcessId)];
 
-    private static string? Executable =>
+    public static string? Executable =>
         Environment.GetEnvironmentVariable("ORDO_EXE") is { Length: > 0 } path ? path : null;
 
     public static async Task<OrdoEnsemble> StartAsync(string directory, CancellationToken stop)

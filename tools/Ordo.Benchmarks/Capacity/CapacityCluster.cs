@@ -1,0 +1,114 @@
+using System.Diagnostics;
+using Ordo.Benchmarks.Tree;
+using Ordo.Cli.Bench;
+using Ordo.Cli.Local;
+using Ordo.Client;
+using Ordo.CommandLine;
+
+namespace Ordo.Benchmarks.Capacity;
+
+/// <summary>Three member processes, and the measurements that all capacity benchmarks take on them.</summary>
+internal sealed class CapacityCluster : IAsyncDisposable
+{
+    public const long Mebibyte = 1024 * 1024;
+
+    private const int MemberCount = 3;
+
+    /// <summary>The memory from which the members derive their quotas. It is too large to limit a benchmark.</summary>
+    private const long PlannedMemoryBytes = 256 * 1024 * Mebibyte;
+
+    private static readonly TimeSpan IdleDuration = TimeSpan.FromSeconds(3);
+
+    private readonly TemporaryCluster _cluster;
+
+    private CapacityCluster(TemporaryCluster cluster)
+    {
+        _cluster = cluster;
+        Client = CreateClient();
+    }
+
+    public OrdoClient Client { get; }
+
+    public IReadOnlyList<BenchMember> Members => BenchMember.FromCluster(_cluster);
+
+    public static async Task<CapacityCluster> StartAsync(string directory, CancellationToken stop)
+    {
+        Environment.SetEnvironmentVariable("ORDO_quotas__memoryBytes", $"{PlannedMemoryBytes}");
+        return new(
+            await TemporaryCluster.StartAsync(directory, MemberCount, stop, executable: OrdoEnsemble.Executable)
+        );
+    }
+
+    public OrdoClient CreateClient() =>
+        new(new OrdoClientOptions { Endpoints = [.. Members.Select(member => member.ApiAddress.Url)] });
+
+    /// <summary>Returns the current resident memory of the member that has the most.</summary>
+    public long GetResidentBytes() => Members.Max(member => ReadMemory(member).Resident);
+
+    public async Task ReportIdleMemoryAsync(CancellationToken stop)
+    {
+        await Task.Delay(IdleDuration, stop);
+        Console.Out.WriteLine($"Resident memory of an idle member: {GetResidentBytes() / 1e6:F0} MB.");
+    }
+
+    public void ReportMemory()
+    {
+        var table = new TextTable("member", "RSS MiB", "peak RSS MiB", "heap MiB", "snapshots", "full GCs", "CPU s");
+        foreach (var (index, member) in Members.Index())
+        {
+            var (resident, peak) = ReadMemory(member);
+            var metrics = OrdoWorkload.FetchMetrics(member);
+            table.AddRow(
+                $"{index + 1}",
+                $"{resident / Mebibyte}",
+                $"{peak / Mebibyte}",
+                $"{metrics["dotnet_gc_heap_bytes"] / Mebibyte:F0}",
+                $"{metrics["ordo_snapshots_total"]}",
+                $"{metrics["dotnet_gc_collections{generation=\"2\"}"]}",
+                $"{metrics["process_cpu_seconds_total"]:F1}"
+            );
+        }
+
+        table.WriteToConsole();
+    }
+
+    /// <summary>Kills each member in turn, and measures the time from its next start until it is ready.</summary>
+    /// <remarks>The members take their snapshots at different times, so their logs have different lengths.</remarks>
+    public async Task ReportRestartsAsync(CancellationToken stop)
+    {
+        Console.Out.WriteLine("Killing and restarting each member.");
+        var table = new TextTable("member", "snapshot MiB", "log MiB", "ready s", "CPU s", "peak RSS MiB");
+        foreach (var (index, member) in _cluster.Members.Index())
+        {
+            await _cluster.KillMemberAsync(member);
+            var directory = new DirectoryInfo(_cluster.GetDataDirectory(member));
+            var snapshotBytes = directory.EnumerateFiles("snapshot-*.snap").Sum(file => file.Length);
+            var logBytes = directory.EnumerateFiles("wal-*.log").Sum(file => file.Length);
+            var clock = Stopwatch.StartNew();
+            _cluster.StartMember(member);
+            await _cluster.WaitUntilMemberReadyAsync(member, stop);
+            table.AddRow(
+                $"{member.Id}",
+                $"{snapshotBytes / Mebibyte}",
+                $"{logBytes / Mebibyte}",
+                $"{clock.Elapsed.TotalSeconds:F1}",
+                $"{MemberResourceUsage.SumProcessCpuTime([_cluster.GetProcessId(member)]).TotalSeconds:F1}",
+                $"{ReadMemory(Members[index]).Peak / Mebibyte}"
+            );
+        }
+
+        table.WriteToConsole();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Client.DisposeAsync();
+        await _cluster.DisposeAsync();
+    }
+
+    private static (long Resident, long Peak) ReadMemory(BenchMember member)
+    {
+        using var process = Process.GetProcessById(member.ProcessId!.Value);
+        return (process.WorkingSet64, process.PeakWorkingSet64);
+    }
+}
