@@ -55,6 +55,7 @@ internal static class ServerProcess
         await using var stopRegistration = stop.Register(() => stopRequested.TrySetResult());
         try
         {
+            await using var heapLimiter = HeapGrowthLimiter.Start();
             await using var traces = TraceExporter.Start(options);
             await using var server = OrdoServer.Build(options, loggerFactory);
             await server.StartAsync(CancellationToken.None); // Startup is quick, so it need not be cancelable.

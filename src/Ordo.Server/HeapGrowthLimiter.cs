@@ -1,0 +1,43 @@
+using System.Runtime;
+
+namespace Ordo.Server;
+
+/// <summary>Starts a background garbage collection whenever the heap has grown by a quarter.</summary>
+/// <remarks>
+/// On its own, .NET lets a heap of long-lived objects grow to several times their size before it collects. A topic
+/// that trims old messages produces exactly such garbage. Only a standalone member uses this class, because the heap
+/// of an embedded member belongs to the application.
+/// </remarks>
+internal static class HeapGrowthLimiter
+{
+    /// <summary>The growth that is always allowed, so that a small heap is not collected all the time.</summary>
+    private const long MinGrowthBytes = 64L * 1024 * 1024;
+
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Limits the growth of the heap until the result is disposed.</summary>
+    public static IAsyncDisposable Start() => new Timer(_ => CollectIfNeeded(), null, CheckInterval, CheckInterval);
+
+    private static void CollectIfNeeded()
+    {
+        if (GCSettings.LatencyMode == GCLatencyMode.Batch)
+        {
+            return; // Background collections are disabled, so a full collection would stop all requests.
+        }
+
+        // Collecting only the young generations is much cheaper, and is often enough.
+        for (var generation = 1; generation <= GC.MaxGeneration && HasHeapGrownTooMuch(); generation++)
+        {
+            GC.Collect(generation, GCCollectionMode.Forced, blocking: false);
+        }
+    }
+
+    private static bool HasHeapGrownTooMuch()
+    {
+        var background = GC.GetGCMemoryInfo(GCKind.Background);
+        var blocking = GC.GetGCMemoryInfo(GCKind.FullBlocking);
+        var latest = background.Index > blocking.Index ? background : blocking;
+        var liveBytes = latest.HeapSizeBytes - latest.FragmentedBytes;
+        return GC.GetTotalMemory(forceFullCollection: false) > liveBytes + Math.Max(liveBytes / 4, MinGrowthBytes);
+    }
+}
