@@ -35,6 +35,7 @@ public sealed class MemberStorage : IDisposable
     private readonly ByteWriter _recordBuffer = new(64 * 1024);
     private readonly Queue<(ulong SegmentGeneration, LogIndex LastIndex)> _closedSegmentBounds = new();
     private (ulong SegmentGeneration, LogIndex LastIndex) _currentSegmentBounds;
+    private RecoveredState? _recoveredState;
     private LogRecord? _lastRecord;
     private bool _isDiskFull;
     private IncomingSnapshot? _incomingSnapshot;
@@ -68,7 +69,7 @@ public sealed class MemberStorage : IDisposable
             replay.ReplayRecord(record);
             TrackRecordAndSegmentBounds(segmentGeneration, record);
         });
-        RecoveredState = replay.BuildRecoveredState(
+        _recoveredState = replay.BuildRecoveredState(
             _snapshotStore.Latest is { } newest ? CreateSnapshotPart(newest, offset: 0, default) : null,
             state,
             identity.Member,
@@ -82,7 +83,8 @@ public sealed class MemberStorage : IDisposable
     /// The state that was recovered at startup. It includes the ID of this process start. That ID is already flushed to
     /// the log.
     /// </summary>
-    public RecoveredState RecoveredState { get; }
+    public RecoveredState RecoveredState =>
+        _recoveredState ?? throw new MemberInvariantException("The recovered state was read after its release.");
 
     public int LogSegmentCount => _wal.SegmentCount;
     public ulong FlushedRecordNumber => _wal.FlushedRecordNumber;
@@ -142,6 +144,12 @@ public sealed class MemberStorage : IDisposable
         storage.FlushLog();
         return storage;
     }
+
+    /// <summary>
+    /// Drops <see cref="RecoveredState"/> once the member has started. It would otherwise keep the whole replayed log
+    /// in memory, and also the first state after a received snapshot has replaced that state.
+    /// </summary>
+    public void ReleaseRecoveredState() => _recoveredState = null;
 
     /// <summary>Writes a record, which is durable only after <see cref="FlushLog"/>.</summary>
     /// <returns>False if the disk is full. Nothing was written in that case.</returns>

@@ -10,7 +10,7 @@ internal sealed class RaftBackendProvider : ILogBackendProvider
 
     public IReadOnlyList<string> Endpoints => [];
 
-    public ILogBackendDriver StartDriver(LogBackendContext context) =>
+    public ILogBackendDriver StartDriver(LogBackendContext context, RecoveredState recovered) =>
         new Driver(context.StorageThread, context.PeerLinks);
 
     private sealed class Driver(StorageThread storageThread, PeerLinks peerLinks) : ILogBackendDriver

@@ -20,7 +20,12 @@ internal interface ILogBackendProvider
     /// Starts the driver. Call this method after the member has loaded its state from disk, and before its event loop
     /// starts.
     /// </summary>
-    ILogBackendDriver StartDriver(LogBackendContext context);
+    /// <param name="context">The parts of the member that the driver may use.</param>
+    /// <param name="recovered">
+    /// The data that the member loaded from disk. The driver must not keep it, because it can be very large and the
+    /// event loop changes the state in it.
+    /// </param>
+    ILogBackendDriver StartDriver(LogBackendContext context, RecoveredState recovered);
 }
 
 /// <summary>Performs the I/O that an <see cref="ILogBackend"/> requests.</summary>
@@ -36,10 +41,6 @@ internal interface ILogBackendDriver : IAsyncDisposable
 /// <summary>The parts of a member that the driver of its log backend may use.</summary>
 /// <param name="Options">The settings of the member.</param>
 /// <param name="LocalHandshake">The handshake message that identifies this member to other members.</param>
-/// <param name="RecoveredState">
-/// The data that the member loaded from disk. Read the state machine in it only while the driver starts, because the
-/// event loop changes that state afterward.
-/// </param>
 /// <param name="StorageThread">Writes the member's write-ahead log.</param>
 /// <param name="PeerLinks">Sends messages to other members.</param>
 /// <param name="ReadSnapshot">Reads the member's newest snapshot.</param>
@@ -51,7 +52,6 @@ internal interface ILogBackendDriver : IAsyncDisposable
 internal sealed record LogBackendContext(
     MemberHostOptions Options,
     Handshake LocalHandshake,
-    RecoveredState RecoveredState,
     StorageThread StorageThread,
     PeerLinks PeerLinks,
     Func<IEnumerable<SnapshotPart>> ReadSnapshot,

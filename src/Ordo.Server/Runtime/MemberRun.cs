@@ -80,7 +80,6 @@ internal sealed class MemberRun(MemberSupervisor supervisor, MemberServices serv
             new LogBackendContext(
                 options,
                 supervisor.Peers.CreateOutgoingHandshake(MemberId.None),
-                storage.RecoveredState,
                 storageThread,
                 supervisor.Peers.Links,
                 storage.ReadLatestSnapshotParts,
@@ -89,8 +88,10 @@ internal sealed class MemberRun(MemberSupervisor supervisor, MemberServices serv
                 Inbox.Post,
                 supervisor.Fail,
                 services.Logger
-            )
+            ),
+            storage.RecoveredState
         );
+        storage.ReleaseRecoveredState();
         var eventLoop = new MemberEventLoop(member, Inbox, backendDriver, snapshots, supervisor, services);
         await ReportFailureOfAsync(eventLoop.RunAsync(_stopSource.Token));
         try

@@ -10,5 +10,6 @@ internal sealed class EtcdBackendProvider(EtcdBackendOptions options, string clu
 
     public IReadOnlyList<string> Endpoints => options.ServerAddresses;
 
-    public ILogBackendDriver StartDriver(LogBackendContext context) => new EtcdDriver(options, context);
+    public ILogBackendDriver StartDriver(LogBackendContext context, RecoveredState recovered) =>
+        new EtcdDriver(options, context, recovered);
 }

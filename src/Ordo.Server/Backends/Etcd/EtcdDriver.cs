@@ -52,17 +52,17 @@ internal sealed class EtcdDriver : ILogBackendDriver
     private Task _serveSnapshotsAndTrimTask = Task.CompletedTask;
     private Task _saveLastBatchTask = Task.CompletedTask;
 
-    public EtcdDriver(EtcdBackendOptions options, LogBackendContext context)
+    public EtcdDriver(EtcdBackendOptions options, LogBackendContext context, RecoveredState recovered)
     {
         (_options, _context) = (options, context);
         _sequencer = new SynchronizedEtcdSequencer(
-            new EtcdSequencer(context.LocalHandshake.From, context.RecoveredState),
+            new EtcdSequencer(context.LocalHandshake.From, recovered),
             context.PostInput
         );
         _health = new EtcdHealthTracker(context);
         _connection = new EtcdConnection(options, _health, context.Logger, _stopSource.Token);
         _keyStore = new PrefixedEtcdStore(_connection, options.KeyPrefix);
-        _enrollment = new EtcdMemberEnrollment(_keyStore, context);
+        _enrollment = new EtcdMemberEnrollment(_keyStore, context, recovered);
         _presence = new EtcdMemberPresence(_connection, _keyStore, context);
         _snapshotTransfer = new EtcdSnapshotTransfer(_keyStore, _sequencer, context);
         _logTrimmer = new EtcdLogTrimmer(_keyStore, context);

@@ -13,7 +13,7 @@ namespace Ordo.Server.Backends.Etcd;
 /// Registers (enrolls) a member in etcd. It also verifies that the member's data directory and the keys in etcd belong
 /// to the same cluster, and that neither has been rolled back.
 /// </summary>
-internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendContext context)
+internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendContext context, RecoveredState recovered)
 {
     /// <summary>
     /// The file that records the last batch that the member received. That batch may be newer than the member's
@@ -29,8 +29,8 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
 
     private readonly Lock _markerFileLock = new();
     private readonly Handshake _ownHandshake = context.LocalHandshake;
-    private readonly long _recoveredClusterTimeMs = context.RecoveredState.StateMachineState.ClusterTimeMs;
-    private readonly long _incarnation = (long)context.RecoveredState.IncarnationRecord.Incarnation;
+    private readonly long _recoveredClusterTimeMs = recovered.StateMachineState.ClusterTimeMs;
+    private readonly long _incarnation = (long)recovered.IncarnationRecord.Incarnation;
     private long _savedLastBatchRevision;
 
     private string DirectoryIdKey => $"directories/{_ownHandshake.From}";
