@@ -35,7 +35,7 @@ public sealed class BenchTests
         );
 
         var results = report.GetProperty("results").EnumerateArray().ToList();
-        Assert.Equal([(1, "leader"), (1, "follower"), (8, "all")], results.Select(GetCallerCountAndTarget));
+        Assert.Equal([(1, "leader"), (1, "follower"), (8, "leader")], results.Select(GetCallerCountAndTarget));
         foreach (var result in results)
         {
             foreach (
@@ -117,55 +117,27 @@ public sealed class BenchTests
     {
         var report = await RunBenchmarkAsync("embedded", "--seconds", "0.5", "--warm-up", "0.1", "--callers", "1,8");
         Assert.Equal(
-            [(1, "leader"), (8, "all")],
+            [(1, "leader"), (8, "leader")],
             report.GetProperty("results").GetProperty("embedded").EnumerateArray().Select(GetCallerCountAndTarget)
         );
         Assert.True(report.GetProperty("checkedIds").GetInt64() > 0);
     }
 
-    [Fact]
-    public async Task Etcd_benchmark_reports_the_ratio()
-    {
-        Prerequisite.RequirePrograms("etcd");
-        var report = await RunBenchmarkAsync(
-            "etcd",
-            "--seconds",
-            "1",
-            "--warm-up",
-            "0.1",
-            "--callers",
-            "4",
-            "--rounds",
-            "2"
-        );
-        foreach (var system in new[] { "ordo", "etcd" })
-        {
-            Assert.Equal(
-                (4, "all"),
-                GetCallerCountAndTarget(
-                    Assert.Single(report.GetProperty("results").GetProperty(system).EnumerateArray())
-                )
-            );
-        }
-
-        Assert.True(Assert.Single(report.GetProperty("ratios").EnumerateArray()).GetDouble() > 0);
-    }
-
     [Theory]
     [InlineData(3, "bench", "next")]
-    [InlineData(9, "etcd")] // The count includes one supervising shell per etcd process.
+    [InlineData(9, "compare", "--systems", "ordo", "etcd")] // The count includes one supervising shell per etcd process.
     public async Task Interrupt_stops_the_members_and_removes_their_data(int expectedProcesses, params string[] command)
     {
-        if (command is ["etcd"])
+        if (command is ["compare", ..])
         {
             Prerequisite.RequirePrograms("etcd");
         }
 
         using var folder = new TemporaryFolder();
-        var program = command is ["etcd"] ? BenchmarksExecutablePath : Repository.OrdoExecutablePath;
+        var program = command is ["compare", ..] ? BenchmarksExecutablePath : Repository.OrdoExecutablePath;
 
         // Use a new process group, so that SIGINT reaches the members but not the test process.
-        string[] arguments = [.. command, "--seconds", "60", "--callers", "4", "--data", "."];
+        string[] arguments = [.. command, "--rounds", "99", "--callers", "4", "--data", "."];
         await using var bench = TestChildProcess.StartInNewProcessGroup(folder.Path, program, arguments);
         IReadOnlyList<int> processes = [];
         await Eventually.TrueAsync("each member has a log", () =>
@@ -245,7 +217,12 @@ public sealed class BenchTests
     {
         var environment = new Dictionary<string, string> { ["PATH"] = "/nowhere" };
         (
-            await TestChildProcess.RunAsync(Path.GetTempPath(), BenchmarksExecutablePath, ["etcd"], environment)
+            await TestChildProcess.RunAsync(
+                Path.GetTempPath(),
+                BenchmarksExecutablePath,
+                ["compare", "--systems", "etcd"],
+                environment
+            )
         ).AssertFailedWithOneErrorLine(1, "package etcd-server");
     }
 

@@ -64,8 +64,6 @@ public sealed partial class DocumentedCommandsTests
 
     [Theory]
     [InlineData("./ordo bench next")]
-    [InlineData($"{BenchmarksCommandPrefix} etcd")]
-    [InlineData($"{BenchmarksCommandPrefix} topics")]
     [InlineData($"{BenchmarksCommandPrefix} readers")]
     [InlineData($"{BenchmarksCommandPrefix} embedded")]
     [InlineData($"{BenchmarksCommandPrefix} restart")]
@@ -76,14 +74,6 @@ public sealed partial class DocumentedCommandsTests
         var command = Assert.Single(commands, command =>
             command.StartsWith($"{commandPrefix} ", StringComparison.Ordinal)
         );
-        var needsEtcdAndRedis =
-            commandPrefix.EndsWith("etcd", StringComparison.Ordinal)
-            || commandPrefix.EndsWith("topics", StringComparison.Ordinal);
-        if (needsEtcdAndRedis)
-        {
-            Prerequisite.RequirePrograms("etcd", "redis-server");
-        }
-
         var localCommand = command.Replace(
             BenchmarksCommandPrefix,
             Repository.GetExecutablePath("Ordo.Benchmarks", "Ordo.Benchmarks"),
@@ -103,6 +93,35 @@ public sealed partial class DocumentedCommandsTests
             await TestChildProcess.RunAsync(folder.Path, "/bin/sh", ["-c", $"{shortened} --data ."])
         ).AssertSuccess();
         Assert.Contains(output, line => line.Contains("lost or duplicated", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [Tier(TestTier.All)]
+    [InlineData("compare", "--callers 8 --rates 100 --warm-up-rounds 0 --rounds 1 --seconds 0.1", "No ID was lost")]
+    [InlineData("scale", "--max-members 3 --rounds 1 --seconds 0.1", "No ID was lost")]
+    [InlineData("key-capacity", "--keys 2000 --rounds 1 --requests 100", "ready s")]
+    [InlineData("topic-capacity", "--mebibytes 4 --turnovers 1", "ready s")]
+    public async Task Documented_long_benchmarks_run_with_smaller_loads(
+        string name,
+        string options,
+        string expectedText
+    )
+    {
+        Prerequisite.RequirePrograms("etcd", "redis-server", "java", "pg_config");
+        var documented = ReadShellBlocks("docs/reference/benchmarks.md")
+            .SelectMany(block => block.Commands)
+            .Select(command => command.Replace($"{BenchmarksCommandPrefix} ", "", StringComparison.Ordinal).Split(' '))
+            .First(arguments => arguments[0] == name);
+        using var folder = new TemporaryFolder();
+        await using var benchmark = TestChildProcess.Start(
+            folder.Path,
+            Repository.GetExecutablePath("Ordo.Benchmarks", "Ordo.Benchmarks"),
+            [.. documented, .. options.Split(' '), "--data", "."]
+        );
+
+        var exitCode = await benchmark.ExitCodeTask.WaitAsync(TestContext.Current.CancellationToken);
+        Assert.True(exitCode == 0, string.Join('\n', benchmark.ErrorLines));
+        Assert.Contains(benchmark.OutputLines, line => line.Contains(expectedText, StringComparison.Ordinal));
     }
 
     [Fact]

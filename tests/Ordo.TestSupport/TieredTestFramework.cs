@@ -10,6 +10,13 @@ namespace Ordo.TestSupport;
 /// </summary>
 public sealed class TieredTestFramework : XunitTestFramework
 {
+    /// <summary>Passes the heap limit from <c>tests/Directory.Build.props</c> on to child processes.</summary>
+    public TieredTestFramework() =>
+        Environment.SetEnvironmentVariable(
+            "DOTNET_GCHeapHardLimit",
+            $"{GC.GetGCMemoryInfo().TotalAvailableMemoryBytes:X}"
+        );
+
     /// <summary>
     /// The timeout of each test. It is more than twice the time that the slowest test of the current tier takes on a
     /// busy machine.

@@ -22,7 +22,11 @@ internal static class BenchmarkComparison
             await BenchmarkSeries.RunInterleavedAsync(options, allSeries, progress, stop);
         }
 
-        allSeries[0].ThrowIfIdViolations();
+        foreach (var series in allSeries)
+        {
+            series.ThrowIfIdViolations();
+        }
+
         Action<IReadOnlyList<BenchmarkSeries>> write = json ? WriteJson : WriteText;
         write(allSeries);
     }
@@ -48,10 +52,10 @@ internal static class BenchmarkComparison
                 "callers",
                 .. others.SelectMany(other => new[] { $"{allSeries[0].Name} / {other.Name}", "round by round" }),
             ]);
-            for (var row = 0; row < allSeries[0].FastestResultPerPlan.Count; row++)
+            for (var row = 0; row < allSeries[0].MedianResultPerPlan.Count; row++)
             {
                 table.AddRow([
-                    NextIdBenchmarkReport.FormatCallerCountAndTarget(allSeries[0].FastestResultPerPlan[row].Plan),
+                    NextIdBenchmarkReport.FormatCallerCountAndTarget(allSeries[0].MedianResultPerPlan[row].Plan),
                     .. others.SelectMany(other =>
                         new[]
                         {
@@ -67,7 +71,7 @@ internal static class BenchmarkComparison
 
             table.WriteToConsole();
             Console.Out.WriteLine(
-                "Each ratio compares the fastest rounds. "
+                "Each ratio compares the median rounds. "
                     + "'round by round' shows the median and quartiles of the per-round ratios."
             );
         }
@@ -83,7 +87,7 @@ internal static class BenchmarkComparison
                     results = allSeries.ToDictionary(
                         series => series.Name,
                         series =>
-                            series.FastestResultPerPlan.Select(run =>
+                            series.MedianResultPerPlan.Select(run =>
                                 NextIdBenchmarkReport.ToJsonObject(run, series.IdsPerRequest)
                             )
                     ),
@@ -96,7 +100,7 @@ internal static class BenchmarkComparison
     /// <summary>
     /// Divides a workload's throughput by the baseline's in each round, and formats the median and quartiles of the
     /// ratios. Runs in the same round see similar background load. These ratios are therefore less noisy than a
-    /// comparison of the fastest runs.
+    /// comparison of the median runs.
     /// </summary>
     public static string FormatThroughputRatioQuartiles(
         IReadOnlyList<LoadResult> runs,
@@ -112,11 +116,11 @@ internal static class BenchmarkComparison
     }
 
     /// <summary>
-    /// Divides a workload's best throughput by the baseline's. Returns one ratio for each tested load, such as 64
+    /// Divides a workload's median throughput by the baseline's. Returns one ratio for each tested load, such as 64
     /// callers at the leader.
     /// </summary>
     private static IEnumerable<double> ComputeThroughputRatios(BenchmarkSeries series, BenchmarkSeries baseline) =>
-        series.FastestResultPerPlan.Zip(baseline.FastestResultPerPlan, (result, baselineResult) =>
+        series.MedianResultPerPlan.Zip(baseline.MedianResultPerPlan, (result, baselineResult) =>
             Math.Round(result.RequestsPerSecond / baselineResult.RequestsPerSecond, 3)
         );
 }

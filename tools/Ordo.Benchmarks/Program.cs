@@ -1,7 +1,9 @@
 using Ordo.Benchmarks;
 using Ordo.Benchmarks.Capacity;
+using Ordo.Benchmarks.Comparison;
 using Ordo.Benchmarks.Locks;
 using Ordo.Benchmarks.Primary;
+using Ordo.Benchmarks.Scaling;
 using Ordo.Benchmarks.Tree;
 using Ordo.Cli;
 
@@ -10,13 +12,12 @@ HeapProbe.ListenIfEnabled();
 // This tool is `ordo` with additional commands. It starts members by running itself with `serve`.
 return OrdoProgram.Run(
     args,
+    ("compare", CompareBench.CreateCommand),
+    ("scale", ScalingBench.CreateCommand),
     ("embedded", BenchmarkCommands.CreateEmbeddedBenchCommand),
-    ("etcd", BenchmarkCommands.CreateEtcdComparisonCommand),
-    ("throughput", BenchmarkCommands.CreateThroughputCommand),
     ("restart", BenchmarkCommands.CreateRestartBenchCommand),
     ("members", BenchmarkCommands.CreateMembershipChangeBenchCommand),
     ("files-failover", FileServerFailoverBench.CreateCommand),
-    ("topics", BenchmarkCommands.CreatePublishBenchCommand),
     ("readers", BenchmarkCommands.CreateTopicReadersBenchCommand),
     ("primary", PrimaryBackupBench.CreateCommand),
     ("numbers", BenchmarkCommands.CreateRegisterNumberBenchCommand),

@@ -3,7 +3,7 @@ using Ordo.CommandLine;
 namespace Ordo.Cli.Bench;
 
 /// <summary>The settings of a load benchmark.</summary>
-/// <param name="RoundsPerPlan">How many times each <see cref="LoadPlan"/> runs. The fastest round is reported.</param>
+/// <param name="RoundsPerPlan">How many times each <see cref="LoadPlan"/> runs. The median round is reported.</param>
 /// <param name="DataDirectory">Where the temporary cluster stores its data, or null for the default.</param>
 internal sealed record BenchOptions(
     IReadOnlyList<int> CallerCounts,
@@ -14,17 +14,17 @@ internal sealed record BenchOptions(
 )
 {
     /// <summary>
-    /// Creates the plans for each value in <see cref="CallerCounts"/>. Several callers get one plan, which spreads them
-    /// over all members. A single caller gets one plan for the leader and, if there are followers, one for a follower.
+    /// Creates the plans for each value in <see cref="CallerCounts"/>. The callers use the leader, as a busy client does.
+    /// A single caller also gets a plan for a follower.
     /// </summary>
     public IEnumerable<LoadPlan> CreateLoadPlans(int memberCount)
     {
         foreach (var callers in CallerCounts)
         {
             string[] targets =
-                callers > 1 ? [LoadPlan.AllMembersTarget]
-                : memberCount > 1 ? [LoadPlan.LeaderTarget, LoadPlan.FollowerTarget]
-                : [LoadPlan.LeaderTarget];
+                callers == 1 && memberCount > 1
+                    ? [LoadPlan.LeaderTarget, LoadPlan.FollowerTarget]
+                    : [LoadPlan.LeaderTarget];
             foreach (var target in targets)
             {
                 yield return new LoadPlan(callers, target, WarmUpDuration, MeasuredDuration);
@@ -45,8 +45,12 @@ internal sealed class BenchmarkSeries(string name, IBenchmarkWorkload load, int 
 
     public IReadOnlyList<IReadOnlyList<LoadResult>> RoundResultsByPlan => _roundResultsByPlan;
 
-    public IReadOnlyList<LoadResult> FastestResultPerPlan =>
-        [.. _roundResultsByPlan.Select(rounds => rounds.MaxBy(run => run.RequestsPerSecond)!)];
+    public IReadOnlyList<LoadResult> MedianResultPerPlan =>
+        [
+            .. _roundResultsByPlan.Select(rounds =>
+                rounds.OrderBy(run => run.RequestsPerSecond).ElementAt((rounds.Count - 1) / 2)
+            ),
+        ];
 
     /// <summary>The number of IDs that were checked, including those of warm-ups.</summary>
     public long CheckedIdCount { get; private set; }

@@ -6,7 +6,7 @@ namespace Ordo.Cli.Bench;
 internal sealed class IdAndLatencyRecorder(int capacity, int callers)
 {
     // A recorder reserves this many samples for each second of the run, up to a total of MaxSamples.
-    private const int CapacityPerSecondOfRun = 600_000;
+    private const int CapacityPerSecondOfRun = 1_500_000;
     private const int MaxSamples = 24_000_000; // A sample takes 12 bytes, so a recorder uses up to 288 MB.
 
     private readonly long[] _ids = new long[capacity + callers];

@@ -33,7 +33,7 @@ internal static class NextIdBenchmarkReport
             JsonSerializer.Serialize(
                 new
                 {
-                    results = result.Series.FastestResultPerPlan.Select(run =>
+                    results = result.Series.MedianResultPerPlan.Select(run =>
                         ToJsonObject(run, result.Series.IdsPerRequest)
                     ),
                     members = result.MemberStatistics.Select(member => new
@@ -54,7 +54,7 @@ internal static class NextIdBenchmarkReport
     public static void WriteResultsTable(BenchmarkSeries series)
     {
         var table = new TextTable("callers", "ids/s", "p50 ms", "p99 ms", "flushes", "CPU µs", "B", "own µs", "own B");
-        foreach (var run in series.FastestResultPerPlan)
+        foreach (var run in series.MedianResultPerPlan)
         {
             table.AddRow(
                 FormatCallerCountAndTarget(run.Plan) + (run.Warnings.Count > 0 ? " *" : ""),
@@ -78,7 +78,7 @@ internal static class NextIdBenchmarkReport
                 + "all members. The 'own' columns show what the benchmark's client process used."
         );
         foreach (
-            var (run, warning) in series.FastestResultPerPlan.SelectMany(run =>
+            var (run, warning) in series.MedianResultPerPlan.SelectMany(run =>
                 run.Warnings.Select(warning => (run, warning))
             )
         )

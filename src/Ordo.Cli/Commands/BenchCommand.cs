@@ -42,8 +42,7 @@ internal static class BenchCommand
             600
         );
         var roundsDescription =
-            "The number of times to run each measurement. Only the fastest result is reported. Default: "
-            + $"{defaultRounds}.";
+            "The number of times to run each measurement. The median run is reported. Default: " + $"{defaultRounds}.";
         var rounds = CliOptions.IntegerOption("--rounds", roundsDescription, 1, 100);
         var (data, json) = (CreateDataDirectoryOption(), CliOptions.JsonOption());
         foreach (var option in new Option[] { callers, seconds, warmUp, rounds, data, json })

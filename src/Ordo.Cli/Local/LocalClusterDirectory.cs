@@ -27,13 +27,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             .Members.Select(member => ClusterFile.GetDataDirectory(configPath, member))
             .Any(directory => Directory.Exists(directory) && Directory.EnumerateFiles(directory, "*.snap").Any());
 
-    public MemberCommandLine CreateMemberCommandLine() =>
-        new(
-            configPath,
-            cluster.Members.Count,
-            usesEtcd: ReadEtcdServers(configPath) is not null,
-            ShouldBootstrapInEtcd
-        );
+    public MemberCommandLine CreateMemberCommandLine() => new(configPath, ShouldBootstrapInEtcd);
 
     /// <summary>
     /// Opens the directory of a cluster, and bootstraps a cluster if the directory contains none. An existing cluster

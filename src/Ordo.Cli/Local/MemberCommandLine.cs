@@ -4,12 +4,7 @@ using Ordo.Server.Options;
 namespace Ordo.Cli.Local;
 
 /// <summary>The command line that runs one member of a local cluster as a process of its own.</summary>
-internal sealed class MemberCommandLine(
-    string configPath,
-    int memberCount,
-    bool usesEtcd = false,
-    bool shouldBootstrap = false
-)
+internal sealed class MemberCommandLine(string configPath, bool shouldBootstrap = false)
 {
     /// <summary>
     /// Starts the member as a child process, and forwards its output to standard error. In quiet mode, the child's own
@@ -20,7 +15,7 @@ internal sealed class MemberCommandLine(
             shouldBootstrap ? [.. GetArguments(member), "--bootstrap"] : GetArguments(member),
             Console.Error.WriteLine,
             isQuiet,
-            SetRuntimeEnvironmentVariables,
+            ChildRuntimeSettings.OptimizeWithoutDelay,
             executable
         );
 
@@ -30,17 +25,6 @@ internal sealed class MemberCommandLine(
             .. ProgramName.FullPath is { } path ? [path] : ChildProcess.SelfLaunchCommand,
             .. GetArguments(member),
         ]);
-
-    private void SetRuntimeEnvironmentVariables(IDictionary<string, string?> environment)
-    {
-        ChildRuntimeSettings.ApplyToEnvironment(environment, memberCount);
-        if (usesEtcd)
-        {
-            // Profile-guided optimization speeds up the gRPC calls to etcd, but slows the process down for its first
-            // few seconds. That cannot disturb an election, because members that use etcd hold no elections.
-            environment.TryAdd("DOTNET_TieredPGO", "1");
-        }
-    }
 
     private string[] GetArguments(ClusterFileMember member) =>
         ["serve", "--config", configPath, "--member", $"{member.Id}"];

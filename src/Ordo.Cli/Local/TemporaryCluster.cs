@@ -37,12 +37,7 @@ internal sealed class TemporaryCluster(LocalClusterDirectory folder, string? exe
         );
         try
         {
-            foreach (var member in cluster.Members)
-            {
-                cluster.StartMember(member);
-            }
-
-            await Task.WhenAll(cluster.Members.Select(member => cluster.WaitUntilMemberReadyAsync(member, stop)));
+            await cluster.StartAllMembersAsync(stop);
             return cluster;
         }
         catch
@@ -50,6 +45,17 @@ internal sealed class TemporaryCluster(LocalClusterDirectory folder, string? exe
             await cluster.DisposeAsync();
             throw;
         }
+    }
+
+    /// <summary>Starts all members, and waits until they are ready.</summary>
+    public Task StartAllMembersAsync(CancellationToken stop)
+    {
+        foreach (var member in Members)
+        {
+            StartMember(member);
+        }
+
+        return Task.WhenAll(Members.Select(member => WaitUntilMemberReadyAsync(member, stop)));
     }
 
     /// <summary>Returns the process ID of a member, or 0 if it is not running.</summary>

@@ -8,11 +8,16 @@ public static class ChildRuntimeSettings
     private const string DisableHillClimbingVariable = "DOTNET_HillClimbing_Disable";
     private const string TieredCompilationDelayVariable = "DOTNET_TC_CallCountingDelayMs";
 
+    /// <summary>
+    /// Lets the JIT optimize frequently called methods right away. By default, it waits until no new method has been
+    /// called for 100 ms, which can postpone optimization for a long time.
+    /// </summary>
+    public static void OptimizeWithoutDelay(IDictionary<string, string?> environment) =>
+        environment.TryAdd(TieredCompilationDelayVariable, "0");
+
     public static void ApplyToEnvironment(IDictionary<string, string?> environment, int processCount)
     {
-        // Let the JIT optimize frequently called methods right away. By default, it waits until no new method has been
-        // called for 100 ms, which can postpone optimization for a long time.
-        environment.TryAdd(TieredCompilationDelayVariable, "0");
+        OptimizeWithoutDelay(environment);
         if (
             processCount < 2
             || environment.ContainsKey(MinThreadsVariable)

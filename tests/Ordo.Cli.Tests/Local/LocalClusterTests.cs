@@ -92,7 +92,7 @@ public sealed class LocalClusterTests
             new LocalCluster(
                 Members,
                 StartMemberAsync,
-                new MemberCommandLine("ordo.json", memberCount: 3),
+                new MemberCommandLine("ordo.json"),
                 this,
                 new ClusterStartupMonitor(Members, NeverReadyAsync, this),
                 autoRestart

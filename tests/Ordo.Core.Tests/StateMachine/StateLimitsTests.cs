@@ -76,7 +76,7 @@ public sealed class StateLimitsTests
             new StateLimits
             {
                 MaxSequences = 100_000,
-                MaxIdempotencyKeys = 1_000_000,
+                MaxIdempotencyKeys = 1_000_000_000,
                 MaxSessions = 65_536,
                 MaxStoredResponses = 1_048_576,
             },

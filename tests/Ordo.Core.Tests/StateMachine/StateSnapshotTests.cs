@@ -4,6 +4,9 @@ namespace Ordo.StateMachine.Tests;
 
 public sealed class StateSnapshotTests
 {
+    /// <summary>The first half of the SHA-256 hash of the idempotency key "k".</summary>
+    private const string KeyDigestHex = "8254C329A92850F6D539DD376F4816EE";
+
     private const int CommandsPerSeed = 2000;
     private const string DefaultQuotasRecordHex = "01 8080808001 8080808004";
 
@@ -274,7 +277,7 @@ public sealed class StateSnapshotTests
             $"02 0700000000000000 {digest} 01 00 10 14 1E 0A F02E 00",
             SectionHeaderHex("sequences"),
             "01 02 6162 0A00000000000000 0500000000000000 0F00000000000000 D007000000000000 00 00",
-            "02 01 6B 05 0A B817 00",
+            $"02 {KeyDigestHex} 00 05 0A B817 00",
             "03 0500000000000000 01 63 0600000000000000 00"
         );
     }
@@ -313,7 +316,7 @@ public sealed class StateSnapshotTests
             $"01 02 6162 {FormatUInt64AsHex(TopicIds.Create(1, 2000))} 0100000000000000 0500000000000000 5802000000000000 581B000000000000 00 00",
             "02 01 D00F E807 00 0174 78",
             "02 02 D00F E807 00 00",
-            $"03 01 6B {digest} 01 E88FB2A002 00",
+            $"03 {KeyDigestHex} 00 {digest} 01 E88FB2A002 00",
             "04 0172 0300000000000000 00",
             "05 0200000000000000",
             "06 0700000000000000 00000000 0000000000000000 79",
@@ -387,7 +390,7 @@ public sealed class StateSnapshotTests
             .Append($"FF {FormatUInt64AsHex((ulong)records.Length)} {FormatUInt64AsHex(state.Hash.ContentHash)}")
             .Select(record => record.Replace(" ", ""))
             .Select(record => $"{record.Length / 2:X2}{record}");
-        Assert.Equal("09" + string.Concat(expected), Convert.ToHexString(state.ToSnapshotBytes()));
+        Assert.Equal("0A" + string.Concat(expected), Convert.ToHexString(state.ToSnapshotBytes()));
     }
 
     private static string SectionHeaderHex(string name) =>

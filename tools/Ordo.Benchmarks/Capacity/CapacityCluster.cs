@@ -14,9 +14,6 @@ internal sealed class CapacityCluster : IAsyncDisposable
 
     private const int MemberCount = 3;
 
-    /// <summary>The memory from which the members derive their quotas. It is too large to limit a benchmark.</summary>
-    private const long PlannedMemoryBytes = 256 * 1024 * Mebibyte;
-
     private static readonly TimeSpan IdleDuration = TimeSpan.FromSeconds(3);
 
     private readonly TemporaryCluster _cluster;
@@ -33,7 +30,6 @@ internal sealed class CapacityCluster : IAsyncDisposable
 
     public static async Task<CapacityCluster> StartAsync(string directory, CancellationToken stop)
     {
-        Environment.SetEnvironmentVariable("ORDO_quotas__memoryBytes", $"{PlannedMemoryBytes}");
         return new(
             await TemporaryCluster.StartAsync(directory, MemberCount, stop, executable: OrdoEnsemble.Executable)
         );

@@ -13,6 +13,7 @@ internal sealed record KeyCapacityBench(long KeyCount, int Rounds, int RequestsP
 
     private const string SequenceName = "capacity";
     private const int CallerCount = 256;
+    private const int WarmUpRounds = 3;
 
     public static CliCommand CreateCommand()
     {
@@ -64,14 +65,20 @@ internal sealed record KeyCapacityBench(long KeyCount, int Rounds, int RequestsP
         await full.ReportRestartsAsync(stop);
     }
 
-    /// <summary>Alternates between the full cluster and an empty one, which is new in each round.</summary>
+    /// <summary>Alternates between the full cluster and one that is emptied before each round.</summary>
     private async Task CompareThroughputAsync(CapacityCluster full, string directory, CancellationToken stop)
     {
+        await using var empty = await CapacityCluster.StartAsync(Path.Combine(directory, "empty"), stop);
+        for (var round = 1; round <= WarmUpRounds; round++)
+        {
+            await MeasureRateAsync(empty, stop);
+        }
+
         var ratios = new List<double>();
         for (var round = 1; round <= Rounds; round++)
         {
-            await using var empty = await CapacityCluster.StartAsync(Path.Combine(directory, $"empty-{round}"), stop);
-            await MeasureRateAsync(empty, stop); // Warms up the new processes.
+            await empty.Client.GetSequence(SequenceName).RemoveAsync(stop);
+            await empty.Client.GetSequence(SequenceName).CreateAsync(cancellationToken: stop);
             var emptyRate = await MeasureRateAsync(empty, stop);
             var fullRate = await MeasureRateAsync(full, stop);
             ratios.Add(fullRate / emptyRate);

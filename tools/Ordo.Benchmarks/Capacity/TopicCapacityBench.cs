@@ -16,7 +16,7 @@ internal sealed record TopicCapacityBench(long TopicBytes, int MessageBytes, int
 
     public static CliCommand CreateCommand()
     {
-        var size = CliOptions.IntegerOption("--mebibytes", "The size of the topic. Default 256.", 4, 16_384);
+        var size = CliOptions.IntegerOption("--mebibytes", "The size of the topic. Default 256.", 4, 8192);
         var message = CliOptions.IntegerOption(
             "--message-bytes",
             "The size of a message. Default 1000.",
@@ -25,7 +25,7 @@ internal sealed record TopicCapacityBench(long TopicBytes, int MessageBytes, int
         );
         var turnovers = CliOptions.IntegerOption(
             "--turnovers",
-            "How often all messages are replaced. Each member writes about one snapshot per turnover. Default 3.",
+            "How often all messages are replaced. Default 3.",
             1,
             100
         );

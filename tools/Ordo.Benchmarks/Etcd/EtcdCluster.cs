@@ -1,8 +1,11 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
+using Grpc.Core;
+using Grpc.Net.Client;
 using Ordo.Cli.Local;
 using Ordo.CommandLine;
+using Ordo.Server.Backends.Etcd;
 using Ordo.Server.Options;
 
 namespace Ordo.Benchmarks.Etcd;
@@ -29,6 +32,9 @@ internal sealed class EtcdCluster : IAsyncDisposable
         wait
         """;
 
+    private static readonly TimeSpan ElectionTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan LeaderPollInterval = TimeSpan.FromMilliseconds(50);
+
     private readonly List<Process> _supervisorProcesses = [];
     private readonly List<int> _etcdProcessIds = [];
 
@@ -45,7 +51,7 @@ internal sealed class EtcdCluster : IAsyncDisposable
 
     /// <summary>Checks that etcd is on the <c>PATH</c>.</summary>
     /// <exception cref="CommandException">etcd was not found.</exception>
-    public static void ThrowIfNotInstalled()
+    private static void ThrowIfNotInstalled()
     {
         var folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator);
         if (!folders.Any(folder => File.Exists(Path.Combine(folder, ExecutableName))))
@@ -61,6 +67,7 @@ internal sealed class EtcdCluster : IAsyncDisposable
     /// <param name="memberCount">The number of members.</param>
     public static async Task<EtcdCluster> StartAsync(string directory, int memberCount)
     {
+        ThrowIfNotInstalled();
         var cluster = new EtcdCluster(memberCount);
         try
         {
@@ -78,6 +85,37 @@ internal sealed class EtcdCluster : IAsyncDisposable
         }
     }
 
+    /// <summary>Waits until a member reports that it leads.</summary>
+    public async Task<ClusterFileMember> FindLeaderAsync(CancellationToken stop)
+    {
+        var deadline = DateTime.UtcNow + ElectionTimeout;
+        for (var attempt = 0; DateTime.UtcNow < deadline; attempt++)
+        {
+            var member = Members[attempt % Members.Count];
+            using var channel = GrpcChannel.ForAddress(GetClientUrl(member));
+            try
+            {
+                var status = await new Maintenance.MaintenanceClient(channel).StatusAsync(
+                    new StatusRequest(),
+                    deadline: deadline,
+                    cancellationToken: stop
+                );
+                if (status.Leader == status.Header.MemberId)
+                {
+                    return member;
+                }
+            }
+            catch (RpcException)
+            {
+                // A process that has just started may not be listening yet.
+            }
+
+            await Task.Delay(LeaderPollInterval, stop);
+        }
+
+        throw new CommandException($"etcd has no leader after {ElectionTimeout.TotalSeconds:0} s.");
+    }
+
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
@@ -91,7 +129,7 @@ internal sealed class EtcdCluster : IAsyncDisposable
 
     private static string GetMemberName(ClusterFileMember member) => $"member-{member.Id}";
 
-    private static string GetClientUrl(ClusterFileMember member) => $"http://{member.Address}:{member.ApiPort}";
+    public static string GetClientUrl(ClusterFileMember member) => $"http://{member.Address}:{member.ApiPort}";
 
     private static string GetPeerUrl(ClusterFileMember member) => $"http://{member.Address}:{member.PeerPort}";
 

@@ -3,13 +3,14 @@ using Grpc.Net.Client;
 using Ordo.Benchmarks.Etcd;
 using Ordo.Benchmarks.Locks.V3Lock;
 using Ordo.Server.Backends.Etcd;
+using Ordo.Server.Options;
 using LockClient = Ordo.Benchmarks.Locks.V3Lock.Lock.LockClient;
 
 namespace Ordo.Benchmarks.Locks;
 
 /// <summary>Uses etcd's lock API, through one connection for each member.</summary>
 /// <remarks>Each caller gets a lease in advance. It outlasts the benchmark, so the caller never renews it.</remarks>
-internal sealed class EtcdLockService(EtcdCluster cluster) : ILockService, IDisposable
+internal sealed class EtcdLockService(IEnumerable<ClusterFileMember> members) : ILockService, IDisposable
 {
     private const long LeaseTtlSeconds = 24 * 60 * 60;
 
@@ -17,7 +18,7 @@ internal sealed class EtcdLockService(EtcdCluster cluster) : ILockService, IDisp
 
     private readonly GrpcChannel[] _channels =
     [
-        .. cluster.Members.Select(member => GrpcChannel.ForAddress($"http://{member.Address}:{member.ApiPort}")),
+        .. members.Select(member => GrpcChannel.ForAddress(EtcdCluster.GetClientUrl(member))),
     ];
 
     public string Name => "etcd";

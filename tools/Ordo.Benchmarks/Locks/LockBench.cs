@@ -51,19 +51,19 @@ internal sealed class LockBench(int rounds, TimeSpan roundDuration)
 
     private async Task RunAsync(LockCluster cluster, int callers, int contenders, CancellationToken stop)
     {
-        EtcdCluster.ThrowIfNotInstalled();
         await using var etcdCluster = await EtcdCluster.StartAsync(
             Path.Combine(cluster.Directory, "comparison"),
             LockCluster.MemberCount
         );
-        using (var puts = new EtcdPutWorkload(etcdCluster))
-        {
-            await puts.FindLeaderIndexAsync(stop);
-        }
+        await etcdCluster.FindLeaderAsync(stop);
 
         await using var ordo = new OrdoLockService(cluster.Members);
-        using var etcd = new EtcdLockService(etcdCluster);
-        await using var postgres = await PostgresLockService.StartAsync(Math.Max(callers, contenders));
+        using var etcd = new EtcdLockService(etcdCluster.Members);
+
+        // No caller has to wait for a connection.
+        var connections = Math.Max(100, 2 * Math.Max(callers, contenders));
+        await using var postgresServer = await PostgresServer.StartAsync(connections);
+        var postgres = new PostgresLockService($"{postgresServer.ConnectionString};Maximum Pool Size={connections}");
         ILockService[] services = [ordo, etcd, postgres];
 
         Console.Out.WriteLine($"Acquire and release, {callers} callers on different locks:");

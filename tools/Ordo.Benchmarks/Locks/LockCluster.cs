@@ -31,11 +31,6 @@ internal sealed record LockCluster(TemporaryCluster Processes, string Directory,
             BenchCommand.RunUntilDoneOrInterruptedAsync(async stop =>
             {
                 var useEtcd = parsed.GetValue(etcdBackend);
-                if (useEtcd)
-                {
-                    EtcdCluster.ThrowIfNotInstalled();
-                }
-
                 using var directory = TemporaryDirectory.Create(parsed.GetValue(data), requireDisk: true);
                 HeapProbe.EnableInChildProcesses(directory.Path);
                 await using var etcd = useEtcd ? await EtcdCluster.StartAsync(directory.Path, MemberCount) : null;

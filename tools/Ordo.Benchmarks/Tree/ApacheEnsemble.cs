@@ -24,7 +24,7 @@ internal sealed class ApacheEnsemble(ApacheZooKeeper servers) : Ensemble
         if (!File.Exists(ApacheZooKeeper.JarPath))
         {
             throw new CommandException(
-                "ZooKeeper was not found. Install Debian's package zookeeper, or pass --only ordo."
+                "ZooKeeper was not found. Install Debian's package zookeeper, or leave ZooKeeper out of the comparison."
             );
         }
 
