@@ -13,8 +13,9 @@ public sealed class OrdoClientOptions
     /// </summary>
     /// <remarks>
     /// The client discovers the other members. An empty list selects the members that <c>ordo up</c> starts, on ports
-    /// 7410, 7420 and 7430 of 127.0.0.1. A client that writes frequently moves to the leader if the leader is in this
-    /// list. To keep a client at a nearby member while that member is available, list only that member.
+    /// 7410, 7420 and 7430 of 127.0.0.1. A client with sessions that frequently requests IDs, publishes or acquires
+    /// locks moves to the leader if the leader is in this list. To keep a client at a nearby member while that member
+    /// is available, list only that member.
     /// </remarks>
     public IList<string> Endpoints { get; set; } = [];
 

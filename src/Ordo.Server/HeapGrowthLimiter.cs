@@ -2,7 +2,7 @@ using System.Runtime;
 
 namespace Ordo.Server;
 
-/// <summary>Starts a background garbage collection whenever the heap has grown by a quarter.</summary>
+/// <summary>Starts a garbage collection whenever the heap has grown by an eighth.</summary>
 /// <remarks>
 /// On its own, .NET lets a heap of long-lived objects grow to several times their size before it collects. A topic
 /// that trims old messages produces exactly such garbage. Only a standalone member uses this class, because the heap
@@ -11,7 +11,7 @@ namespace Ordo.Server;
 internal static class HeapGrowthLimiter
 {
     /// <summary>The growth that is always allowed, so that a small heap is not collected all the time.</summary>
-    private const long MinGrowthBytes = 64L * 1024 * 1024;
+    private const long MinGrowthBytes = 32L * 1024 * 1024;
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
 
@@ -25,7 +25,8 @@ internal static class HeapGrowthLimiter
             return; // Background collections are disabled, so a full collection would stop all requests.
         }
 
-        // Collecting only the young generations is much cheaper, and is often enough.
+        // Collecting the young generations blocks briefly, and is often enough. A full collection runs in the
+        // background.
         for (var generation = 1; generation <= GC.MaxGeneration && HasHeapGrownTooMuch(); generation++)
         {
             GC.Collect(generation, GCCollectionMode.Forced, blocking: false);
@@ -38,6 +39,6 @@ internal static class HeapGrowthLimiter
         var blocking = GC.GetGCMemoryInfo(GCKind.FullBlocking);
         var latest = background.Index > blocking.Index ? background : blocking;
         var liveBytes = latest.HeapSizeBytes - latest.FragmentedBytes;
-        return GC.GetTotalMemory(forceFullCollection: false) > liveBytes + Math.Max(liveBytes / 4, MinGrowthBytes);
+        return GC.GetTotalMemory(forceFullCollection: false) > liveBytes + Math.Max(liveBytes / 8, MinGrowthBytes);
     }
 }

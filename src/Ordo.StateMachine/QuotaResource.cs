@@ -42,8 +42,8 @@ public enum QuotaResource
 /// <summary>Divides the memory of the state among the resources.</summary>
 /// <remarks>
 /// Of the first GiB of <see cref="Quotas.MaxNonTopicStateBytes"/>, the tree gets three eighths, and the other resources
-/// share the rest. That is enough for the tables with a fixed limit in <see cref="StateLimits"/>, so any surplus goes to
-/// the other tables. Each kind of share must add up to 100 percent, so all are listed here and not in the modules.
+/// share the rest. That is enough for the tables with a fixed limit in <see cref="StateLimits"/>, so any surplus goes
+/// to the other tables. Each kind of share must add up to 100 percent, so all are listed here and not in the modules.
 /// </remarks>
 internal static class QuotaBudget
 {
@@ -58,11 +58,11 @@ internal static class QuotaBudget
         {
             QuotaResource.Sequences => Share(limits.MaxSequences, percent: 16),
             QuotaResource.Keys => Share(limits.MaxIdempotencyKeys, percent: 26, surplusPercent: 55),
-            QuotaResource.Registers => Share(limits.MaxRetainedRegisterNumbers, percent: 20, surplusPercent: 17),
+            QuotaResource.Registers => Share(limits.MaxRetainedRegisterNumbers, percent: 20, surplusPercent: 20),
             QuotaResource.Sessions => Share(limits.MaxSessions, percent: 3),
             QuotaResource.Responses => Share(limits.MaxStoredResponses, percent: 14),
-            QuotaResource.Topics => Share(limits.MaxTopics, percent: 6, surplusPercent: 2),
-            QuotaResource.Consumers => Share(limits.MaxTopics, percent: 1, surplusPercent: 1),
+            QuotaResource.Topics => Share(limits.MaxTopics, percent: 6),
+            QuotaResource.Consumers => Share(limits.MaxTopics, percent: 1),
             QuotaResource.Leases => Share(limits.MaxLeases, percent: 8),
             QuotaResource.Locks => Share(limits.MaxLockClaims, percent: 6),
             QuotaResource.Tree => new QuotaUsage(0, treeBytes + (surplusBytes * 25 / 100)),

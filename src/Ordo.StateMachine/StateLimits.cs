@@ -9,7 +9,9 @@ namespace Ordo.StateMachine;
 /// </remarks>
 public sealed record StateLimits
 {
-    /// <summary>The limit of a table that may grow with the members' memory. It keeps counts from overflowing.</summary>
+    /// <summary>
+    /// The limit of a table that may grow with the members' memory. It keeps counts from overflowing.
+    /// </summary>
     private const int LimitedByMemory = 1_000_000_000;
 
     public static StateLimits Default { get; } = new();
@@ -39,7 +41,7 @@ public sealed record StateLimits
     /// <summary>
     /// The maximum number of topics. The same limit applies separately to the total number of consumers.
     /// </summary>
-    public int MaxTopics { get; init; } = LimitedByMemory;
+    public int MaxTopics { get; init; } = 10_000;
 
     public int MaxLeases { get; init; } = 150_000;
 

@@ -1,4 +1,5 @@
 using System.Net;
+using Ordo.Client;
 using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests;
@@ -70,5 +71,26 @@ public sealed class MemoryLimitTests
                     StringComparison.Ordinal
                 );
         }
+    }
+
+    [Fact]
+    public async Task Quota_for_keys_grows_beyond_a_gibibyte_if_all_members_have_large_heaps()
+    {
+        using var folder = new TemporaryFolder();
+        var basePort = MemberPorts.AllocateBasePort(3);
+        await using var cluster = TestChildProcess.Start(
+            folder.Path,
+            Repository.OrdoExecutablePath,
+            ["up", "--base-port", $"{basePort}"],
+            new Dictionary<string, string> { ["ORDO_QUOTAS__MEMORYBYTES"] = $"{16L << 30}" }
+        );
+        await cluster.WaitForOutputLineAsync(line => line.StartsWith("ready", StringComparison.Ordinal));
+        await using var client = new OrdoClient(
+            new OrdoClientOptions { Endpoints = { $"127.0.0.1:{basePort + 10}" }, Timeout = Eventually.DefaultTimeout }
+        );
+
+        await Eventually.TrueAsync("the quota has grown", async () =>
+            (await client.Admin.ListQuotasAsync()).Any(quota => quota is { Resource: "keys", MaxBytes: > 1 << 30 })
+        );
     }
 }

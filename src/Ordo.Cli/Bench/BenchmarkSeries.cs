@@ -14,8 +14,8 @@ internal sealed record BenchOptions(
 )
 {
     /// <summary>
-    /// Creates the plans for each value in <see cref="CallerCounts"/>. The callers use the leader, as a busy client does.
-    /// A single caller also gets a plan for a follower.
+    /// Creates the plans for each value in <see cref="CallerCounts"/>. The callers use the leader, as a busy client
+    /// does. A single caller also gets a plan for a follower.
     /// </summary>
     public IEnumerable<LoadPlan> CreateLoadPlans(int memberCount)
     {

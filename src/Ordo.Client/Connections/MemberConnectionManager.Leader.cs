@@ -4,25 +4,25 @@ namespace Ordo.Client.Connections;
 
 // Moves a busy client to the leader, because a follower has to forward every write.
 //
-// The move is only an optimization, so no call waits for it. After a failure, the client first uses any member. It moves
-// only to its configured endpoints, and therefore never bypasses a proxy to reach the leader.
+// The search runs in the background, and after a failure the client first uses any member. The client moves only to its
+// configured endpoints, and therefore never bypasses a proxy to reach the leader.
 internal sealed partial class MemberConnectionManager
 {
-    /// <summary>A client looks for the leader only after this many replies, so an idle client never polls.</summary>
-    public const int RepliesPerLeaderCheck = 100;
+    /// <summary>A client looks for the leader only after this many reply frames, so it never polls when idle.</summary>
+    public const int FramesPerLeaderCheck = 100;
 
     private static readonly TimeSpan LeaderCheckInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LeaderCheckIntervalAfterFailure = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// The connections that the client has moved away from. They stay open, because calls such as subscriptions may
-    /// still use them. The client reuses one when it returns to its member, so there is at most one for each address.
+    /// still use them. The client reuses or replaces one when it returns to that member.
     /// </summary>
     private readonly Dictionary<Uri, MemberConnection> _previousConnections = [];
 
     private Task _leaderCheck = Task.CompletedTask;
     private TimeSpan _nextLeaderCheckAt;
-    private long _repliesSinceLeaderCheck;
+    private long _framesSinceLeaderCheck;
 
     /// <summary>Counts a frame of replies to writes, and starts to look for the leader if that is due.</summary>
     public void ReportWriteReplies()
@@ -34,13 +34,12 @@ internal sealed partial class MemberConnectionManager
 
         lock (_lock)
         {
-            _repliesSinceLeaderCheck++;
+            _framesSinceLeaderCheck++;
             var isDue =
-                _repliesSinceLeaderCheck >= RepliesPerLeaderCheck
-                && _settings.ElapsedSinceCreation >= _nextLeaderCheckAt;
+                _framesSinceLeaderCheck >= FramesPerLeaderCheck && _settings.ElapsedSinceCreation >= _nextLeaderCheckAt;
             if (isDue && _leaderCheck.IsCompleted && _currentConnection is { } current)
             {
-                _repliesSinceLeaderCheck = 0;
+                _framesSinceLeaderCheck = 0;
                 _leaderCheck = DetachedExecutionContext.RunAsync(() => FollowLeaderAsync(current));
             }
         }
@@ -72,8 +71,7 @@ internal sealed partial class MemberConnectionManager
                 return IsFromLeader(status) && TryMove(current, previous);
             }
 
-            // The member has probably restarted since the client left it.
-            ReportFailureAndDisconnect(previous, "The member did not answer.");
+            ClosePreviousConnection(address);
         }
 
         var candidate = new MemberConnection(address, OpenChannel(address));
@@ -91,7 +89,9 @@ internal sealed partial class MemberConnectionManager
         return hasMoved;
     }
 
-    /// <summary>Replaces the current connection, unless it has failed or the client has closed in the meantime.</summary>
+    /// <summary>
+    /// Replaces the current connection, unless it has failed or the client has closed in the meantime.
+    /// </summary>
     private bool TryMove(MemberConnection from, MemberConnection to)
     {
         lock (_lock)
@@ -118,14 +118,18 @@ internal sealed partial class MemberConnectionManager
         }
     }
 
-    /// <summary>Makes the previous connection to a member current again. Returns null if there is none.</summary>
-    private MemberConnection? ReturnToPreviousConnection(Uri address)
+    /// <summary>
+    /// Closes the previous connection to a member, which may have broken unnoticed while it was idle.
+    /// </summary>
+    private void ClosePreviousConnection(Uri address)
     {
+        MemberConnection? previous;
         lock (_lock)
         {
-            _previousConnections.Remove(address, out _currentConnection);
-            return _currentConnection;
+            _previousConnections.Remove(address, out previous);
         }
+
+        previous?.Channel.Dispose();
     }
 
     private bool IsFromLeader(DescribeReply? status) =>

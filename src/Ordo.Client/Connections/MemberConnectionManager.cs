@@ -269,11 +269,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
                 await Task.Delay(next.Delay, _settings.Clock, _clientClosingToken).ConfigureAwait(false);
             }
 
-            if (ReturnToPreviousConnection(next.Address) is { } previous)
-            {
-                return previous;
-            }
-
+            ClosePreviousConnection(next.Address);
             return _transport.SupportsFailover
                 ? await ConnectAndCheckClusterAsync(next.Address).ConfigureAwait(false)
                 : ConnectToOnlyMember(next.Address);

@@ -89,14 +89,14 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
     /// </summary>
     public short ValueTaskVersion => _completionSource.Version;
 
-    /// <summary>Whether this is a new request for one ID that has no idempotency key or trace of its own.</summary>
-    private bool IsMergeable =>
-        this is { WasSent: false, RequestedIdCount: 1, Payload: null, IdempotencyKey: null, TraceParent: null };
+    /// <summary>Whether this is a request for one ID that has no idempotency key or trace of its own.</summary>
+    public bool IsMergeable { get; set; }
 
-    /// <summary>Whether the two requests can be in one <see cref="RequestGroup"/>.</summary>
+    /// <summary>Whether another request can join the <see cref="RequestGroup"/> that this one starts.</summary>
     public bool CanMergeWith(PendingRequest other) =>
         IsMergeable
         && other.IsMergeable
+        && other.UnresolvedAttemptCount == 0
         && SequenceOrTopicName == other.SequenceOrTopicName
         && MustExist == other.MustExist
         && Fence == other.Fence;
@@ -129,6 +129,7 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
         TraceParent = Activity.Current is { Recorded: true, IdFormat: ActivityIdFormat.W3C } activity
             ? activity.Id
             : null;
+        IsMergeable = count == 1 && payload is null && idempotencyKey is null && TraceParent is null;
         (UnresolvedAttemptCount, RetryCount, RetryAt, WasSent, LastUnavailableMessage) = (0, 0, 0, false, null);
     }
 

@@ -416,6 +416,7 @@ internal sealed partial class SessionStream
             // Too few IDs are left for the whole group, so its last request is rejected. The others may still get an
             // ID, and are sent again separately. The rejection is saved in the session, so no attempt had an effect.
             request.UnresolvedAttemptCount = 0;
+            request.IsMergeable = false;
             ScheduleRetry(request);
         }
         else if (
@@ -470,6 +471,7 @@ internal sealed partial class SessionStream
             // resending it, because the timer checks deadlines first.
             request.Deadline = _settings.Clock.GetTimestamp();
             request.RetryAt = long.MaxValue;
+            request.IsMergeable = false;
             return;
         }
 

@@ -129,7 +129,8 @@ internal sealed partial class SessionStream
             _dueRetries.Clear();
             for (; _nextRequestNumberToSend < _requestWindow.NextRequestNumber; _nextRequestNumberToSend++)
             {
-                if (_requestWindow.Find(_nextRequestNumberToSend) is { } request)
+                // A request that awaits a reply was sent in the group of an earlier one.
+                if (_requestWindow.Find(_nextRequestNumberToSend) is { IsAwaitingReply: false } request)
                 {
                     if (!_frameBuilder.HasCapacityFor(request))
                     {
@@ -137,7 +138,6 @@ internal sealed partial class SessionStream
                     }
 
                     AddToFrame(request);
-                    _nextRequestNumberToSend = request.Group.LastNumber;
                 }
             }
 

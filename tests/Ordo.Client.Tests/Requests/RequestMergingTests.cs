@@ -109,6 +109,35 @@ public sealed class RequestMergingTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task No_ID_is_lost_or_repeated_while_groups_are_split_and_merged_again()
+    {
+        var random = new ThreadSafeRandom(TestSeed.Get());
+        var remainingFaults = 60;
+        NextIdRequestHandling[] handlings =
+        [
+            NextIdRequestHandling.Apply,
+            NextIdRequestHandling.ReplyUnavailable,
+            NextIdRequestHandling.ReplyUnavailable,
+            NextIdRequestHandling.ApplyAndReplyOutcomeUnknown,
+            NextIdRequestHandling.ApplyAndDisconnect,
+        ];
+        Member.NextIdHandlingSelector = _ =>
+            handlings[Interlocked.Decrement(ref remainingFaults) < 0 ? 0 : random.Next(handlings.Length)];
+        _mayConnect.SetResult();
+
+        var ids = new long[1000];
+        await Parallel.ForAsync(
+            0,
+            ids.Length,
+            new ParallelOptions { MaxDegreeOfParallelism = 20 },
+            async (index, token) => ids[index] = await Orders.NextAsync(token)
+        );
+
+        Assert.Equal(Enumerable.Range(1, ids.Length).Select(id => (long)id), ids.Order());
+        Assert.Equal(ids.Length, _harness.Cluster.GetIssuedIdCount("orders"));
+    }
+
+    [Fact]
     public async Task Last_IDs_of_a_sequence_are_issued_even_if_the_group_needs_more()
     {
         CreateOrders(start: long.MaxValue - 1, step: 1);

@@ -73,7 +73,7 @@ internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, Stat
     /// <summary>Removes all idempotency keys of a sequence or topic that is being removed.</summary>
     public void RemoveTable(IdempotencyKeyTable table)
     {
-        foreach (var queue in table.Queues)
+        foreach (var queue in table.NonEmptyQueues)
         {
             contentHash.Remove(queue.RecordHashSum);
             _queuesByExpiry.Remove(queue, out _, out _);

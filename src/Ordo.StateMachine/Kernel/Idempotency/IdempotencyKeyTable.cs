@@ -14,7 +14,8 @@ internal sealed class IdempotencyKeyTable(string scopeName)
     private KeyQueue? _ordinary;
     private KeyQueue? _shortLived;
 
-    public IEnumerable<KeyQueue> Queues => new[] { _ordinary, _shortLived }.OfType<KeyQueue>();
+    public IEnumerable<KeyQueue> NonEmptyQueues =>
+        new[] { _ordinary, _shortLived }.OfType<KeyQueue>().Where(static queue => queue.Count > 0);
 
     /// <summary>Computes the seed that makes equal records of different resources hash differently.</summary>
     public static ulong ComputeHashSeed(string scopeName)

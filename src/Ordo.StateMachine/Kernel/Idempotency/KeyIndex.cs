@@ -101,7 +101,9 @@ internal sealed class KeyIndex(RecordLog records)
 
         public Slot this[int index] => _slots[index];
 
-        /// <summary>Returns where the search for a hash starts. It uses the high bits, as the low bits chose the shard.</summary>
+        /// <summary>
+        /// Returns where the search for a hash starts. It uses the high bits, as the low bits chose the shard.
+        /// </summary>
         public int GetHome(uint hash) => (int)((hash * (ulong)_slots.Length) >> 32);
 
         public int GetNext(int index) => index + 1 == _slots.Length ? 0 : index + 1;

@@ -3,7 +3,9 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>Idempotency records in insertion order, which is also their expiry order, with an index for lookups.</summary>
+/// <summary>
+/// Idempotency records in insertion order, which is also their expiry order, with an index for lookups.
+/// </summary>
 /// <remarks>The records are packed into blocks, so the garbage collector sees no object per key.</remarks>
 internal sealed class KeyQueue
 {
@@ -45,7 +47,9 @@ internal sealed class KeyQueue
         private set;
     }
 
-    /// <summary>Returns the newest record with this key, even if it has expired. Returns null if there is none.</summary>
+    /// <summary>
+    /// Returns the newest record with this key, even if it has expired. Returns null if there is none.
+    /// </summary>
     public IdempotencyRecord? Find(KeyDigest key) =>
         _index.FindNewest(key) is > 0 and var offset ? IdempotencyRecord.Read(Records[offset].Span) : null;
 

@@ -114,12 +114,12 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     {
         var reader = new ByteReader(command.Fields);
         var request = PublishFields.Read(ref reader);
-        var digest = request.IdempotencyKey.IsEmpty ? 0 : Hash64.Compute(request.FingerprintedFields);
+        var fingerprint = request.IdempotencyKey.IsEmpty ? 0 : Hash64.Compute(request.FingerprintedFields);
         var topic = _topics.Find(command.TargetName);
         var key = KeyDigest.Of(request.IdempotencyKey);
         if (topic?.IdempotencyKeys is { } keys && keys.TryFind(key, context.ClusterTimeMs, out var keyRecord))
         {
-            return keyRecord.Fingerprint == digest
+            return keyRecord.Fingerprint == fingerprint
                 ? CreateReplayedResult(keyRecord, request.MessageCount)
                 : new ReusedIdempotencyKey(keyRecord.ExpiresAtMs).ToResult();
         }
@@ -156,7 +156,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             TrimMessages(topic, excess);
         }
 
-        var keyExpiresAtMs = StoreIdempotencyKey(topic, key, digest, first, context);
+        var keyExpiresAtMs = StoreIdempotencyKey(topic, key, fingerprint, first, context);
         context.Emit(new MessagesPublished(topic.Row.Name, first, request.MessageCount));
         return CommandResult.Ok(new PublishedOffsets(first, topic.LastOffset, keyExpiresAtMs));
     }
@@ -825,7 +825,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     /// Stores an idempotency key for the default retention time, and returns its expiry time in milliseconds. If the
     /// key is empty, stores nothing and returns 0.
     /// </summary>
-    private long StoreIdempotencyKey(Topic topic, KeyDigest? key, ulong digest, long first, CommandContext context)
+    private long StoreIdempotencyKey(Topic topic, KeyDigest? key, ulong fingerprint, long first, CommandContext context)
     {
         if (key is null)
         {
@@ -839,7 +839,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             new IdempotencyRecord(
                 (byte)TopicRecordKind.TopicIdempotencyKey,
                 key.Value,
-                digest,
+                fingerprint,
                 first,
                 expiresAtMs,
                 context.OwnerUserId
