@@ -5,7 +5,7 @@ using Ordo.EndToEnd.Tests.Clusters;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>
-/// Tests a member whose heap is limited to the size that .NET allows in a container with 512 MiB of memory.
+/// Tests that quotas follow the heap. The small heap is what .NET allows in a container with 512 MiB of memory.
 /// </summary>
 public sealed class MemoryLimitTests
 {

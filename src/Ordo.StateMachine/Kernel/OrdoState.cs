@@ -221,6 +221,9 @@ public sealed class OrdoState : IStateView
     /// <inheritdoc/>
     public StateSnapshot CreateSnapshot() => new(this);
 
+    /// <summary>Completes a state after all records of its snapshot have been loaded.</summary>
+    internal void FinishLoading() => _idempotencyKeys.FinishLoading();
+
     private EncodedCommand ReadCommand(ReadOnlySpan<byte> entry) =>
         EncodedCommand.TryRead(entry, Modules, out var command)
             ? command

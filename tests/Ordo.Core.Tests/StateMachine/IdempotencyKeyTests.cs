@@ -222,6 +222,17 @@ public sealed class IdempotencyKeyTests
         restarted.State.CreateSnapshot().VerifyContentHash();
     }
 
+    [Fact]
+    public void Every_key_of_a_sharded_index_is_found_after_loading_a_snapshot()
+    {
+        var ids = Enumerable.Range(1, 40_000).ToList();
+        ids.ForEach(id => _driver.NextIds(key: $"k{id}"));
+
+        var restarted = new StateMachineDriver(SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes()));
+
+        Assert.Equal(ids, ids.Select(id => (int)restarted.NextIds(key: $"k{id}").Ids.FirstId));
+    }
+
     private static StateMachineDriver CreateDriverWithFullKeyTable()
     {
         var driver = new StateMachineDriver(SmallLimits);

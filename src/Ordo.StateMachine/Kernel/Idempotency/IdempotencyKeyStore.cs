@@ -35,15 +35,28 @@ internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, Stat
     /// <summary>Adds a record from a snapshot. Returns false if it is out of order or exceeds the limit.</summary>
     public bool TryLoad(IdempotencyKeyTable table, in IdempotencyRecord record)
     {
-        var isValid =
-            TotalKeyCount < limits.MaxIdempotencyKeys
-            && record.ExpiresAtMs >= table.GetOrCreateQueue(record.Key).LatestExpiresAtMs;
-        if (isValid)
+        var queue = table.GetOrCreateQueue(record.Key);
+        if (TotalKeyCount >= limits.MaxIdempotencyKeys || record.ExpiresAtMs < queue.LatestExpiresAtMs)
         {
-            Add(table, record);
+            return false;
         }
 
-        return isValid;
+        if (queue.Count == 0)
+        {
+            queue.Index.BeginBulkLoad();
+        }
+
+        Add(table, record);
+        return true;
+    }
+
+    /// <summary>Builds the indexes of the loaded keys. The keys cannot be found before this call.</summary>
+    public void FinishLoading()
+    {
+        foreach (var (queue, _) in _queuesByExpiry.UnorderedItems)
+        {
+            queue.Index.EndBulkLoad();
+        }
     }
 
     /// <summary>

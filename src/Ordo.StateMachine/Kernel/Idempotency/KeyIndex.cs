@@ -18,6 +18,12 @@ internal sealed class KeyIndex(RecordLog records)
 
     private Shard[] _shards = [new()];
 
+    /// <summary>Starts to fill an empty index. Only <see cref="Add"/> works until the bulk load ends.</summary>
+    /// <remarks>Building one shard at a time stays within the CPU cache, unlike inserting keys in their order.</remarks>
+    public void BeginBulkLoad() => Array.ForEach(_shards, static shard => shard.IsCollecting = true);
+
+    public void EndBulkLoad() => Array.ForEach(_shards, static shard => shard.Rebuild());
+
     public void Add(KeyDigest key, long offset)
     {
         var hash = ComputeHash(key);
@@ -71,11 +77,16 @@ internal sealed class KeyIndex(RecordLog records)
     private void Reshard(int shardCount)
     {
         var slots = _shards.SelectMany(static shard => shard.UsedSlots);
-        var expectedCount = records.Count / shardCount;
-        _shards = [.. Enumerable.Range(0, shardCount).Select(_ => new Shard(expectedCount))];
+        var isBulkLoading = _shards[0].IsCollecting;
+        _shards = [.. Enumerable.Range(0, shardCount).Select(static _ => new Shard { IsCollecting = true })];
         foreach (var slot in slots)
         {
             GetShard(slot.Hash).Add(slot);
+        }
+
+        if (!isBulkLoading)
+        {
+            EndBulkLoad();
         }
     }
 
@@ -87,15 +98,18 @@ internal sealed class KeyIndex(RecordLog records)
     }
 
     /// <summary>A hash table with linear probing (Knuth, The Art of Computer Programming, volume 3, §6.4).</summary>
-    private sealed class Shard(int expectedCount = 0)
+    private sealed class Shard
     {
         private const int MinCapacity = 4;
         private const double MinLoad = 0.3;
-        private const double LoadAfterResize = 0.55;
+        private const double LoadAfterRebuild = 0.55;
         private const double MaxLoad = 0.8;
 
-        private Slot[] _slots = AllocateSlots(expectedCount);
+        private Slot[] _slots = new Slot[MinCapacity];
         private int _count;
+
+        /// <summary>Whether the slots are a plain list, which <see cref="Rebuild"/> turns into a hash table.</summary>
+        public bool IsCollecting { get; set; }
 
         public IEnumerable<Slot> UsedSlots => _slots.Where(static slot => !slot.IsEmpty);
 
@@ -111,9 +125,20 @@ internal sealed class KeyIndex(RecordLog records)
         public void Add(Slot slot)
         {
             _count++;
+            if (IsCollecting)
+            {
+                if (_count > _slots.Length)
+                {
+                    Array.Resize(ref _slots, 2 * _slots.Length);
+                }
+
+                _slots[_count - 1] = slot;
+                return;
+            }
+
             if (_count > _slots.Length * MaxLoad)
             {
-                Resize();
+                Rebuild();
             }
 
             _slots[Probe(slot)] = slot;
@@ -134,12 +159,9 @@ internal sealed class KeyIndex(RecordLog records)
 
             if (_slots.Length > MinCapacity && _count < _slots.Length * MinLoad)
             {
-                Resize();
+                Rebuild();
             }
         }
-
-        private static Slot[] AllocateSlots(int count) =>
-            new Slot[Math.Max(MinCapacity, (int)(count / LoadAfterResize))];
 
         /// <summary>Returns the index of an entry, or of the empty slot in which it belongs.</summary>
         private int Probe(Slot slot)
@@ -153,10 +175,11 @@ internal sealed class KeyIndex(RecordLog records)
             return index;
         }
 
-        private void Resize()
+        public void Rebuild()
         {
             var previous = _slots;
-            _slots = AllocateSlots(_count);
+            _slots = new Slot[Math.Max(MinCapacity, (int)(_count / LoadAfterRebuild))];
+            IsCollecting = false;
             foreach (var slot in previous)
             {
                 if (!slot.IsEmpty)

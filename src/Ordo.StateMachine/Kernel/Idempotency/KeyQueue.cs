@@ -12,7 +12,6 @@ internal sealed class KeyQueue
     /// <summary>Blocks start small, because most resources have few keys.</summary>
     private const int MinBlockBytes = 64;
 
-    private readonly KeyIndex _index;
     private readonly ulong _hashSeed;
     private readonly Dictionary<ulong, int> _countsByOwner = [];
 
@@ -20,13 +19,15 @@ internal sealed class KeyQueue
     {
         Name = name;
         _hashSeed = hashSeed;
-        _index = new KeyIndex(Records);
+        Index = new KeyIndex(Records);
     }
 
     /// <summary>A unique name, which orders queues whose oldest keys expire at the same time.</summary>
     public string Name { get; }
 
     public RecordLog Records { get; } = new(MinBlockBytes);
+
+    public KeyIndex Index { get; }
 
     /// <summary>The number of records, including expired ones that have not been removed yet.</summary>
     public int Count => Records.Count;
@@ -51,14 +52,14 @@ internal sealed class KeyQueue
     /// Returns the newest record with this key, even if it has expired. Returns null if there is none.
     /// </summary>
     public IdempotencyRecord? Find(KeyDigest key) =>
-        _index.FindNewest(key) is > 0 and var offset ? IdempotencyRecord.Read(Records[offset].Span) : null;
+        Index.FindNewest(key) is > 0 and var offset ? IdempotencyRecord.Read(Records[offset].Span) : null;
 
     /// <summary>Adds a record and returns its hash. It must not expire before any existing record.</summary>
     public ulong Add(in IdempotencyRecord record, ByteWriter scratch)
     {
         scratch.Clear();
         record.WriteTo(scratch);
-        _index.Add(record.Key, Records.NextOffset);
+        Index.Add(record.Key, Records.NextOffset);
         Records.Add(scratch.WrittenSpan);
         LatestExpiresAtMs = record.ExpiresAtMs;
         UpdateOwnerCount(record.OwnerUserId, +1);
@@ -73,7 +74,7 @@ internal sealed class KeyQueue
     {
         var bytes = Records[Records.FirstOffset].Span;
         var record = IdempotencyRecord.Read(bytes);
-        _index.Remove(record.Key, Records.FirstOffset);
+        Index.Remove(record.Key, Records.FirstOffset);
         Records.RemoveFirst();
         UpdateOwnerCount(record.OwnerUserId, -1);
 

@@ -63,10 +63,16 @@ public sealed class StateSnapshotLoader
 
     /// <summary>Returns the state, after all chunks have been loaded.</summary>
     /// <exception cref="StateCorruptException">The snapshot is incomplete.</exception>
-    public OrdoState VerifyCompleteAndGetState() =>
-        _lastKind == StateSnapshot.EndKind && _partialRecord.Length == 0
-            ? _state
-            : throw CreateCorruptException("it is truncated, or has data after its end");
+    public OrdoState VerifyCompleteAndGetState()
+    {
+        if (_lastKind != StateSnapshot.EndKind || _partialRecord.Length > 0)
+        {
+            throw CreateCorruptException("it is truncated, or has data after its end");
+        }
+
+        _state.FinishLoading();
+        return _state;
+    }
 
     private static void CheckFormatVersion(byte version)
     {
