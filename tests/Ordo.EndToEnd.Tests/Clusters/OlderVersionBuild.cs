@@ -4,7 +4,7 @@ namespace Ordo.EndToEnd.Tests.Clusters;
 internal static class OlderVersionBuild
 {
     /// <summary>The commit to upgrade from. It must use the current storage and peer formats.</summary>
-    private const string BaselineCommit = "da11120ea37d9887331de71efbbb2ec0c16209ff";
+    private const string BaselineCommit = "a84a5808ebb281696fb022e2082e59a4df16b588";
 
     /// <summary>
     /// Returns the path of the older executable, and builds it if necessary. As a <see cref="Prerequisite"/>, the Git
