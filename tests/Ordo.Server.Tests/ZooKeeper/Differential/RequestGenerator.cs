@@ -104,7 +104,8 @@ internal sealed class RequestGenerator(Random random, string root)
             GetAcl(path),
             GetAllChildrenNumber(path),
             GetEphemerals(path),
-            Pick(Sync(path), WhoAmI(), Ping())
+            // ZooKeeper 3.8.0 garbles characters above U+FFFF when it echoes the path. Ordo returns them unchanged.
+            Pick(Sync(path.Replace("😀", "", StringComparison.Ordinal)), WhoAmI(), Ping())
         );
 
     private ZkRequest NextWatchRequest(int client, string path)
