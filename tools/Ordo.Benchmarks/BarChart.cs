@@ -36,7 +36,8 @@ internal static class BarChart
             Title = title,
             TitleFontSize = 15,
             Background = OxyColors.White,
-            DefaultFont = "Helvetica, Arial, sans-serif",
+            DefaultFont = "Helvetica",
+            Padding = new OxyThickness(30, 8, 30, 8), // OxyPlot can only estimate the width of the labels.
             DefaultColors = [.. Colors.Select(OxyColor.Parse)],
             PlotAreaBorderThickness = new OxyThickness(1, 0, 0, 0),
             Legends =
@@ -73,7 +74,7 @@ internal static class BarChart
             {
                 Title = barsOfSeries.Key,
                 LabelFormatString = "{0:N0}",
-                LabelMargin = 4,
+                LabelMargin = 10,
             };
             series.Items.AddRange(barsOfSeries.Select(bar => new BarItem(bar.Value, groups.IndexOf(bar.Group))));
             model.Series.Add(series);

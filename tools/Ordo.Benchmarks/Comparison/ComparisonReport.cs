@@ -87,7 +87,7 @@ internal sealed class ComparisonReport
         table.WriteToConsole();
         Console.Out.WriteLine(
             "The percentiles cover all rounds. A dash means that the system fell "
-                + $"{FixedRateRun.MaxBacklogSeconds} s behind in at least one round."
+                + $"{FixedRateRun.MaxBacklogSeconds} s behind, or rejected requests, in at least one round."
         );
     }
 

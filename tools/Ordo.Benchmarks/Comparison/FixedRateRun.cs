@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Grpc.Core;
 
 namespace Ordo.Benchmarks.Comparison;
 
@@ -24,8 +25,15 @@ internal sealed class FixedRateRun(SendRequest send, int requestsPerSecond)
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default
         );
-        var latencies = await Task.WhenAll(_requests);
-        return hasKeptUp ? latencies : null;
+        try
+        {
+            var latencies = await Task.WhenAll(_requests);
+            return hasKeptUp ? latencies : null;
+        }
+        catch (RpcException failure) when (failure.Status.Detail == "etcdserver: too many requests")
+        {
+            return null;
+        }
     }
 
     private bool SendOnSchedule(TimeSpan duration, CancellationToken stop)
