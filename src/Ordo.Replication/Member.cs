@@ -582,11 +582,11 @@ public sealed class Member
             : ClusterConfigurationCodec.ReadLogEntry(state.EncodedClusterConfiguration.Span);
 
     /// <remarks>
-    /// A snapshot writes the whole state. It is due when the log written since the previous snapshot is about as large
-    /// as the state, so the cost per command stays constant as the state grows. A snapshot is also saved as soon as the
-    /// feature level (the version of the command set) rises. An older version of Ordo cannot load that snapshot, so an
-    /// unsafe downgrade stops at startup, before it writes anything.
-    /// Finally, the log backend can request a snapshot for a member that needs one to catch up.
+    /// A snapshot writes the whole state. It is due when the log written since the previous snapshot has grown in
+    /// proportion to the state, so the cost per command stays constant as the state grows. A snapshot is also saved as
+    /// soon as the feature level (the version of the command set) rises. An older version of Ordo cannot load that
+    /// snapshot, so an unsafe downgrade stops at startup, before it writes anything. Finally, the log backend can
+    /// request a snapshot for a member that needs one to catch up.
     /// </remarks>
     private void SaveSnapshotIfDue()
     {

@@ -43,7 +43,8 @@ public enum QuotaResource
 /// <remarks>
 /// Of the first GiB of <see cref="Quotas.MaxNonTopicStateBytes"/>, the tree gets three eighths, and the other resources
 /// share the rest. That is enough for the tables with a fixed limit in <see cref="StateLimits"/>, so any surplus goes
-/// to the other tables. Each kind of share must add up to 100 percent, so all are listed here and not in the modules.
+/// to keys, registers and the tree. Each kind of share must add up to 100 percent, so all are listed here and not in
+/// the modules.
 /// </remarks>
 internal static class QuotaBudget
 {

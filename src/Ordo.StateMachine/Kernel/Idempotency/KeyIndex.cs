@@ -19,7 +19,9 @@ internal sealed class KeyIndex(RecordLog records)
     private Shard[] _shards = [new()];
 
     /// <summary>Starts to fill an empty index. Only <see cref="Add"/> works until the bulk load ends.</summary>
-    /// <remarks>Building one shard at a time stays within the CPU cache, unlike inserting keys in their order.</remarks>
+    /// <remarks>
+    /// Building one shard at a time stays within the CPU cache, unlike inserting keys in their order.
+    /// </remarks>
     public void BeginBulkLoad() => Array.ForEach(_shards, static shard => shard.IsCollecting = true);
 
     public void EndBulkLoad() => Array.ForEach(_shards, static shard => shard.Rebuild());
@@ -44,7 +46,7 @@ internal sealed class KeyIndex(RecordLog records)
         }
     }
 
-    /// <summary>Returns the offset of the newest record with this key, or 0 if there is none.</summary>
+    /// <summary>Returns the offset of the newest record with this key, or 0 if the key is unknown.</summary>
     public long FindNewest(KeyDigest key)
     {
         var hash = ComputeHash(key);

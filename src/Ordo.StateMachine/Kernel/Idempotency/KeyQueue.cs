@@ -49,7 +49,7 @@ internal sealed class KeyQueue
     }
 
     /// <summary>
-    /// Returns the newest record with this key, even if it has expired. Returns null if there is none.
+    /// Returns the newest record with this key, even if it has expired. Returns null for an unknown key.
     /// </summary>
     public IdempotencyRecord? Find(KeyDigest key) =>
         Index.FindNewest(key) is > 0 and var offset ? IdempotencyRecord.Read(Records[offset].Span) : null;
