@@ -1,4 +1,4 @@
-using System.Text.Json;
+using System.Text.Json.Nodes;
 using Ordo.CommandLine;
 
 namespace Ordo.Cli.Bench;
@@ -30,24 +30,24 @@ internal static class NextIdBenchmarkReport
 
     public static void WriteJson(NextIdBenchmarkResult result) =>
         Console.Out.WriteLine(
-            JsonSerializer.Serialize(
-                new
-                {
-                    results = result.Series.MedianResultPerPlan.Select(run =>
-                        ToJsonObject(run, result.Series.IdsPerRequest)
-                    ),
-                    members = result.MemberStatistics.Select(member => new
+            new JsonObject
+            {
+                ["results"] = new JsonArray([
+                    .. result.Series.MedianResultPerPlan.Select(run => ToJsonObject(run, result.Series.IdsPerRequest)),
+                ]),
+                ["members"] = new JsonArray([
+                    .. result.MemberStatistics.Select(member => new JsonObject
                     {
-                        id = member.MemberId,
-                        flushes = member.DiskFlushCount,
-                        flushedBytes = member.FlushedBytes,
-                        fileSystem = member.FileSystemType,
-                        residentBytes = member.ResidentBytes,
+                        ["id"] = member.MemberId,
+                        ["flushes"] = member.DiskFlushCount,
+                        ["flushedBytes"] = member.FlushedBytes,
+                        ["fileSystem"] = member.FileSystemType,
+                        ["residentBytes"] = member.ResidentBytes,
                     }),
-                    checkedIds = result.Series.CheckedIdCount,
-                    violations = result.Series.IdViolations,
-                }
-            )
+                ]),
+                ["checkedIds"] = result.Series.CheckedIdCount,
+                ["violations"] = new JsonArray([.. result.Series.IdViolations]),
+            }.ToJsonString()
         );
 
     /// <summary>Prints the table of runs, followed by its legend and any warnings.</summary>
@@ -97,25 +97,27 @@ internal static class NextIdBenchmarkReport
         }
     }
 
-    public static object ToJsonObject(LoadResult run, int idsPerRequest)
+    public static JsonObject ToJsonObject(LoadResult run, int idsPerRequest)
     {
         var ids = (double)run.MeasuredRequestCount * idsPerRequest;
-        return new
+        return new JsonObject
         {
-            callers = run.Plan.CallerCount,
-            target = run.Plan.TargetRole,
-            idsPerRequest,
-            idsPerSecond = RoundToThreeDecimals(ids / run.MeasuredSeconds),
-            p50Ms = RoundToThreeDecimals(run.P50Ms),
-            p99Ms = RoundToThreeDecimals(run.P99Ms),
-            ids,
-            seconds = RoundToThreeDecimals(run.MeasuredSeconds),
-            flushesPerId = RoundToThreeDecimals(run.TotalMemberResourceUsage.DiskFlushCount / ids),
-            memberCpuMicrosPerId = RoundToThreeDecimals(run.TotalMemberResourceUsage.CpuTime?.TotalMicroseconds / ids),
-            memberBytesPerId = RoundToThreeDecimals(run.TotalMemberResourceUsage.AllocatedBytes / ids),
-            clientCpuMicrosPerId = RoundToThreeDecimals(run.ClientCpuTime.TotalMicroseconds / ids),
-            clientBytesPerId = RoundToThreeDecimals(run.ClientAllocatedBytes / ids),
-            warnings = run.Warnings,
+            ["callers"] = run.Plan.CallerCount,
+            ["target"] = run.Plan.TargetRole,
+            ["idsPerRequest"] = idsPerRequest,
+            ["idsPerSecond"] = RoundToThreeDecimals(ids / run.MeasuredSeconds),
+            ["p50Ms"] = RoundToThreeDecimals(run.P50Ms),
+            ["p99Ms"] = RoundToThreeDecimals(run.P99Ms),
+            ["ids"] = ids,
+            ["seconds"] = RoundToThreeDecimals(run.MeasuredSeconds),
+            ["flushesPerId"] = RoundToThreeDecimals(run.TotalMemberResourceUsage.DiskFlushCount / ids),
+            ["memberCpuMicrosPerId"] = RoundToThreeDecimals(
+                run.TotalMemberResourceUsage.CpuTime?.TotalMicroseconds / ids
+            ),
+            ["memberBytesPerId"] = RoundToThreeDecimals(run.TotalMemberResourceUsage.AllocatedBytes / ids),
+            ["clientCpuMicrosPerId"] = RoundToThreeDecimals(run.ClientCpuTime.TotalMicroseconds / ids),
+            ["clientBytesPerId"] = RoundToThreeDecimals(run.ClientAllocatedBytes / ids),
+            ["warnings"] = new JsonArray([.. run.Warnings]),
         };
     }
 

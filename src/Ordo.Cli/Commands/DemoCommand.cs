@@ -1,4 +1,4 @@
-using System.Text.Json;
+using System.Text.Json.Nodes;
 using Ordo.Cli.Demo;
 using Ordo.Cli.Local;
 using Ordo.CommandLine;
@@ -80,19 +80,19 @@ internal static class DemoCommand
     }
 
     private static string FormatJson(DemoResult result) =>
-        JsonSerializer.Serialize(
-            new
-            {
-                ids = result.IdCount,
-                violation = result.IdViolation,
-                kills = result.Failovers.Select(kill => new
+        new JsonObject
+        {
+            ["ids"] = result.IdCount,
+            ["violation"] = result.IdViolation,
+            ["kills"] = new JsonArray([
+                .. result.Failovers.Select(kill => new JsonObject
                 {
-                    member = kill.KilledMemberId,
-                    failoverMs = Math.Round(kill.LongestGapBetweenIds.TotalMilliseconds, 1),
-                    longestWaitMs = Math.Round(kill.LongestCallerWait.TotalMilliseconds, 1),
-                    leader = kill.NewLeaderId,
-                    recoveryMs = Math.Round(kill.RestartToReadyDuration.TotalMilliseconds, 1),
+                    ["member"] = kill.KilledMemberId,
+                    ["failoverMs"] = Math.Round(kill.LongestGapBetweenIds.TotalMilliseconds, 1),
+                    ["longestWaitMs"] = Math.Round(kill.LongestCallerWait.TotalMilliseconds, 1),
+                    ["leader"] = kill.NewLeaderId,
+                    ["recoveryMs"] = Math.Round(kill.RestartToReadyDuration.TotalMilliseconds, 1),
                 }),
-            }
-        );
+            ]),
+        }.ToJsonString();
 }

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using System.Text.Json;
+using System.Text.Json.Nodes;
 using Microsoft.Extensions.Hosting.Systemd;
 using Ordo.CommandLine;
 using Ordo.Server;
@@ -175,16 +175,14 @@ internal static class ServeCommand
 
     private static void PrintListenAddressesAsJson(ListenAddresses listening) =>
         Console.Out.WriteLine(
-            JsonSerializer.Serialize(
-                new
-                {
-                    @event = "listening",
-                    member = listening.MemberId,
-                    api = listening.ApiAddress,
-                    peers = listening.PeerAddress,
-                    zookeeper = listening.ZooKeeperAddress,
-                }
-            )
+            new JsonObject
+            {
+                ["event"] = "listening",
+                ["member"] = listening.MemberId,
+                ["api"] = listening.ApiAddress,
+                ["peers"] = listening.PeerAddress,
+                ["zookeeper"] = listening.ZooKeeperAddress,
+            }.ToJsonString()
         );
 
     private static void PrintConfiguration(IReadOnlyList<EffectiveSetting> values, bool json)
@@ -192,14 +190,14 @@ internal static class ServeCommand
         if (json)
         {
             Console.Out.WriteLine(
-                JsonSerializer.Serialize(
-                    values.Select(value => new
+                new JsonArray([
+                    .. values.Select(value => new JsonObject
                     {
-                        key = value.Key,
-                        value = value.Value,
-                        origin = value.Source,
-                    })
-                )
+                        ["key"] = value.Key,
+                        ["value"] = value.Value,
+                        ["origin"] = value.Source,
+                    }),
+                ]).ToJsonString()
             );
             return;
         }

@@ -1,5 +1,4 @@
-using System.Text.Json;
-using System.Text.Json.Serialization;
+using System.Text.Json.Nodes;
 using Ordo.Server.Options;
 
 namespace Ordo.Cli.Local;
@@ -7,34 +6,33 @@ namespace Ordo.Cli.Local;
 /// <summary>Prints each event as one line of JSON.</summary>
 internal sealed class JsonClusterEventReporter(string dataDirectory) : IClusterEventReporter
 {
-    private static readonly JsonSerializerOptions SerializerOptions = new()
-    {
-        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
-    };
-
     public void OnAllMembersStarted(IReadOnlyList<(ClusterFileMember Member, int ProcessId)> members) =>
         WriteEvent(
-            new
+            new JsonObject
             {
-                @event = "started",
-                data = dataDirectory,
-                url = $"http://{members[0].Member.Address}:{members[0].Member.ApiPort}/",
-                zookeeper = ClusterPorts.GetZooKeeperConnectionString(members.Select(entry => entry.Member)),
-                members = members.Select(entry => new
-                {
-                    id = entry.Member.Id,
-                    api = $"{entry.Member.Address}:{entry.Member.ApiPort}",
-                    peers = $"{entry.Member.Address}:{entry.Member.PeerPort}",
-                    process = entry.ProcessId,
-                }),
+                ["event"] = "started",
+                ["data"] = dataDirectory,
+                ["url"] = $"http://{members[0].Member.Address}:{members[0].Member.ApiPort}/",
+                ["zookeeper"] = ClusterPorts.GetZooKeeperConnectionString(members.Select(entry => entry.Member)),
+                ["members"] = new JsonArray([
+                    .. members.Select(entry => new JsonObject
+                    {
+                        ["id"] = entry.Member.Id,
+                        ["api"] = $"{entry.Member.Address}:{entry.Member.ApiPort}",
+                        ["peers"] = $"{entry.Member.Address}:{entry.Member.PeerPort}",
+                        ["process"] = entry.ProcessId,
+                    }),
+                ]),
             }
         );
 
     public void OnQuorumReady(IReadOnlyList<ClusterFileMember> ready, IReadOnlyList<ClusterFileMember> late) =>
-        WriteEvent(new { @event = "ready", members = ready.Select(member => member.Id) });
+        WriteEvent(
+            new JsonObject { ["event"] = "ready", ["members"] = new JsonArray([.. ready.Select(member => member.Id)]) }
+        );
 
     public void OnLateMemberReady(ClusterFileMember member) =>
-        WriteEvent(new { @event = "joined", member = member.Id });
+        WriteEvent(new JsonObject { ["event"] = "joined", ["member"] = member.Id });
 
     public void OnMemberExited(
         ClusterFileMember member,
@@ -43,26 +41,34 @@ internal sealed class JsonClusterEventReporter(string dataDirectory) : IClusterE
         TimeSpan? restartDelay
     ) =>
         WriteEvent(
-            new
+            new JsonObject
             {
-                @event = "ended",
-                member = member.Id,
-                reason,
-                restart = restartCommand,
-                restartDelayMs = (long?)restartDelay?.TotalMilliseconds,
+                ["event"] = "ended",
+                ["member"] = member.Id,
+                ["reason"] = reason,
+                ["restart"] = restartCommand,
+                ["restartDelayMs"] = (long?)restartDelay?.TotalMilliseconds,
             }
         );
 
     public void OnMemberRestarted(ClusterFileMember member, int processId) =>
         WriteEvent(
-            new
+            new JsonObject
             {
-                @event = "restarted",
-                member = member.Id,
-                process = processId,
+                ["event"] = "restarted",
+                ["member"] = member.Id,
+                ["process"] = processId,
             }
         );
 
-    private static void WriteEvent(object value) =>
-        Console.Out.WriteLine(JsonSerializer.Serialize(value, SerializerOptions));
+    /// <summary>Prints an event without its fields that are null.</summary>
+    private static void WriteEvent(JsonObject fields)
+    {
+        foreach (var (name, _) in fields.Where(entry => entry.Value is null).ToList())
+        {
+            fields.Remove(name);
+        }
+
+        Console.Out.WriteLine(fields.ToJsonString());
+    }
 }

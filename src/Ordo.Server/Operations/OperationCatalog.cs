@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using Google.Protobuf.Reflection;
 
@@ -6,28 +7,20 @@ namespace Ordo.Server.Operations;
 /// <summary>Lists all operations. Each is a public static field of one of the feature classes.</summary>
 internal static class OperationCatalog
 {
-    private static readonly Type[] Features =
-    [
-        typeof(SequenceOperations),
-        typeof(SessionOperations),
-        typeof(RegisterOperations),
-        typeof(TopicOperations),
-        typeof(MessageOperations),
-        typeof(CheckpointOperations),
-        typeof(LeaseOperations),
-        typeof(LockOperations),
-        typeof(TreeOperations),
-        typeof(ClusterOperations),
-        typeof(BackupOperations),
-        typeof(AccessOperations),
-    ];
-
     public static IReadOnlyList<Operation> All { get; } =
     [
-        .. Features
-            .SelectMany(feature => feature.GetFields(BindingFlags.Public | BindingFlags.Static))
-            .Select(field => field.GetValue(null))
-            .OfType<Operation>(),
+        .. DeclaredBy(typeof(SequenceOperations)),
+        .. DeclaredBy(typeof(SessionOperations)),
+        .. DeclaredBy(typeof(RegisterOperations)),
+        .. DeclaredBy(typeof(TopicOperations)),
+        .. DeclaredBy(typeof(MessageOperations)),
+        .. DeclaredBy(typeof(CheckpointOperations)),
+        .. DeclaredBy(typeof(LeaseOperations)),
+        .. DeclaredBy(typeof(LockOperations)),
+        .. DeclaredBy(typeof(TreeOperations)),
+        .. DeclaredBy(typeof(ClusterOperations)),
+        .. DeclaredBy(typeof(BackupOperations)),
+        .. DeclaredBy(typeof(AccessOperations)),
     ];
 
     public static IReadOnlyList<ServiceDescriptor> Services { get; } =
@@ -37,4 +30,12 @@ internal static class OperationCatalog
 
     /// <summary>Finds the operation with a gRPC path such as <c>/ordo.v1.Sequences/Next</c>.</summary>
     public static Operation? Find(string path) => ByPath.GetValueOrDefault(path);
+
+    private static IEnumerable<Operation> DeclaredBy(
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicFields)] Type feature
+    ) =>
+        feature
+            .GetFields(BindingFlags.Public | BindingFlags.Static)
+            .Select(declaration => declaration.GetValue(null))
+            .OfType<Operation>();
 }

@@ -1,5 +1,6 @@
 using System.ComponentModel.DataAnnotations;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Ordo.Server.Backends.Etcd;
 
@@ -117,15 +118,23 @@ internal sealed class ClusterFile(IEnumerable<ClusterFileMember> members)
         using (var file = File.Create(tempPath))
         {
             using var writer = new Utf8JsonWriter(file, new JsonWriterOptions { Indented = true });
-            object content = etcdServers is null
-                ? new { cluster = new { members = Members } }
-                : new
+            var cluster = new JsonObject
+            {
+                ["members"] = JsonSerializer.SerializeToNode(Members, ClusterFileJsonContext.Default.Members),
+            };
+            var content = new JsonObject { ["cluster"] = cluster };
+            if (etcdServers is not null)
+            {
+                cluster.Insert(0, "name", Guid.NewGuid()); // Members derive the cluster ID from this name.
+                content["backend"] = "etcd";
+                content["etcd"] = new JsonObject
                 {
-                    cluster = new { name = Guid.NewGuid(), members = Members },
-                    backend = "etcd",
-                    etcd = new { servers = etcdServers, prefix = etcdPrefix ?? new EtcdBackendOptions().KeyPrefix },
-                }; // Members derive the cluster ID from cluster.name.
-            JsonSerializer.Serialize(writer, content, JsonSerializerOptions.Web);
+                    ["servers"] = etcdServers,
+                    ["prefix"] = etcdPrefix ?? new EtcdBackendOptions().KeyPrefix,
+                };
+            }
+
+            content.WriteTo(writer);
             writer.Flush();
             file.WriteByte((byte)'\n');
             file.Flush(flushToDisk: true);
@@ -146,3 +155,7 @@ internal sealed class ClusterFile(IEnumerable<ClusterFileMember> members)
     /// </summary>
     public static string GetDefaultDataDirectory(int id) => Path.Combine("ordo-data", $"member-{id}");
 }
+
+[JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
+[JsonSerializable(typeof(IReadOnlyList<ClusterFileMember>), TypeInfoPropertyName = "Members")]
+internal sealed partial class ClusterFileJsonContext : JsonSerializerContext;

@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 using Ordo.Server.Backends.Etcd;
 using Ordo.Server.Runtime;
@@ -113,6 +114,7 @@ public sealed record OrdoMemberOptions : MemberSettings
         ParseLimitsInInvariantCulture = true,
         ErrorMessage = "{1} to {2}"
     )]
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "TimeSpan has a built-in type converter.")]
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>How long a request to the API port waits for its result (<c>requests:deadlineMs</c>).</summary>

@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Reflection;
 using Microsoft.Extensions.Configuration;
@@ -44,12 +45,13 @@ internal sealed class Setting<TRoot>
     /// Returns one setting for each property of <typeparamref name="TOwner"/> that has a
     /// <see cref="SettingAttribute"/>.
     /// </summary>
-    public static IEnumerable<Setting<TRoot>> DeclaredBy<TOwner>(Func<TRoot, TOwner> getOwner)
+    public static IEnumerable<Setting<TRoot>> DeclaredBy<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.AllProperties)] TOwner
+    >(Func<TRoot, TOwner> getOwner)
         where TOwner : class =>
         typeof(TOwner)
             .GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
             .Where(property => property.IsDefined(typeof(SettingAttribute)))
-            .OrderBy(property => property.MetadataToken) // Sorts the properties in declaration order.
             .Select(property => new Setting<TRoot>(property, getOwner));
 
     public bool Accepts(object? value) => _rules.All(rule => rule.IsValid(value));
@@ -58,6 +60,7 @@ internal sealed class Setting<TRoot>
 
     /// <summary>Converts the configured value, which must be present, and stores it in the property.</summary>
     /// <returns>False if the value cannot be converted or is not allowed.</returns>
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Settings have only built-in type converters.")]
     public bool TryBind(IConfiguration configuration, TRoot root)
     {
         object? value;

@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.ComponentModel.DataAnnotations;
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Reflection;
 using System.Text.Json;
@@ -101,6 +102,7 @@ internal sealed record ValueRule(string Allowed, Func<string, bool> AllowsText, 
 /// 0 could no longer be detected.
 /// </remarks>
 [AttributeUsage(AttributeTargets.Property | AttributeTargets.Parameter)]
+[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "The base class only supplies OpenAPI metadata.")]
 internal sealed class IntegerRangeAttribute(long min, long max = long.MaxValue)
     : RangeAttribute(
         typeof(long),
@@ -117,6 +119,7 @@ internal sealed class IntegerRangeAttribute(long min, long max = long.MaxValue)
 
 /// <summary>Rejects an empty string, which would mean "not set" in protobuf.</summary>
 [AttributeUsage(AttributeTargets.Property | AttributeTargets.Parameter)]
+[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "The base class only supplies OpenAPI metadata.")]
 internal sealed class NotEmptyAttribute() : MinLengthAttribute(1);
 
 /// <summary>Marks a JSON field that can have several types: an integer, a string or an array of strings.</summary>
