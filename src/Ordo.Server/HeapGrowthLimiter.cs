@@ -18,6 +18,16 @@ internal static class HeapGrowthLimiter
     /// <summary>Limits the growth of the heap until the result is disposed.</summary>
     public static IAsyncDisposable Start() => new Timer(_ => CollectIfNeeded(), null, CheckInterval, CheckInterval);
 
+    /// <summary>Returns the garbage of the startup to the system. An idle member would otherwise keep it for hours.</summary>
+    public static void ReleaseStartupGarbage()
+    {
+        // This collection blocks all threads, which is brief only if the heap is small.
+        if (GC.GetTotalMemory(forceFullCollection: false) < MinGrowthBytes)
+        {
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+        }
+    }
+
     private static void CollectIfNeeded()
     {
         if (GCSettings.LatencyMode == GCLatencyMode.Batch)

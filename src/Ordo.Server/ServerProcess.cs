@@ -60,6 +60,7 @@ internal static class ServerProcess
             await using var server = OrdoServer.Build(options, loggerFactory);
             await server.StartAsync(CancellationToken.None); // Startup is quick, so it need not be cancelable.
             await ReportListenAddressesAsync(options, server, onListening);
+            HeapGrowthLimiter.ReleaseStartupGarbage();
 
             await Task.WhenAny(stopRequested.Task, server.MemberStopReasonTask);
             await server.StopAsync();

@@ -38,7 +38,6 @@ internal static class GrpcServiceRegistration
         ];
         services.AddSingleton(new ReflectionServiceImpl(descriptors));
         services.AddSingleton(new ReflectionV1ServiceImpl(descriptors));
-        services.AddGrpcReflection();
     }
 
     public static void MapEndpoints(IEndpointRouteBuilder routes)
@@ -52,7 +51,8 @@ internal static class GrpcServiceRegistration
             .RequirePermission(Permission.None, MayBeLocalRead)
             .WithMetadata(new DisableRequestSizeLimitAttribute());
         routes.MapGrpcService<HealthService>().AllowAnonymous();
-        routes.MapGrpcReflectionService().AllowAnonymous();
+        routes.MapGrpcService<ReflectionServiceImpl>().AllowAnonymous();
+        routes.MapGrpcService<ReflectionV1ServiceImpl>().AllowAnonymous();
     }
 
     /// <summary>

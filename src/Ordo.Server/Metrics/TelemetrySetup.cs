@@ -47,7 +47,9 @@ internal static class TelemetrySetup
             {
                 var meterFactory = provider.GetRequiredService<IMeterFactory>();
                 metrics.AddView(instrument =>
-                    ShouldExport(instrument, memberMeter, meterFactory) ? null : MetricStreamConfiguration.Drop
+                    ShouldExport(instrument, memberMeter, meterFactory)
+                        ? LimitSeries(instrument)
+                        : MetricStreamConfiguration.Drop
                 );
             }
         );
@@ -59,6 +61,13 @@ internal static class TelemetrySetup
                 .UseOtlpExporter();
         }
     }
+
+    /// <summary>
+    /// OpenTelemetry reserves memory for 2,000 time series of every instrument. Only the HTTP metrics can have that
+    /// many. No other instrument has more series than a cluster can have members.
+    /// </summary>
+    private static MetricStreamConfiguration? LimitSeries(Instrument instrument) =>
+        instrument.Meter.Name == AspNetCoreMeterName ? null : new() { CardinalityLimit = ClusterFile.MaxMembers };
 
     /// <summary>
     /// Filters out the instruments of other members in this process, whose meters have the same names.
