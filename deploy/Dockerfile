@@ -3,7 +3,6 @@ FROM mcr.microsoft.com/dotnet/runtime-deps:10.0
 COPY ordo /usr/local/bin/
 RUN install --directory --owner=$APP_UID --mode=700 /data
 USER $APP_UID
-ENV DOTNET_TC_CallCountingDelayMs=0
 VOLUME /data
 EXPOSE 7410 7412
 ENTRYPOINT ["ordo"]

@@ -17,15 +17,11 @@ public sealed class ReleaseScriptTests : IDisposable
     {
         // Disable node reuse. MSBuild worker processes that outlive the script would keep its output pipe open, and the
         // test would keep waiting for the output to end.
-        var environment = new Dictionary<string, string> { ["MSBUILDDISABLENODEREUSE"] = "1" };
-        await using var release = TestChildProcess.Start(
-            _folder.Path,
+        await RunWithoutTimeoutAsync(
             Repository.GetFullPath("eng/release"),
             [TestReleaseVersion, "--out", "."],
-            environment
+            new() { ["MSBUILDDISABLENODEREUSE"] = "1" }
         );
-        var exitCode = await release.ExitCodeTask.WaitAsync(TestContext.Current.CancellationToken);
-        Assert.True(exitCode == 0, string.Join('\n', [.. release.OutputLines, .. release.ErrorLines]));
 
         await RunProgramAsync("sha256sum", "--check", "--strict", "SHA256SUMS");
         Assert.Contains($"Ordo.Client.{TestReleaseVersion}.nupkg", _folder.FileAndFolderNames);
@@ -37,6 +33,37 @@ public sealed class ReleaseScriptTests : IDisposable
 
         await ExtractAndVerifyArchiveAsync("ordo", hasReferenceSystems: false);
         await ExtractAndVerifyArchiveAsync("ordo-full", hasReferenceSystems: true);
+        await RunEndToEndTestsAsync(_folder[$"ordo-{TestReleaseVersion}-linux-x64/ordo"]);
+    }
+
+    /// <summary>Repeats some tests with the native executable, from which the compiler removes unused code.</summary>
+    private async Task RunEndToEndTestsAsync(string executable)
+    {
+        Type[] classes =
+        [
+            typeof(BackupTests),
+            typeof(EtcdBackendTests),
+            typeof(StatusPageBrowserTests),
+            typeof(TlsTests),
+            typeof(TopicCommandTests),
+            typeof(TreeCommandTests),
+        ];
+        await RunWithoutTimeoutAsync(
+            Environment.ProcessPath!,
+            ["--filter-class", .. classes.Select(type => type.FullName!)],
+            new() { ["ORDO_EXE"] = executable }
+        );
+    }
+
+    private async Task RunWithoutTimeoutAsync(
+        string program,
+        string[] arguments,
+        Dictionary<string, string> environment
+    )
+    {
+        await using var process = TestChildProcess.Start(_folder.Path, program, arguments, environment);
+        var exitCode = await process.ExitCodeTask.WaitAsync(TestContext.Current.CancellationToken);
+        Assert.True(exitCode == 0, string.Join('\n', [.. process.OutputLines, .. process.ErrorLines]));
     }
 
     private async Task ExtractAndVerifyArchiveAsync(string name, bool hasReferenceSystems)
@@ -68,6 +95,11 @@ public sealed class ReleaseScriptTests : IDisposable
         );
         await up.WaitForOutputLineAsync(line => line.StartsWith("ready", StringComparison.Ordinal));
         Assert.Equal(["1"], await RunProgramAsync(ordo, "next", "invoices", "--server", $"127.0.0.1:{basePort + 10}"));
+        foreach (var path in new[] { "metrics", "openapi/v1.json", "v1/cluster", "v1/sequences" })
+        {
+            Assert.NotEmpty(await RunProgramAsync("curl", "--fail", "--silent", $"127.0.0.1:{basePort + 10}/{path}"));
+        }
+
         Assert.Equal(0, await up.TerminateAndWaitAsync());
     }
 
