@@ -33,7 +33,8 @@ internal sealed record CompareBench(
         var systemNames = Array.ConvertAll(allSystems, system => system.Name);
         var systems = CreateListOption("--systems", "The systems.", systemNames).AcceptOnlyFromAmong(systemNames);
         var builds = CreateListOption<string>("--builds", "Other ordo executables to add to the comparison.", []);
-        var workloads = CreateListOption("--workloads", "The workloads.", Enum.GetValues<Workload>());
+        var workloads = CreateListOption("--workloads", "The workloads.", Enum.GetValues<Workload>())
+            .AcceptOnlyFromAmong(Enum.GetNames<Workload>());
         var callers = CreateCountsOption(
             "--callers",
             "The callers for IDs. Other workloads use the most.",

@@ -10,7 +10,7 @@ namespace Ordo.Benchmarks.Comparison;
 /// </remarks>
 internal sealed class FixedRateRun(SendRequest send, int requestsPerSecond)
 {
-    /// <summary>A run is abandoned when the requests of this many seconds are outstanding.</summary>
+    /// <summary>A run is abandoned when the requests of this many seconds are due but not completed.</summary>
     public const double MaxBacklogSeconds = 0.5;
 
     private readonly List<Task<double>> _requests = [];
@@ -44,20 +44,22 @@ internal sealed class FixedRateRun(SendRequest send, int requestsPerSecond)
             stop.ThrowIfCancellationRequested();
             var dueAt = start + (_requests.Count * Stopwatch.Frequency / requestsPerSecond);
             PreciseSleep.Until(dueAt);
-            if (Interlocked.Increment(ref _outstandingCount) > requestsPerSecond * MaxBacklogSeconds)
+            var outstandingSeconds = (double)Interlocked.Increment(ref _outstandingCount) / requestsPerSecond;
+            var unsentSeconds = Stopwatch.GetElapsedTime(dueAt).TotalSeconds;
+            if (outstandingSeconds + unsentSeconds > MaxBacklogSeconds)
             {
                 return false;
             }
 
-            _requests.Add(SendAsync(dueAt));
+            _requests.Add(SendAsync(caller: _requests.Count, dueAt));
         }
 
         return true;
     }
 
-    private async Task<double> SendAsync(long dueAt)
+    private async Task<double> SendAsync(int caller, long dueAt)
     {
-        await send(caller: 0);
+        await send(caller);
         Interlocked.Decrement(ref _outstandingCount);
         return Stopwatch.GetElapsedTime(dueAt).TotalMilliseconds;
     }

@@ -1,11 +1,11 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using Ordo.Benchmarks.Etcd;
+using Ordo.Benchmarks.Tree;
 using Ordo.Cli.Bench;
 using Ordo.Cli.Local;
 using Ordo.Client;
 using Ordo.Primitives;
-using Ordo.ZooKeeper.TestKit;
 
 namespace Ordo.Benchmarks.Comparison;
 
@@ -17,7 +17,7 @@ internal sealed class OrdoSystem(string name, string? executable, bool usesEtcd 
     private TemporaryCluster? _cluster;
     private OrdoWorkload? _monitor;
     private OrdoClient? _client;
-    private ZkConnection? _treeConnection;
+    private SessionGroup? _treeSessions;
 
     public override async Task<string> StartAsync(string directory, CancellationToken stop)
     {
@@ -64,8 +64,12 @@ internal sealed class OrdoSystem(string name, string? executable, bool usesEtcd 
                     await (await _client.Lock($"{name}-{caller}").AcquireAsync(CancellationToken.None)).DisposeAsync()
                 );
             default:
-                _treeConnection ??= await ZkConnection.ConnectAsync(leader.ZooKeeperPort, cancellationToken: stop);
-                return await ZooKeeperSystem.PrepareTreeAsync(_treeConnection, name, callers);
+                _treeSessions ??= await SessionGroup.OpenAsync(
+                    [leader.ZooKeeperPort],
+                    ZooKeeperSystem.SessionCount,
+                    stop
+                );
+                return await ZooKeeperSystem.PrepareTreeAsync(_treeSessions, name, callers);
         }
     }
 
@@ -80,7 +84,7 @@ internal sealed class OrdoSystem(string name, string? executable, bool usesEtcd 
 
     public override async ValueTask DisposeAsync()
     {
-        foreach (var resource in new IAsyncDisposable?[] { _treeConnection, _client, _monitor, _cluster, _etcd })
+        foreach (var resource in new IAsyncDisposable?[] { _treeSessions, _client, _monitor, _cluster, _etcd })
         {
             await (resource?.DisposeAsync() ?? default);
         }

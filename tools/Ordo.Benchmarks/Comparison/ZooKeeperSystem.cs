@@ -4,27 +4,30 @@ using Ordo.ZooKeeper.TestKit;
 
 namespace Ordo.Benchmarks.Comparison;
 
-/// <summary>Three ZooKeeper servers and one pipelined session. The version of a node serves as the counter.</summary>
+/// <summary>Three ZooKeeper servers, called at the leader. The version of a node serves as the counter.</summary>
 internal sealed class ZooKeeperSystem() : ComparedSystem("zookeeper")
 {
+    /// <summary>The callers share this many sessions, because a single session limits ZooKeeper's rate.</summary>
+    public const int SessionCount = 15;
+
     private const int HeapMebibytes = 2048;
 
     private ApacheEnsemble? _ensemble;
-    private ZkConnection? _connection;
+    private SessionGroup? _sessions;
 
-    public static async Task<SendRequest> PrepareTreeAsync(ZkConnection connection, string name, int callers)
+    public static async Task<SendRequest> PrepareTreeAsync(SessionGroup sessions, string name, int callers)
     {
         var paths = Enumerable.Range(0, callers).Select(caller => $"/{name}-{caller}").ToList();
-        await Task.WhenAll(paths.Select(path => connection.SendAsync(ZkRequest.Create(path))));
+        await Task.WhenAll(paths.Select(path => sessions.SendForCallerAsync(caller: 0, ZkRequest.Create(path))));
         var writes = paths.ConvertAll(path => ZkRequest.SetData(path, Payload));
-        return WithoutId(async caller => (await connection.SendAsync(writes[caller])).EnsureSuccess());
+        return WithoutId(caller => sessions.SendForCallerAsync(caller, writes[caller]));
     }
 
     public override async Task<string> StartAsync(string directory, CancellationToken stop)
     {
         _ensemble = await ApacheEnsemble.StartAsync(directory, HeapMebibytes, stop);
         var port = _ensemble.Ports[await _ensemble.FindLeaderIndexAsync(stop)];
-        _connection = await ZkConnection.ConnectAsync(port, cancellationToken: stop);
+        _sessions = await SessionGroup.OpenAsync([port], SessionCount, stop);
 
         // The status begins with "Zookeeper version: 3.8.0-COMMIT".
         var status = await ZkConnection.SendCommandAsync(port, "srvr", cancellationToken: stop);
@@ -38,20 +41,20 @@ internal sealed class ZooKeeperSystem() : ComparedSystem("zookeeper")
         CancellationToken stop
     )
     {
-        await SendAsync(ZkRequest.Create($"/{name}"));
+        await _sessions!.SendAsync(ZkRequest.Create($"/{name}"), stop);
         var increment = ZkRequest.SetData($"/{name}", data: null);
         var append = ZkRequest.Create($"/{name}/m", Payload, CreateMode.PersistentSequential);
         return workload switch
         {
-            Workload.Ids => async _ => (await SendAsync(increment)).Stat.Version,
-            Workload.Keyed => async _ =>
-                (await SendAsync(ZkRequest.Multi(increment, ZkRequest.Create($"/{name}/{NewKey()}"))))
+            Workload.Ids => async caller => (await SendAsync(caller, increment)).Stat.Version,
+            Workload.Keyed => async caller =>
+                (await SendAsync(caller, ZkRequest.Multi(increment, ZkRequest.Create($"/{name}/{NewKey()}"))))
                     .Results[0]
                     .Stat
                     .Version,
-            Workload.Messages => WithoutId(_ => SendAsync(append)),
-            Workload.Locks => WithoutId(caller => LockAndUnlockAsync($"/{name}/{caller}")),
-            Workload.Tree => await PrepareTreeAsync(_connection!, name, callers),
+            Workload.Messages => WithoutId(caller => SendAsync(caller, append)),
+            Workload.Locks => WithoutId(caller => LockAndUnlockAsync(caller, $"/{name}/{caller}")),
+            Workload.Tree => await PrepareTreeAsync(_sessions, name, callers),
             _ => null,
         };
     }
@@ -60,15 +63,15 @@ internal sealed class ZooKeeperSystem() : ComparedSystem("zookeeper")
 
     public override async ValueTask DisposeAsync()
     {
-        await (_connection?.DisposeAsync() ?? default);
+        await (_sessions?.DisposeAsync() ?? default);
         await (_ensemble?.DisposeAsync() ?? default);
     }
 
-    private async Task LockAndUnlockAsync(string path)
+    private async Task LockAndUnlockAsync(int caller, string path)
     {
-        await SendAsync(ZkRequest.Create(path, data: null, CreateMode.Ephemeral));
-        await SendAsync(ZkRequest.Delete(path));
+        await SendAsync(caller, ZkRequest.Create(path, data: null, CreateMode.Ephemeral));
+        await SendAsync(caller, ZkRequest.Delete(path));
     }
 
-    private async Task<ZkReply> SendAsync(ZkRequest request) => (await _connection!.SendAsync(request)).EnsureSuccess();
+    private Task<ZkReply> SendAsync(int caller, ZkRequest request) => _sessions!.SendForCallerAsync(caller, request);
 }
