@@ -74,20 +74,20 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
     /// Returns the peers that are not known to support version <paramref name="level"/> of the command set.
     /// <c>IsSeen</c> is false for a peer that has not reported its version yet.
     /// </summary>
+    /// <remarks>
+    /// A member that waits to join counts too. The leader could admit it with an old version while the command that
+    /// raises the level is on its way to the log.
+    /// </remarks>
     public IEnumerable<(MemberId Member, bool IsSeen)> GetMembersBelowFeatureLevel(int level) =>
         Configuration
-            .Members.Where(entry =>
-                !entry.IsWaitingToJoin
-                && entry.Id != self
-                && _maxFeatureLevelByMember.GetValueOrDefault(entry.Id) < level
-            )
+            .Members.Where(entry => entry.Id != self && _maxFeatureLevelByMember.GetValueOrDefault(entry.Id) < level)
             .Select(entry => (entry.Id, _maxFeatureLevelByMember.ContainsKey(entry.Id)));
 
     /// <summary>Validates and proposes a change. The request completes when the change has been applied.</summary>
     public void HandleChangeRequest(
         MembershipChangeInput request,
         ILogBackend log,
-        IStateView state,
+        OrdoState state,
         Instant now,
         MemberEffects effects
     )
@@ -98,9 +98,11 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
             return;
         }
 
+        // A new member must support the leader's highest feature level. The cluster's current level is not enough,
+        // because any member may already have proposed to raise it.
         var (next, error) = IsChangeInProgress
             ? (null, ChangeInProgressMessage)
-            : PlanChange(request.Change, log, state.ClusterFeatureLevel, now);
+            : PlanChange(request.Change, log, state.Modules.MaxFeatureLevel, now);
         error ??= next is null ? null : ValidateConfiguration(next, now);
         if (error is not null)
         {

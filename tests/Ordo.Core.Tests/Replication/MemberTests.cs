@@ -279,6 +279,41 @@ public sealed class MemberTests
     }
 
     [Fact]
+    public void Feature_level_does_not_rise_while_a_replaced_member_waits_to_join()
+    {
+        var cluster = StartClusterWithLeader();
+        var (leader, others) = (cluster.LeaderId, GetOtherMemberIds(cluster.LeaderId));
+        EnqueueHandshakesWithFeatureLevel(cluster, leader, CounterModule.RequiredFeatureLevel, others[0]);
+        cluster.KillMemberWithPowerLoss(others[1]);
+        cluster.RunFor(3000);
+        Assert.Null(ChangeMembership(cluster, new MembershipChange.ReplaceMember(others[1].Value)));
+
+        var increment = cluster.SubmitCommand(leader, new IncrementCounterCommand());
+        cluster.RunUntil(() => increment.Failure is not null || increment.Result is not null);
+
+        Assert.Equal(FailureKind.Unavailable, increment.Failure?.Kind);
+        Assert.Equal(FeatureLevel.Initial, cluster[leader].State.ClusterFeatureLevel);
+    }
+
+    [Fact]
+    public void Member_with_a_lower_feature_level_than_the_leader_is_not_added()
+    {
+        var cluster = StartClusterWithLeader();
+        cluster.RunFor(1000);
+        var handshake = new Handshake(
+            new MemberId(4),
+            MemberId.None,
+            Guid.NewGuid(),
+            SenderConfiguration: null,
+            MaxFeatureLevel: FeatureLevel.Initial
+        );
+
+        var failure = ChangeMembership(cluster, new MembershipChange.AddMember(handshake, IsLearner: true));
+
+        Assert.StartsWith("Member 4 runs an older version", failure?.Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Feature_level_is_raised_once_for_many_commands_and_survives_a_restart()
     {
         var cluster = StartClusterWithLeader();
@@ -390,6 +425,14 @@ public sealed class MemberTests
             (0.5 * 86_400) + 55,
             (0.5 * 86_400) + 90
         );
+    }
+
+    private static Failure? ChangeMembership(ThreeMemberCluster cluster, MembershipChange change)
+    {
+        var callback = new ResultRecordingCallback();
+        cluster.EnqueueInput(cluster.LeaderId, new MembershipChangeInput(callback, change, Principal.System));
+        cluster.RunUntil(() => callback.Failure is not null || callback.Result is not null);
+        return callback.Failure;
     }
 
     private static MemberId[] GetOtherMemberIds(MemberId member) =>

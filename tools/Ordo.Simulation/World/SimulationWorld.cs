@@ -200,7 +200,7 @@ internal sealed partial class SimulationWorld
             }
         }
 
-        foreach (var host in Profile.HasRollingUpgrade && !Profile.BootstrapsByClusterName ? Hosts : [])
+        foreach (var host in Profile.HasRollingUpgrade ? Hosts : [])
         {
             host.InstallVersionWithFeatureLevel(FeatureLevel.Initial);
             EventQueue.ScheduleAfter(_random.NextInRange(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(15)), () =>
