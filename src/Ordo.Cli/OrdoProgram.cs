@@ -55,6 +55,14 @@ internal static class OrdoProgram
             return PrintErrorAndReturnExitCode(FormatUsageError(parsed), CommandException.UsageExitCode);
         }
 
+        if (FindUnknownOption(parsed) is { } option)
+        {
+            return PrintErrorAndReturnExitCode(
+                $"Unknown option '{option}'. If this is a name or data, put '--' before it.",
+                CommandException.UsageExitCode
+            );
+        }
+
         WarnAboutUnknownEnvironmentVariables(args);
         try
         {
@@ -79,6 +87,22 @@ internal static class OrdoProgram
         {
             return PrintErrorAndReturnExitCode(failure.Message, CommandException.FailureExitCode);
         }
+    }
+
+    /// <summary>Finds a misspelled option, which the parser would otherwise accept as a name or as data.</summary>
+    private static string? FindUnknownOption(ParseResult parsed)
+    {
+        if (parsed.Action != parsed.CommandResult.Command.Action)
+        {
+            return null; // The user has asked for help or for completions.
+        }
+
+        var arguments = parsed.CommandResult.Children.OfType<ArgumentResult>().SelectMany(result => result.Tokens);
+        return parsed
+            .Tokens.TakeWhile(token => token.Type != TokenType.DoubleDash)
+            .Intersect(arguments)
+            .Select(token => token.Value)
+            .FirstOrDefault(value => value.StartsWith("--", StringComparison.Ordinal));
     }
 
     private static void WarnAboutUnknownEnvironmentVariables(string[] args)

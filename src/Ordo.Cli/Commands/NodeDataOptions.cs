@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.CommandLine.Parsing;
 using System.Text;
 using Ordo.CommandLine;
 using Ordo.StateMachine;
@@ -36,16 +35,6 @@ internal sealed class NodeDataOptions(bool defaultsToStandardInput)
         if (parsed.GetValue(TextArgument) is not { } text)
         {
             return file is null ? ReadDefault() : ReadFile(file);
-        }
-
-        // The parser treats an unknown option as an argument, so a misspelled option would be stored as data.
-        var hasSeparator = parsed.Tokens.Any(token => token.Type == TokenType.DoubleDash);
-        if (text.StartsWith("--", StringComparison.Ordinal) && !hasSeparator)
-        {
-            throw new CommandException(
-                $"Unknown option '{text}'. If this is the data, put '--' before it.",
-                CommandException.UsageExitCode
-            );
         }
 
         return file is null
