@@ -21,7 +21,7 @@ internal sealed record BenchMember(ApiServerAddress ApiAddress, int? ProcessId)
 }
 
 /// <summary>
-/// Puts load on an Ordo cluster. Each client knows the address of only one member, so it never fails over.
+/// Puts load on an Ordo cluster. Each client has one member as its endpoint, and leaves it only if that member fails.
 /// </summary>
 internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPerRequest)
     : IBenchmarkWorkload,
@@ -65,7 +65,7 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
                 if (_memberIds.Distinct().Count() < _memberIds.Length)
                 {
                     throw new CommandException(
-                        "A member is unreachable or was named twice. List each running member once in --server."
+                        "A member has failed or was named twice. List each running member once in --server, and retry."
                     );
                 }
 
