@@ -58,7 +58,8 @@ internal static class OrdoProgram
         if (FindUnknownOption(parsed) is { } option)
         {
             return PrintErrorAndReturnExitCode(
-                $"Unknown option '{option}'. If this is a name or data, put '--' before it.",
+                $"Unknown option '{option}'. See '{GetCommandPath(parsed.CommandResult)} --help'. "
+                    + "Anything after '--' is not read as an option.",
                 CommandException.UsageExitCode
             );
         }
@@ -102,7 +103,7 @@ internal static class OrdoProgram
             .Tokens.TakeWhile(token => token.Type != TokenType.DoubleDash)
             .Intersect(arguments)
             .Select(token => token.Value)
-            .FirstOrDefault(value => value.StartsWith("--", StringComparison.Ordinal));
+            .FirstOrDefault(value => value is ['-', var second, ..] && (second == '-' || char.IsAsciiLetter(second)));
     }
 
     private static void WarnAboutUnknownEnvironmentVariables(string[] args)

@@ -82,7 +82,8 @@ public sealed class Member
         _membershipManager = new MembershipManager(
             options.RaftOptions.Self,
             ReadClusterConfiguration(recovered.StateMachineState),
-            options.SupportsPeerTls
+            options.SupportsPeerTls,
+            recovered.StateMachineState.Modules.MaxFeatureLevel
         );
         _quotaProposer = new QuotaProposer(options.QuotaCapacity);
         _stateHashChecker = new StateHashChecker { ParticipatingMemberCount = HashCheckMemberCount };

@@ -34,7 +34,13 @@ public abstract record MembershipChange(int MemberNumber)
 /// joins, so two directories with the same member number never both count toward a quorum.
 /// </remarks>
 /// <param name="isSecure">Whether this member can use TLS on peer connections.</param>
-internal sealed class MembershipManager(MemberId self, ClusterConfiguration configuration, bool isSecure)
+/// <param name="maxFeatureLevel">The highest feature level that this member supports.</param>
+internal sealed class MembershipManager(
+    MemberId self,
+    ClusterConfiguration configuration,
+    bool isSecure,
+    int maxFeatureLevel
+)
 {
     /// <summary>How long a peer counts as alive after its last status. Peers send one twice a second.</summary>
     private static readonly TimeSpan LivenessTimeout = TimeSpan.FromSeconds(2);
@@ -87,7 +93,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
     public void HandleChangeRequest(
         MembershipChangeInput request,
         ILogBackend log,
-        OrdoState state,
+        IStateView state,
         Instant now,
         MemberEffects effects
     )
@@ -102,7 +108,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
         // because any member may already have proposed to raise it.
         var (next, error) = IsChangeInProgress
             ? (null, ChangeInProgressMessage)
-            : PlanChange(request.Change, log, state.Modules.MaxFeatureLevel, now);
+            : PlanChange(request.Change, log, maxFeatureLevel, now);
         error ??= next is null ? null : ValidateConfiguration(next, now);
         if (error is not null)
         {

@@ -42,7 +42,7 @@ public sealed class BadInputTests
     [InlineData("the command is missing", "lock", "job")]
     [InlineData("The name of the lock", "lock", "--", "echo", "hello")]
     [InlineData("Unexpected argument 'now'", "lock", "job", "now", "--", "true")]
-    [InlineData("Unknown option '--jsno'", "next", "--jsno")]
+    [InlineData("Unknown option '-json'", "next", "-json")]
     [InlineData("Unknown option '--jsno'", "topic", "publish", "news", "--jsno")]
     [InlineData("Unknown option '--jsno'", "backup", "--jsno")]
     [InlineData("Unknown option '--nowait'", "lock", "job", "--nowait", "--", "true")]

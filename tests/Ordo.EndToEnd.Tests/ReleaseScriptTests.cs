@@ -42,6 +42,7 @@ public sealed class ReleaseScriptTests : IDisposable
         Type[] classes =
         [
             typeof(BackupTests),
+            typeof(DemoCommandTests),
             typeof(EtcdBackendTests),
             typeof(StatusPageBrowserTests),
             typeof(TlsTests),

@@ -64,7 +64,8 @@ internal static class TelemetrySetup
 
     /// <summary>
     /// OpenTelemetry reserves memory for 2,000 time series of every instrument. Only the HTTP metrics can have that
-    /// many. No other instrument has more series than a cluster can have members.
+    /// many. Ordo's own instruments have at most as many series as a cluster can have members. If a runtime instrument
+    /// exceeds that limit, OpenTelemetry combines the further values in one overflow series.
     /// </summary>
     private static MetricStreamConfiguration? LimitSeries(Instrument instrument) =>
         instrument.Meter.Name == AspNetCoreMeterName ? null : new() { CardinalityLimit = ClusterFile.MaxMembers };
