@@ -8,6 +8,7 @@ internal static partial class Libc
 {
     public const int FlockExclusiveFlag = 2;
     public const int FlockNonBlockingFlag = 4;
+    public const int FlockUnlockFlag = 8;
     public const int OpenReadOnlyCloseOnExecFlags = 0x80000; // Omits O_DIRECTORY, whose value varies by CPU type.
     public const int OpenCreateFlag = 0x40;
 

@@ -151,12 +151,12 @@ public sealed class PosixDisk : IDisk
         }
     }
 
-    private SafeFileHandle? TryLockOnLinux(string name)
+    private LinuxFileLock? TryLockOnLinux(string name)
     {
         var handle = Libc.Open(GetPath(name), Libc.OpenReadOnlyCloseOnExecFlags | Libc.OpenCreateFlag);
         if (Libc.Flock(handle, Libc.FlockExclusiveFlag | Libc.FlockNonBlockingFlag) == 0)
         {
-            return handle;
+            return new LinuxFileLock(handle);
         }
 
         var failure = Libc.CreateExceptionFromErrno("Locking", name);
@@ -174,4 +174,18 @@ public sealed class PosixDisk : IDisk
                 $"'{name}' is not a valid file name. Specify a name without a directory.",
                 nameof(name)
             );
+
+    private sealed class LinuxFileLock(SafeFileHandle handle) : IDisposable
+    {
+        public void Dispose()
+        {
+            // Closing alone releases the lock only if no copy of the descriptor exists. A child process that another
+            // thread is starting has such a copy between fork and exec.
+            if (!handle.IsClosed)
+            {
+                _ = Libc.Flock(handle, Libc.FlockUnlockFlag);
+                handle.Dispose();
+            }
+        }
+    }
 }

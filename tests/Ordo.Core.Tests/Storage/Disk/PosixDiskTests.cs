@@ -44,6 +44,32 @@ public sealed class PosixDiskTests
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
+    public async Task Lock_is_released_while_another_thread_starts_processes()
+    {
+        Prerequisite.RequirePrograms("true");
+        using var directory = new TempDirectory();
+        var disk = new PosixDisk(directory.Path);
+
+        var processes = Task.Run(StartProcesses, TestContext.Current.CancellationToken);
+        while (!processes.IsCompleted)
+        {
+            using var held = disk.TryLockFile("lock");
+            Assert.NotNull(held);
+        }
+
+        await processes;
+
+        static void StartProcesses()
+        {
+            for (var count = 0; count < 20; count++)
+            {
+                Assert.Equal(0, ExternalProgram.RunAndGetExitCode("true"));
+            }
+        }
+    }
+
+    [Fact]
     public void Quarantined_file_moves_to_an_unlisted_folder()
     {
         using var directory = new TempDirectory();
