@@ -55,7 +55,9 @@ internal static class OrdoProgram
             return PrintErrorAndReturnExitCode(FormatUsageError(parsed), CommandException.UsageExitCode);
         }
 
-        if (FindUnknownOption(parsed) is { } option)
+        // The reference systems keep the command lines of their originals, and check their own arguments.
+        var isReferenceSystem = Array.Exists(SystemCommands.All, system => system.Name == args.FirstOrDefault());
+        if (!isReferenceSystem && FindUnknownOption(parsed) is { } option)
         {
             return PrintErrorAndReturnExitCode(
                 $"Unknown option '{option}'. See '{GetCommandPath(parsed.CommandResult)} --help'. "
