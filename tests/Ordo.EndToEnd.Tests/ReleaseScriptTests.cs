@@ -52,7 +52,7 @@ public sealed class ReleaseScriptTests : IDisposable
         await RunWithoutTimeoutAsync(
             Environment.ProcessPath!,
             ["--filter-class", .. classes.Select(type => type.FullName!)],
-            new() { ["ORDO_EXE"] = executable }
+            new() { ["ORDO_EXE"] = executable, ["ORDO_TEST_TIER"] = "integration" }
         );
     }
 
