@@ -96,7 +96,11 @@ internal sealed class ClusterClock
     /// Recomputes <see cref="QuorumTimeMs"/>. This member must be the leader and must have applied all entries of
     /// earlier terms. <paramref name="appliedTimeMs"/> is the cluster time in its state.
     /// </summary>
-    public void UpdateQuorumTime(long appliedTimeMs, VoterSet voters, StepTime time)
+    /// <param name="isQuorumAMinority">
+    /// Whether a quorum is only a minority of the members, because the others do not vote yet, as after a restore. It
+    /// matters only until this leader has determined the time.
+    /// </param>
+    public void UpdateQuorumTime(long appliedTimeMs, VoterSet voters, bool isQuorumAMinority, StepTime time)
     {
         if (_isSyncedWithCurrentLeader && !_hasNewTimeReport && voters.Count > 1)
         {
@@ -134,6 +138,13 @@ internal sealed class ClusterClock
             )
         )
         {
+            if (isQuorumAMinority && _checkpoint.ClusterTimeMs > 0)
+            {
+                // All wall clocks of this quorum may be wrong. Continue from the saved time without counting the
+                // downtime, so that keys and sessions expire late instead of early.
+                quorumTimeMs = Math.Min(quorumTimeMs, _checkpoint.ClusterTimeMs);
+            }
+
             quorumTimeMs = Math.Max(quorumTimeMs, appliedTimeMs);
             AdoptConfirmedClusterTime(quorumTimeMs, time);
             // From now on, only estimates that a leader has confirmed are counted.

@@ -81,7 +81,7 @@ public sealed class Member
         Metadata = recovered.Metadata;
         _membershipManager = new MembershipManager(
             options.RaftOptions.Self,
-            ReadClusterConfiguration(recovered.StateMachineState),
+            ReadClusterConfiguration(recovered.StateMachineState, _options),
             options.SupportsPeerTls,
             recovered.StateMachineState.Modules.MaxFeatureLevel
         );
@@ -558,7 +558,7 @@ public sealed class Member
     /// <summary>Adopts the cluster configuration in the state, if it is newer.</summary>
     private void UpdateClusterConfiguration()
     {
-        var configuration = ReadClusterConfiguration(State);
+        var configuration = ReadClusterConfiguration(State, _options);
         if (configuration.Version <= Configuration.Version)
         {
             return;
@@ -577,9 +577,9 @@ public sealed class Member
         }
     }
 
-    private ClusterConfiguration ReadClusterConfiguration(OrdoState state) =>
+    internal static ClusterConfiguration ReadClusterConfiguration(OrdoState state, MemberOptions options) =>
         state.EncodedClusterConfiguration.IsEmpty
-            ? _options.InitialConfiguration
+            ? options.InitialConfiguration
             : ClusterConfigurationCodec.ReadLogEntry(state.EncodedClusterConfiguration.Span);
 
     /// <remarks>
@@ -651,7 +651,13 @@ public sealed class Member
 
     private void HandleSnapshotInstalled(SnapshotInstalledInput installed)
     {
-        if (!LogBackend.TryInstallSnapshot(installed.Index, installed.Term, ReadClusterConfiguration(installed.State)))
+        if (
+            !LogBackend.TryInstallSnapshot(
+                installed.Index,
+                installed.Term,
+                ReadClusterConfiguration(installed.State, _options)
+            )
+        )
         {
             return;
         }

@@ -353,11 +353,18 @@ internal sealed class RaftLogBackend : ILogBackend
         }
 
         var wasKnown = _clusterClock.QuorumTimeMs > 0;
-        _clusterClock.UpdateQuorumTime(state.ClusterTimeMs, Raft.Voters, _stepTime);
+        var isQuorumAMinority = !wasKnown && IsQuorumAMinorityOfIntendedVoters(state);
+        _clusterClock.UpdateQuorumTime(state.ClusterTimeMs, Raft.Voters, isQuorumAMinority, _stepTime);
 
         // Send the status as soon as the cluster time is known. The followers then replace their own estimates, which
         // may come from a wrong wall clock.
         ShouldPublishStatus |= !wasKnown && _clusterClock.QuorumTimeMs > 0;
+    }
+
+    private bool IsQuorumAMinorityOfIntendedVoters(OrdoState state)
+    {
+        var members = Member.ReadClusterConfiguration(state, _options).Members;
+        return 2 * Raft.Voters.QuorumSize < members.Count(member => member.ShouldBeVoter);
     }
 
     /// <summary>
