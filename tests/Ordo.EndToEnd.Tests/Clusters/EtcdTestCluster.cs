@@ -67,6 +67,7 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
     /// <param name="settings">Additional settings for the <c>etcd</c> section.</param>
     public void ConfigureAsOrdoBackend(OrdoServeCluster cluster, params (string Key, JsonNode Value)[] settings)
     {
+        cluster.DeleteExternalState = () => RunEtcdctlWithRetryAsync("del", "--prefix", "");
         var path = Path.Combine(cluster.WorkingDirectory, "ordo.json");
         var file = JsonNode.Parse(File.ReadAllText(path))!;
         file["backend"] = "etcd";

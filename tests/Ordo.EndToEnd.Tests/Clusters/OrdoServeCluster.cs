@@ -53,6 +53,11 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
     /// <summary>The folder that holds <c>ordo.json</c> and the data.</summary>
     public string WorkingDirectory => _folder.Path;
 
+    /// <summary>
+    /// Deletes what a failed start has left outside the cluster's folder, before the start is retried.
+    /// </summary>
+    public Func<Task> DeleteExternalState { get; set; } = () => Task.CompletedTask;
+
     private string ConfigPath => Path.Combine(_folder.Path, "ordo.json");
 
     /// <summary>
@@ -82,6 +87,7 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
             catch
             {
                 await cluster.DisposeAsync();
+                await cluster.DeleteExternalState().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 foreach (var process in cluster._processesByMemberId.Values)
                 {
                     process.ThrowIfReportedPortInUse();
