@@ -27,6 +27,15 @@ internal sealed record ClientSettings(
 
     public X509Certificate2? ClientCertificate { get; init; }
 
+    /// <summary>The CAs that verify the members, or null for the system's trust store.</summary>
+    public X509ChainPolicy? TrustPolicy { get; init; }
+
+    /// <summary>
+    /// How long a connection attempt may take before the client also tries the next member. RFC 8305 (Happy Eyeballs)
+    /// recommends this value for the same purpose.
+    /// </summary>
+    public TimeSpan ConnectionAttemptDelay { get; init; } = TimeSpan.FromMilliseconds(250);
+
     /// <inheritdoc cref="OrdoClientOptions.UseSessions"/>
     public bool UseSessions { get; init; } = true;
 
@@ -66,6 +75,7 @@ internal sealed record ClientSettings(
                     + "Use host:port, http://host:port or https://host:port."
                 ),
             .. ValidateClientCertificate(options),
+            .. ValidateCaCertificate(options),
             .. ValidateDurationRange(nameof(options.Timeout), options.Timeout, MinTimeout, MaxTimeout),
             .. ValidateDurationRange(
                 nameof(options.ConnectTimeout),
@@ -110,10 +120,27 @@ internal sealed record ClientSettings(
         {
             AccessToken = options.Token,
             UseSessions = options.UseSessions,
+            TrustPolicy = LoadTrustPolicy(options),
             ClientCertificate = string.IsNullOrEmpty(options.Certificate)
                 ? null
                 : PemCertificate.Load(options.Certificate, options.CertificateKey),
         };
+    }
+
+    private static X509ChainPolicy? LoadTrustPolicy(OrdoClientOptions options) =>
+        string.IsNullOrEmpty(options.CaCertificate) ? null : PemCertificate.LoadTrustPolicy(options.CaCertificate);
+
+    private static string[] ValidateCaCertificate(OrdoClientOptions options)
+    {
+        try
+        {
+            LoadTrustPolicy(options);
+            return [];
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or CryptographicException)
+        {
+            return [$"CaCertificate '{options.CaCertificate}' cannot be loaded. {failure.Message}"];
+        }
     }
 
     private static string[] ValidateClientCertificate(OrdoClientOptions options)

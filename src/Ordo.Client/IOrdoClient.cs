@@ -132,4 +132,10 @@ public sealed record ClusterMember(int Id, string Role, bool IsVoter, long Appli
 {
     /// <summary>The member's software version, or an empty string if it is unknown.</summary>
     public string Version { get; init; } = "";
+
+    /// <summary>An estimate of how many log entries the member is behind the most advanced member.</summary>
+    public long Lag { get; init; }
+
+    /// <summary>The recent average duration of the member's log flushes. Null if unknown, or with etcd.</summary>
+    public TimeSpan? FlushTime { get; init; }
 }

@@ -218,6 +218,12 @@ public sealed record SequenceInfo(string Name, long Start, long Step, long LastI
     /// </summary>
     public RegisterInfo? Register { get; init; }
 
+    /// <summary>The newest format of the sequence, or null if it has no format.</summary>
+    public string? Format { get; init; }
+
+    /// <summary>The formatted form of <see cref="LastId"/>, or null if no formatted number has been issued.</summary>
+    public string? LastNumber { get; init; }
+
     /// <summary>
     /// Whether <c>CreateAsync</c> found that the sequence already existed. Other methods do not set this property.
     /// </summary>

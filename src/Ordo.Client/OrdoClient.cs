@@ -49,7 +49,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         ConnectionManager = new MemberConnectionManager(settings, transport, Logger, _closingTokenSource.Token);
         StreamPool = new SessionStreamPool(ConnectionManager, settings, _closingTokenSource.Token);
         UnaryInvoker = new UnaryCallInvoker(ConnectionManager, settings, _closingTokenSource.Token);
-        SessionlessInvoker = new SessionlessWriteInvoker(UnaryInvoker, ConnectionManager, settings);
+        SessionlessInvoker = new SessionlessWriteInvoker(UnaryInvoker, settings);
         WriteInvoker = new SessionWriteInvoker(UnaryInvoker, settings.UseSessions ? null : SessionlessInvoker);
         StreamInvoker = new ServerStreamInvoker(UnaryInvoker, ConnectionManager, settings);
         LongPollInvoker = new LongPollInvoker(UnaryInvoker, settings);

@@ -36,6 +36,12 @@ public sealed class OrdoClientOptions
     public string? CertificateKey { get; set; }
 
     /// <summary>
+    /// The path of a PEM file with the CA certificates that verify the members, or null to use the system's trust
+    /// store.
+    /// </summary>
+    public string? CaCertificate { get; set; }
+
+    /// <summary>
     /// The timeout of a call, including its retries, from 10 ms to 10 minutes. The default is 10 seconds.
     /// </summary>
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(10);

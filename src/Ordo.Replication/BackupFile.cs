@@ -56,6 +56,11 @@ public static class BackupFile
     /// <exception cref="InvalidDataException">The file is not a valid backup in the current format.</exception>
     public static Guid VerifyAndReadClusterId(Stream file)
     {
+        if (!file.CanSeek)
+        {
+            throw new InvalidDataException("A backup cannot be read from a pipe. Save it to a file first.");
+        }
+
         Span<byte> header = stackalloc byte[HeaderBytes];
         file.Position = 0;
         if (

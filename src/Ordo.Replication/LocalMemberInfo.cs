@@ -37,9 +37,16 @@ public sealed record LocalMemberInfo
     public required int PendingCommandCount { get; init; }
     public required bool HasFreeDiskSpace { get; init; }
 
+    /// <summary>The moving average of the duration of log flushes, or zero if there has been no flush.</summary>
+    public TimeSpan FlushTime { get; init; }
+
     /// <summary>The latest cluster configuration that this member has applied.</summary>
     public required ClusterConfiguration Configuration { get; init; }
 
     /// <summary>The latest status from each peer, and when it was received.</summary>
     public required IReadOnlyDictionary<MemberId, (MemberStatus Status, Instant ReceivedAt)> PeerStatuses { get; init; }
+
+    /// <summary>This member's applied index at the time when each peer's latest status arrived.</summary>
+    public IReadOnlyDictionary<MemberId, LogIndex> AppliedIndexAtPeerStatus { get; init; } =
+        new Dictionary<MemberId, LogIndex>();
 }

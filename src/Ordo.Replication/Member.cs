@@ -45,6 +45,7 @@ public sealed class Member
         Comparer<MemberId>.Create((a, b) => a.Value.CompareTo(b.Value))
     );
 
+    private readonly Dictionary<MemberId, LogIndex> _appliedIndexAtPeerStatus = [];
     private bool _isInStep;
     private StepTime _stepTime;
     private Term _appliedTerm;
@@ -65,6 +66,7 @@ public sealed class Member
     private Instant _nextStatusBroadcastAt;
     private Instant _nextScrubAt;
     private bool _hasFreeDiskSpace = true;
+    private TimeSpan _flushTime;
     private LogIndex _savedSnapshotIndex;
     private bool _isDraining;
     private LogIndex? _finalSnapshotIndex; // The log index that the snapshot saved at shutdown must include.
@@ -267,8 +269,10 @@ public sealed class Member
             StateHash = State.Hash,
             PendingCommandCount = _proposals.Count,
             HasFreeDiskSpace = _hasFreeDiskSpace,
+            FlushTime = _flushTime,
             Configuration = Configuration,
             PeerStatuses = new Dictionary<MemberId, (MemberStatus, Instant)>(_peerStatuses),
+            AppliedIndexAtPeerStatus = new Dictionary<MemberId, LogIndex>(_appliedIndexAtPeerStatus),
         };
 
     /// <summary>Whether the backend is available and all entries known to be committed are applied.</summary>
@@ -323,6 +327,7 @@ public sealed class Member
                 LogBackend.HandleInput(input);
                 FlushedRecordNumber = persisted.RecordNumber;
                 _hasFreeDiskSpace = persisted.HasFreeSpace;
+                RecordFlushTime(persisted.FlushTime);
                 break;
             case PeerConnectedInput:
                 LogBackend.HandleInput(input);
@@ -464,6 +469,10 @@ public sealed class Member
         return smallest;
     }
 
+    /// <summary>Updates the exponential moving average. Each flush has a weight of one eighth.</summary>
+    private void RecordFlushTime(TimeSpan latest) =>
+        _flushTime = _flushTime == TimeSpan.Zero ? latest : _flushTime + ((latest - _flushTime) / 8);
+
     private void HandleRead(ReadInput read)
     {
         if (read.IsLocal)
@@ -493,6 +502,7 @@ public sealed class Member
         }
 
         _peerStatuses[from] = (status, Now);
+        _appliedIndexAtPeerStatus[from] = AppliedIndex;
         _membershipManager.RecordMemberSeen(from, Now);
         if (entry.IsVoter || Configuration.Voters.Count == 0)
         {
@@ -573,6 +583,7 @@ public sealed class Member
         )
         {
             _peerStatuses.Remove(removed);
+            _appliedIndexAtPeerStatus.Remove(removed);
             _stateHashChecker.RemovePeer(removed);
         }
     }
@@ -700,7 +711,8 @@ public sealed class Member
             ClusterTimeReport: default,
             new IncarnationRecord(Incarnation, FlushedRecordNumber),
             State.Hash,
-            _options.QuotaCapacity
+            _options.QuotaCapacity,
+            _flushTime
         );
         LogBackend.PublishStatus(status, _effects);
     }

@@ -142,13 +142,15 @@ public sealed record SnapshotToSave(LogIndex Index, Term Term, StateSnapshot Sta
 /// </param>
 /// <param name="StateHash">The hash of the state at <paramref name="AppliedIndex"/>, which peers compare.</param>
 /// <param name="QuotaCapacity">The largest quotas that the member has enough memory for.</param>
+/// <param name="FlushTime">See <see cref="LocalMemberInfo.FlushTime"/>.</param>
 public sealed record MemberStatus(
     ConsensusRole Role,
     LogIndex AppliedIndex,
     ClusterTimeReport ClusterTimeReport,
     IncarnationRecord LastFlushedRecord,
     StateHash StateHash,
-    Quotas QuotaCapacity = default
+    Quotas QuotaCapacity = default,
+    TimeSpan FlushTime = default
 ) : PeerMessage;
 
 /// <summary>

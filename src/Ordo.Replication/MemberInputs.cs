@@ -56,7 +56,11 @@ public sealed record PeerRolledBackInput(MemberId Peer) : MemberInput;
 
 /// <summary>The pending log record has been flushed.</summary>
 /// <param name="HasFreeSpace">Whether the disk has space for another record.</param>
-public sealed record LogRecordPersistedInput(long PersistId, ulong RecordNumber, bool HasFreeSpace) : MemberInput;
+public sealed record LogRecordPersistedInput(long PersistId, ulong RecordNumber, bool HasFreeSpace) : MemberInput
+{
+    /// <summary>How long the flush took. It is only reported to operators, and affects no decision.</summary>
+    public TimeSpan FlushTime { get; init; }
+}
 
 /// <summary>The disk has become full, or has free space again.</summary>
 public sealed record FreeSpaceChangedInput(bool HasFreeSpace) : MemberInput;

@@ -199,7 +199,7 @@ internal sealed class MemberWebHost(
         RestRoute.Use(app);
         RestApi.MapEndpoints(app);
         MetricsEndpoint.Map(app);
-        StatusPage.MapEndpoints(app);
+        ConsoleFiles.MapEndpoints(app);
         GrpcServiceRegistration.MapEndpoints(app);
     }
 }

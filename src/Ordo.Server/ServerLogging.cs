@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
+using Ordo.Server.Runtime;
 
 namespace Ordo.Server;
 
@@ -18,6 +19,11 @@ internal static class ServerLogging
             if (minLevel == LogLevel.Warning)
             {
                 logging.AddFilter("Ordo.Server.Runtime.MemberHost", LogLevel.Information);
+            }
+
+            if (minLevel != LogLevel.None)
+            {
+                logging.AddFilter(AuditLog.Category, LogLevel.Information);
             }
 
             // The process reports a failed start in one line, so the host must not also log it with a stack trace.

@@ -29,6 +29,21 @@ internal static class PemCertificate
         }
     }
 
+    /// <summary>Returns a policy that trusts only the CA certificates in a PEM file.</summary>
+    /// <exception cref="CryptographicException">The file contains no valid certificate.</exception>
+    public static X509ChainPolicy LoadTrustPolicy(string path)
+    {
+        var policy = new X509ChainPolicy
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            RevocationMode = X509RevocationMode.NoCheck,
+        };
+        policy.CustomTrustStore.ImportFromPemFile(path);
+        return policy.CustomTrustStore.Count > 0
+            ? policy
+            : throw new CryptographicException("The file contains no PEM certificate.");
+    }
+
     /// <summary>Reads the files and calls <see cref="Parse"/>.</summary>
     /// <param name="certificatePath">The file with the certificate.</param>
     /// <param name="keyPath">The file with the key. Null or empty if the key is in the certificate's file.</param>

@@ -60,3 +60,10 @@ public sealed record FenceInfo(
     bool NeedsLastNumber,
     DateTimeOffset BackupTime
 );
+
+/// <summary>The settings that are stored in a cluster.</summary>
+/// <param name="AutoCreateSequences">
+/// Whether a request for IDs may create its sequence. It is true in a new cluster. If it is false, a misspelled name is
+/// rejected with <see cref="OrdoErrorCode.SequenceNotFound"/>.
+/// </param>
+public sealed record ClusterSettings(bool AutoCreateSequences);

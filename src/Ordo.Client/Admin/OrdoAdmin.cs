@@ -92,6 +92,59 @@ public sealed class OrdoAdmin
             cancellationToken
         );
 
+    /// <summary>Returns the user that this client's credentials identify. Any user may call it.</summary>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>The user, or null if the cluster has no users or the client belongs to an embedded member.</returns>
+    /// <exception cref="OrdoRejectedException">The credentials are not valid.</exception>
+    /// <exception cref="OrdoUnavailableException">No member answered in time.</exception>
+    public async Task<UserInfo?> GetCurrentUserAsync(CancellationToken cancellationToken = default)
+    {
+        var reply = await _client
+            .UnaryInvoker.InvokeReadAsync(
+                static (member, request, options) => member.AccessControlClient.GetCurrentUserAsync(request, options),
+                new GetCurrentUserRequest(),
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return reply.User is null ? null : ToUserInfo(reply.User);
+    }
+
+    /// <summary>Reads the settings that are stored in the cluster. Any user may call it.</summary>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>The current settings. The read is linearizable, so it needs a quorum.</returns>
+    /// <inheritdoc cref="GetCurrentUserAsync" path="/exception"/>
+    public async Task<ClusterSettings> GetSettingsAsync(CancellationToken cancellationToken = default)
+    {
+        var reply = await _client
+            .UnaryInvoker.InvokeReadAsync(
+                static (member, request, options) => member.ClusterClient.GetSettingsAsync(request, options),
+                new GetSettingsRequest(),
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return new ClusterSettings(reply.AutoCreateSequences);
+    }
+
+    /// <summary>Replaces the settings that are stored in the cluster.</summary>
+    /// <param name="settings">The new settings. They apply to all members, and are included in backups.</param>
+    /// <param name="cancellationToken">Ends the wait. The change may still take effect.</param>
+    /// <returns>A task that completes when the change is in effect.</returns>
+    /// <exception cref="OrdoRejectedException">The caller is not an admin.</exception>
+    /// <exception cref="OrdoUnavailableException">Nothing was changed.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">
+    /// The change may have taken effect. It is safe to repeat.
+    /// </exception>
+    public Task SetSettingsAsync(ClusterSettings settings, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(settings);
+        return _client.WriteInvoker.InvokeWriteAsync(
+            static (member, request, options) => member.ClusterClient.SetSettingsAsync(request, options),
+            new SetSettingsRequest { AutoCreateSequences = settings.AutoCreateSequences },
+            static (request, session) => request.Session = session,
+            cancellationToken
+        );
+    }
+
     /// <summary>Lists the users and their permissions.</summary>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <returns>
@@ -186,7 +239,7 @@ public sealed class OrdoAdmin
     /// <exception cref="OrdoRejectedException">The user does not exist, or is the last admin.</exception>
     /// <exception cref="OrdoUnavailableException">The user was not removed.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">
-    /// Use <see cref="ListUsersAsync"/> to see whether the sequence is still blocked.
+    /// Use <see cref="ListUsersAsync"/> to see whether the user still exists.
     /// </exception>
     public Task RevokeAsync(string user, CancellationToken cancellationToken = default)
     {
@@ -220,8 +273,8 @@ public sealed class OrdoAdmin
 
     /// <summary>Adds a running member to the cluster.</summary>
     /// <remarks>
-    /// Only the leader can change the membership, so the client reconnects until it finds the leader. The client of an
-    /// embedded member cannot connect to other members. Its call succeeds only if its own member is the leader.
+    /// A follower forwards the request to the leader, except for its own removal. In that case, a remote client tries
+    /// another member.
     /// </remarks>
     /// <param name="peerAddress">The <c>host:port</c> of the new member's peer port.</param>
     /// <param name="asLearner">
@@ -275,7 +328,6 @@ public sealed class OrdoAdmin
         ChangeMembersAsync(new ChangeMembersRequest { Replace = ToMemberId(memberId) }, cancellationToken);
 
     /// <summary>Makes another member the leader, for example before the current leader is stopped.</summary>
-    /// <remarks>The client finds the leader as it does for <see cref="AddMemberAsync"/>.</remarks>
     /// <param name="memberId">The ID of the new leader, or null to let the current leader choose.</param>
     /// <param name="cancellationToken">Ends the wait. The transfer may still happen.</param>
     /// <returns>The ID of the new leader.</returns>
@@ -288,7 +340,7 @@ public sealed class OrdoAdmin
     public async Task<int> TransferLeaderAsync(int? memberId = null, CancellationToken cancellationToken = default)
     {
         var reply = await _client
-            .SessionlessInvoker.InvokeOnLeaderAsync(
+            .SessionlessInvoker.InvokeAsync(
                 static (member, request, options) => member.ClusterClient.TransferLeaderAsync(request, options),
                 new TransferLeaderRequest { To = memberId is { } id ? ToMemberId(id) : 0 },
                 cancellationToken
@@ -452,7 +504,7 @@ public sealed class OrdoAdmin
     private async Task<int> ChangeMembersAsync(ChangeMembersRequest request, CancellationToken cancellationToken)
     {
         var reply = await _client
-            .SessionlessInvoker.InvokeOnLeaderAsync(
+            .SessionlessInvoker.InvokeAsync(
                 static (member, request, options) => member.ClusterClient.ChangeMembersAsync(request, options),
                 request,
                 cancellationToken

@@ -28,11 +28,14 @@ internal static class InitialConnection
             }
 
             var isUnreachable = settings.Endpoints.All(endpoint =>
-                failures.TryGetValue(endpoint, out var failure) && !failure.WasRequestSent
+                failures.TryGetValue(endpoint, out var failure) && (!failure.WasRequestSent || failure.IsTlsFailure)
             );
             if (isUnreachable && settings.ElapsedSinceCreation - firstFailureAt >= retryFor)
             {
-                throw new OrdoUnavailableException(DescribeFailures(settings.Endpoints, failures));
+                throw new OrdoUnavailableException(
+                    DescribeFailures(settings.Endpoints, failures),
+                    failures[settings.Endpoints[0]]
+                );
             }
         }
     }
@@ -45,9 +48,8 @@ internal static class InitialConnection
         var causes = endpoints
             .GroupBy(endpoint => failures[endpoint].Message.TrimEnd('.'), endpoint => endpoint.Authority)
             .Select(group => $"{string.Join(", ", group)}: {group.Key}");
-        var advice = endpoints.Any(endpoint => failures[endpoint].IsTlsFailure)
-            ? " Check that the member uses TLS and that its certificate is trusted. To trust a private "
-                + "CA, set the environment variable SSL_CERT_FILE to a file that contains the CA certificate."
+        var advice = endpoints.Any(endpoint => failures[endpoint].IsTlsFailure && endpoint.Scheme == Uri.UriSchemeHttps)
+            ? $" {MemberCallException.TlsAdvice}"
             : "";
         return $"No member is reachable. {string.Join("; ", causes)}.{advice}";
     }

@@ -7,6 +7,14 @@ namespace Ordo.Client.Connections;
 internal sealed class MemberCallException(StatusCode statusCode, string detail, Exception? innerException = null)
     : Exception(detail, innerException)
 {
+    /// <summary>What to check after a TLS handshake has failed.</summary>
+    public const string TlsAdvice =
+        "Check that the member uses TLS, and that its certificate matches the address and is trusted. To trust a "
+        + "private CA, use --ca with the CLI, or set CaCertificate in the client's options.";
+
+    /// <summary>The HTTP/2 error with which a member's TLS port answers a cleartext connection.</summary>
+    private const int InadequateSecurity = 0xC;
+
     public MemberCallException(RpcException failure)
         : this(failure.StatusCode, FormatStatus(failure.Status), failure) =>
         ReasonCode = failure.Trailers.GetValue(ErrorTable.CodeTrailer) ?? "";
@@ -30,7 +38,9 @@ internal sealed class MemberCallException(StatusCode statusCode, string detail, 
     /// Whether TLS negotiation failed. This is false for an interrupted handshake, which may be caused by a crashed
     /// member rather than by a TLS problem.
     /// </summary>
-    public bool IsTlsFailure => GetInnerExceptions().Any(cause => cause is AuthenticationException);
+    public bool IsTlsFailure =>
+        GetInnerExceptions()
+            .Any(cause => cause is AuthenticationException or HttpProtocolException { ErrorCode: InadequateSecurity });
 
     /// <summary>Whether the member reset the stream without processing it (RFC 9113, section 8.7).</summary>
     public bool IsHttp2RefusedStream =>
@@ -48,6 +58,8 @@ internal sealed class MemberCallException(StatusCode statusCode, string detail, 
         status.DebugException?.GetBaseException() switch
         {
             null => status.Detail,
+            HttpProtocolException { ErrorCode: InadequateSecurity } =>
+                "This port requires TLS. Put https:// before the address.",
             TimeoutException => "The connection attempt timed out.",
             ObjectDisposedException or HttpIOException { HttpRequestError: HttpRequestError.ResponseEnded } =>
                 "The connection closed unexpectedly. Check that the address is a member's API port (gRPC over HTTP/2).",

@@ -203,15 +203,6 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
     }
 
-    /// <summary>Makes the next call connect to another member, if the transport can reach one.</summary>
-    public void LeaveCurrentMember(string reason)
-    {
-        if (_transport.SupportsFailover && CurrentConnection is { } connection)
-        {
-            ReportFailureAndDisconnect(connection, reason);
-        }
-    }
-
     /// <summary>Closes all connections. A connection that is still being established closes itself.</summary>
     public void Close() => DetachConnections().ForEach(connection => connection.Channel.Dispose());
 
@@ -269,9 +260,8 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
                 await Task.Delay(next.Delay, _settings.Clock, _clientClosingToken).ConfigureAwait(false);
             }
 
-            ClosePreviousConnection(next.Address);
             return _transport.SupportsFailover
-                ? await ConnectAndCheckClusterAsync(next.Address).ConfigureAwait(false)
+                ? await ConnectToFirstResponsiveMemberAsync(next.Address).ConfigureAwait(false)
                 : ConnectToOnlyMember(next.Address);
         }
         catch (OperationCanceledException) when (_clientClosingToken.IsCancellationRequested)
@@ -312,14 +302,77 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
     }
 
-    private async Task<MemberConnection?> ConnectAndCheckClusterAsync(Uri address)
+    /// <summary>
+    /// Connects to a member. While that member is silent, this method also tries the others, one after another, and
+    /// uses the first that answers. A frozen member therefore does not cost a whole connect timeout.
+    /// </summary>
+    private async Task<MemberConnection?> ConnectToFirstResponsiveMemberAsync(Uri first)
     {
+        HashSet<Uri> tried = [first];
+        List<ConnectionAttempt> pending = [StartAttempt(first)];
+        try
+        {
+            while (pending.Count > 0)
+            {
+                Task anyResponse = Task.WhenAny(pending.Select(attempt => attempt.Status));
+                var next = FindUntriedMember(tried);
+                var delay = next is null ? Timeout.InfiniteTimeSpan : _settings.ConnectionAttemptDelay;
+                await anyResponse
+                    .WaitAsync(delay, _settings.Clock)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (pending.Find(attempt => attempt.Status.IsCompleted) is not { } completed)
+                {
+                    tried.Add(next!);
+                    pending.Add(StartAttempt(next!));
+                    continue;
+                }
+
+                pending.Remove(completed);
+                if (await CompleteAttemptAsync(completed).ConfigureAwait(false) is { } connection)
+                {
+                    return connection;
+                }
+            }
+
+            return null;
+        }
+        finally
+        {
+            foreach (var attempt in pending)
+            {
+                attempt.Channel.Dispose();
+                await ((Task)attempt.Status).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Returns a member that is not in <paramref name="tried"/> and whose backoff has ended, or null.
+    /// </summary>
+    private Uri? FindUntriedMember(HashSet<Uri> tried)
+    {
+        lock (_lock)
+        {
+            return _memberSelector.GetAvailable(_settings.ElapsedSinceCreation).Except(tried).FirstOrDefault();
+        }
+    }
+
+    private ConnectionAttempt StartAttempt(Uri address)
+    {
+        ClosePreviousConnection(address);
         var channel = OpenChannel(address);
+        return new ConnectionAttempt(address, channel, DescribeClusterAsync(channel, _settings.ConnectTimeout));
+    }
+
+    /// <summary>Makes an attempt the current connection if its member is usable, and otherwise closes it.</summary>
+    private async Task<MemberConnection?> CompleteAttemptAsync(ConnectionAttempt attempt)
+    {
+        var (address, channel, status) = attempt;
         MemberConnection? connection = null;
         BootstrappingDescribeReply = null;
         try
         {
-            var description = await DescribeClusterAsync(channel, _settings.ConnectTimeout).ConfigureAwait(false);
+            var description = await status.ConfigureAwait(false);
             lock (_lock)
             {
                 _connectFailures.Remove(address);
@@ -487,19 +540,26 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
             LastFailureMessage = reason.StartsWith(FormatAddress(address), StringComparison.Ordinal)
                 ? reason
                 : $"{FormatAddress(address)}: {reason}";
-            CertificateTrustError =
-                _memberSelector.AreAllMembersUntrusted && isUnauthenticated
-                    ? new OrdoRejectedException(OrdoErrorCode.Unauthenticated, LastFailureMessage)
-                : _memberSelector.AreAllMembersUntrusted
-                    ? new OrdoUnavailableException(
-                        "TLS failed with every member. Check that each certificate matches its member's address and "
-                            + "is signed by a trusted CA (SSL_CERT_FILE names a file of CA certificates). "
-                            + $"Last error: {LastFailureMessage}"
-                    )
+            CertificateTrustError = _memberSelector.AreAllMembersUntrusted
+                ? CreateTrustError(address, isUnauthenticated)
                 : null;
         }
 
         LogUnreachable(FormatAddress(address), reason);
+    }
+
+    private OrdoException CreateTrustError(Uri address, bool isUnauthenticated)
+    {
+        if (isUnauthenticated)
+        {
+            return new OrdoRejectedException(OrdoErrorCode.Unauthenticated, LastFailureMessage);
+        }
+
+        return new OrdoUnavailableException(
+            address.Scheme == Uri.UriSchemeHttps
+                ? $"TLS failed with every member. {MemberCallException.TlsAdvice} Last error: {LastFailureMessage}"
+                : LastFailureMessage
+        );
     }
 
     private Task<DescribeReply> DescribeClusterAsync(MemberChannel channel, TimeSpan timeout) =>
@@ -521,4 +581,6 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
 
     [LoggerMessage(EventId = 5, Level = LogLevel.Information, Message = "Moved to the leader at {Address}.")]
     private partial void LogMovedToLeader(string address);
+
+    private sealed record ConnectionAttempt(Uri Address, MemberChannel Channel, Task<DescribeReply> Status);
 }

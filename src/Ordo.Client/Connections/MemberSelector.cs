@@ -41,6 +41,13 @@ internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
 
     public void AddMember(Uri address) => _healthByAddress.TryAdd(address, new MemberHealth());
 
+    /// <summary>Returns the members that may be tried now, starting with those that have failed least.</summary>
+    public IEnumerable<Uri> GetAvailable(TimeSpan now) =>
+        _healthByAddress
+            .Where(entry => entry.Value.ExclusionReason is null && entry.Value.NextAttemptAt <= now)
+            .OrderBy(entry => entry.Value.ConsecutiveFailures)
+            .Select(entry => entry.Key);
+
     /// <summary>
     /// Returns the next member to try and the delay before trying it. Returns null if all known members belong to
     /// another cluster.

@@ -44,6 +44,7 @@ internal sealed class NetworkConnection : ITransportConnection
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
             PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
         };
+        handler.SslOptions.CertificateChainPolicy = settings.TrustPolicy?.Clone();
         if (settings.ClientCertificate is { } certificate)
         {
             handler.SslOptions.ClientCertificates = [certificate];

@@ -12,31 +12,8 @@ namespace Ordo.Client.Connections;
 /// The cluster normally uses the session to detect a repeated write. This class therefore resends a write only if the
 /// earlier attempts certainly had no effect, or if a second copy is harmless.
 /// </remarks>
-internal sealed class SessionlessWriteInvoker(
-    UnaryCallInvoker invoker,
-    MemberConnectionManager connections,
-    ClientSettings settings
-)
+internal sealed class SessionlessWriteInvoker(UnaryCallInvoker invoker, ClientSettings settings)
 {
-    /// <summary>Sends a write that any member accepts.</summary>
-    public Task<TReply> InvokeAsync<TRequest, TReply>(
-        UnaryRpc<TRequest, TReply> method,
-        TRequest request,
-        CancellationToken cancellationToken
-    ) => InvokeAsync(method, request, needsLeader: false, cancellationToken);
-
-    /// <summary>Sends a write that only the leader accepts.</summary>
-    /// <remarks>
-    /// When a member replies that it is not the leader or is unavailable, the client disconnects and tries another
-    /// member. The client does not go straight to the leader's advertised address, which may be unreachable from behind
-    /// a proxy or a forwarded port.
-    /// </remarks>
-    public Task<TReply> InvokeOnLeaderAsync<TRequest, TReply>(
-        UnaryRpc<TRequest, TReply> method,
-        TRequest request,
-        CancellationToken cancellationToken
-    ) => InvokeAsync(method, request, needsLeader: true, cancellationToken);
-
     /// <summary>
     /// Requests IDs or publishes messages in one unary call. Passes the result or the error to the waiting caller.
     /// </summary>
@@ -72,6 +49,7 @@ internal sealed class SessionlessWriteInvoker(
                 or CreateRegisterRequest
                 or SetKeyRetentionRequest
                 or SetFormatRequest
+                or SetSettingsRequest
                 or ClosePeriodRequest
                 or SetTopicRequest
                 or UpdateRetentionRequest
@@ -167,10 +145,10 @@ internal sealed class SessionlessWriteInvoker(
         string? fence
     ) => InvokeAsync(FenceHeader.AddTo(method, fence), request, CancellationToken.None);
 
-    private async Task<TReply> InvokeAsync<TRequest, TReply>(
+    /// <summary>Sends a write, and resends it while that is safe.</summary>
+    public async Task<TReply> InvokeAsync<TRequest, TReply>(
         UnaryRpc<TRequest, TReply> method,
         TRequest request,
-        bool needsLeader,
         CancellationToken cancellationToken
     )
     {
@@ -207,15 +185,6 @@ internal sealed class SessionlessWriteInvoker(
             if (isOutcomeUnknown && !isIdempotent && !cancellationToken.IsCancellationRequested)
             {
                 throw CreateOutcomeUnknownException(failure);
-            }
-
-            var hasDeclined =
-                needsLeader
-                && ErrorTable.TryParse(failure.ReasonCode, out var code)
-                && ErrorTable.Get(code).Kind == ErrorKind.Unavailable;
-            if (hasDeclined)
-            {
-                connections.LeaveCurrentMember(failure.Message);
             }
         }
     }

@@ -265,6 +265,13 @@ internal sealed class UnaryCallInvoker(
             {
                 wasSent |= failure.WasRequestSent;
                 lastMemberError = failure.ReasonCode.Length > 0 ? failure.Message : lastMemberError;
+                if (failure is { StatusCode: StatusCode.DeadlineExceeded, WasRequestSent: true })
+                {
+                    lastMemberError ??=
+                        $"{connection.Address.Authority} was reachable, but the call timed out. Check that the cluster "
+                        + "has a quorum.";
+                }
+
                 try
                 {
                     onFailure(failure);
@@ -372,6 +379,7 @@ internal sealed class UnaryCallInvoker(
             request
             is not (
                 DescribeRequest
+                or GetCurrentUserRequest
                 or GetRequest { Level: Protocol.V1.ReadLevel.Local }
                 or GetKeyRequest { Level: Protocol.V1.ReadLevel.Local }
                 or ListRequest { Level: Protocol.V1.ReadLevel.Local }

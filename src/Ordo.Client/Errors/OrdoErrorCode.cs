@@ -185,7 +185,7 @@ public enum OrdoErrorCode
     /// <summary>The readiness check of the member failed.</summary>
     NotReady = 48,
 
-    /// <summary>The request must be sent to the leader.</summary>
+    /// <summary>The member is not the leader, and knows no leader to which it could forward the request.</summary>
     NotLeader = 49,
 
     /// <summary>The leadership transfer failed, because no other member became the leader in time.</summary>

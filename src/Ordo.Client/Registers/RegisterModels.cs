@@ -66,7 +66,8 @@ public sealed record RegisterFilter
 /// <param name="Entries">The entries. A page can be empty even if more pages follow.</param>
 /// <param name="Position">
 /// The position in the cluster's log at which the register was read. It is the same in all pages of one read. Pass it
-/// to <see cref="ISequence.ArchiveAsync"/>, so that numbers issued after the read are not removed.
+/// to <see cref="ISequence.ArchiveAsync"/>, so that numbers issued after the read are not removed. It is 0 if the read
+/// had any filter other than the period, because archiving would then remove entries that you have not read.
 /// </param>
 public sealed record RegisterEntryPage(IReadOnlyList<RegisterEntry> Entries, ulong Position);
 

@@ -52,6 +52,8 @@ internal static class ProtocolMapper
         )
         {
             Register = sequence.Register is { } register ? ToRegisterInfo(register) : null,
+            Format = NullIfEmpty(sequence.Format),
+            LastNumber = NullIfEmpty(sequence.LastText),
             AlreadyExisted = sequence.Existed,
             RemovedSequenceNextId = sequence.RemovedNext == 0 ? null : sequence.RemovedNext,
         };
@@ -96,6 +98,9 @@ internal static class ProtocolMapper
                 )
                 {
                     Version = member.Version,
+                    Lag = member.Lag,
+                    FlushTime =
+                        member.FlushMs == 0 ? null : TimeSpan.FromMicroseconds(Math.Round(member.FlushMs * 1000)),
                 }),
             ]
         )

@@ -36,6 +36,8 @@ public static class PeerMessageCodec
         ForwardedCommands = 32,
         ForwardRejected = 33,
         MemberStatus = 34,
+        MembershipRequest = 35,
+        MembershipReply = 36,
     }
 
     public static void Write(ByteWriter writer, PeerMessage message)
@@ -51,6 +53,14 @@ public static class PeerMessageCodec
                 break;
             case ForwardRejected m:
                 writer.WriteByte((byte)MessageKind.ForwardRejected);
+                ProtobufMapper.Write(writer, ProtobufMapper.ToMessage(m));
+                break;
+            case ForwardedMembershipRequest m:
+                writer.WriteByte((byte)MessageKind.MembershipRequest);
+                ProtobufMapper.Write(writer, ProtobufMapper.ToMessage(m));
+                break;
+            case MembershipReply m:
+                writer.WriteByte((byte)MessageKind.MembershipReply);
                 ProtobufMapper.Write(writer, ProtobufMapper.ToMessage(m));
                 break;
             case MemberStatus m:
@@ -76,6 +86,12 @@ public static class PeerMessageCodec
             case MessageKind.ForwardRejected:
                 var rejection = ProtobufMapper.TryParse(ForwardRejectedMessage.Parser, payload.Span[1..]);
                 return ProtobufMapper.ToForwardRejected(rejection);
+            case MessageKind.MembershipRequest:
+                var request = ProtobufMapper.TryParse(MembershipRequestMessage.Parser, payload.Span[1..]);
+                return ProtobufMapper.ToMembershipRequest(request);
+            case MessageKind.MembershipReply:
+                var reply = ProtobufMapper.TryParse(MembershipReplyMessage.Parser, payload.Span[1..]);
+                return ProtobufMapper.ToMembershipReply(reply);
             default:
                 var message =
                     kind == MessageKind.ForwardedCommands

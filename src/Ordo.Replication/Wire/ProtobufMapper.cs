@@ -130,6 +130,7 @@ internal static class ProtobufMapper
             ResultChainHash = status.StateHash.ResultChainHash,
             MaxTopicBytes = status.QuotaCapacity.MaxTotalTopicBytes,
             MaxOtherStateBytes = status.QuotaCapacity.MaxNonTopicStateBytes,
+            FlushTimeMicroseconds = uint.CreateSaturating(status.FlushTime.TotalMicroseconds),
         };
 
     public static MemberStatus? ToStatus(StatusMessage? message)
@@ -151,8 +152,57 @@ internal static class ProtobufMapper
             new ClusterTimeReport(message.ClusterTimeMs, message.IsClusterTimeConfirmed),
             ToRecord(message.LastFlushedRecord),
             new StateHash(message.ContentHash, message.ResultChainHash),
-            quotaCapacity
+            quotaCapacity,
+            TimeSpan.FromMicroseconds(message.FlushTimeMicroseconds)
         );
+    }
+
+    public static MembershipRequestMessage ToMessage(ForwardedMembershipRequest forwarded) =>
+        new()
+        {
+            Id = forwarded.Id,
+            PrincipalKind = (int)forwarded.Principal.Kind,
+            CredentialId = forwarded.Principal.CredentialId,
+            Kind = (int)forwarded.Request.Kind,
+            Member = forwarded.Request.MemberNumber,
+            Address = forwarded.Request.Address,
+        };
+
+    public static ForwardedMembershipRequest? ToMembershipRequest(MembershipRequestMessage? message)
+    {
+        if (message is not { Member: >= 0 and <= MemberId.MaxValue, PrincipalKind: >= 0 and <= byte.MaxValue })
+        {
+            return null;
+        }
+
+        var principal = new Principal((PrincipalKind)message.PrincipalKind, message.CredentialId);
+        var request = new MembershipRequest((MembershipRequestKind)message.Kind, message.Member, message.Address);
+        return Enum.IsDefined(principal.Kind) && Enum.IsDefined(request.Kind)
+            ? new ForwardedMembershipRequest(message.Id, principal, request)
+            : null;
+    }
+
+    public static MembershipReplyMessage ToMessage(MembershipReply reply)
+    {
+        var message = new MembershipReplyMessage { Id = reply.Id, Member = reply.MemberNumber };
+        if (reply.Failure is { } failure)
+        {
+            message.FailureKind = (int)failure.Kind;
+            message.FailureReason = failure.Reason;
+        }
+
+        return message;
+    }
+
+    public static MembershipReply? ToMembershipReply(MembershipReplyMessage? message)
+    {
+        if (message is not { Member: >= 0 } || !Enum.IsDefined((FailureKind)message.FailureKind))
+        {
+            return null;
+        }
+
+        var failure = new Failure((FailureKind)message.FailureKind, message.FailureReason);
+        return new MembershipReply(message.Id, message.Member, message.HasFailureKind ? failure : null);
     }
 
     public static ForwardRejectedMessage ToMessage(ForwardRejected rejection) =>

@@ -1,5 +1,11 @@
+using Google.Protobuf;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Ordo.Client;
+using Ordo.Server.Http;
+using Ordo.Server.Operations;
+using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.Access;
@@ -10,7 +16,7 @@ namespace Ordo.Server.Access;
 /// <remarks>
 /// Each operation also checks the permission, but only after the request body has been read. This earlier check keeps a
 /// client without permission from filling the member's buffers. The permission is needed on the name in
-/// the route parameter <c>{name}</c>. A route without that parameter needs the permission on all names.
+/// the route parameter <c>{name}</c>, or on the <c>prefix</c> of a list. Other routes need the permission on all names.
 /// </remarks>
 /// <param name="isLocalRead">Returns whether a request can be answered without a quorum.</param>
 internal sealed class AdmissionRequirement(Permission permission, Func<HttpContext, bool> isLocalRead)
@@ -23,15 +29,45 @@ internal sealed class AdmissionRequirement(Permission permission, Func<HttpConte
         HttpContext resource
     )
     {
-        var name = resource.Request.RouteValues["name"] as string ?? "";
+        var request = resource.Request;
+        var listedPrefix = RestRoute.Find(resource) is { AcceptsPrefix: true }
+            ? request.Query["prefix"].ToString()
+            : "";
+        var name = request.RouteValues["name"] as string ?? listedPrefix;
         if (await resource.GetCaller().AdmitAsync(permission, name, isLocalRead(resource)) is { } denial)
         {
             // ASP.NET Core drops the failure reasons if the user is not authenticated. The denial is therefore stored
             // in the request's features, where DenialResultHandler reads it.
             resource.Features.Set(denial);
+            await AuditIfAdministrativeAsync(resource, denial);
             return;
         }
 
         context.Succeed(this);
+    }
+
+    /// <summary>Records a user's REST request that was forbidden before it could reach its operation.</summary>
+    private static async Task AuditIfAdministrativeAsync(HttpContext context, OperationError denial)
+    {
+        if (
+            denial.Code != OrdoErrorCode.Forbidden
+            || RestRoute.Find(context) is not { Operations: [var operation, ..] }
+        )
+        {
+            return;
+        }
+
+        // The body is never read, so classify an empty request of the same type.
+        var emptyRequest = operation.Rpc.InputType.Parser.ParseFrom(ByteString.Empty);
+        if (AuditPolicy.Describe(operation, emptyRequest, user: null) is not null)
+        {
+            var request = context.Request;
+            var subject = new AuditSubject(
+                $"{request.RouteValues["name"] ?? request.RouteValues["user"]}",
+                $"{request.Method} {request.Path}"
+            );
+            var member = context.RequestServices.GetRequiredService<OperationHost>().Member;
+            await member.AuditLog.WriteAsync(context.GetCaller(), operation, subject, denial);
+        }
     }
 }

@@ -54,7 +54,7 @@ internal static class BrowserPolicyMiddleware
         // sites may link to them.
         return
             policy.CheckOrigin(context.Request, ChangesConsumerOffset) is { } crossOrigin
-            && !StatusPage.IsStaticAssetRequest(context)
+            && !ConsoleFiles.IsRequested(context)
             ? crossOrigin
             : null;
     }

@@ -26,7 +26,6 @@ internal sealed class Caller
     private readonly Authenticator? _authenticator;
     private readonly byte[]? _tokenDigest;
     private readonly X509Certificate2? _clientCertificate;
-    private readonly IPAddress? _address;
     private UserLookup? _lastLookup;
 
     /// <summary>
@@ -44,19 +43,32 @@ internal sealed class Caller
         _authenticator = authenticator;
         _tokenDigest = tokenDigest;
         _clientCertificate = certificate;
-        _address = address;
+        Address = address;
     }
 
     private Caller() { }
 
     /// <summary>The application that embeds the member. It has every permission.</summary>
-    public static Caller System { get; } = new();
+    public static Caller System { get; } = new() { Api = "embedded" };
 
     public static OperationError UnauthenticatedError { get; } =
         new(
             OrdoErrorCode.Unauthenticated,
-            "Authentication required. Send a valid bearer token or client certificate. For the CLI, set ORDO_TOKEN."
+            "Authentication required. Send a bearer token or a client certificate. For the CLI, use --token-file or "
+                + "set ORDO_TOKEN."
         );
+
+    /// <summary>The client's address, or null for the application that embeds the member.</summary>
+    public IPAddress? Address { get; }
+
+    /// <summary>The front end that the client uses: http, grpc, zookeeper or embedded.</summary>
+    public required string Api { get; init; }
+
+    /// <summary>The user that the credentials identified last, even if that user has since been revoked.</summary>
+    public AccessUser? LastKnownUser { get; private set; }
+
+    /// <summary>The name in the audit log. No user can have a name with parentheses.</summary>
+    public string NameForAudit => LastKnownUser?.Name ?? (_authenticator is null ? "(application)" : "(anonymous)");
 
     /// <summary>The user that the credentials identify now, or null.</summary>
     public AccessUser? User => _authenticator is null ? null : FindUser(_authenticator.Users);
@@ -131,7 +143,7 @@ internal sealed class Caller
         }
 
         var hasFailed = HasCredentials && _authenticator.Users.Count > 0 && User is null;
-        if (hasFailed && !_authenticator.TryCountFailure(_address))
+        if (hasFailed && !_authenticator.TryCountFailure(Address))
         {
             await Task.Delay(AuthenticationThrottle.ThrottleDelay);
             return User is null ? AuthenticationThrottle.TooManyFailuresError : CheckPermission(permission, name);
@@ -194,6 +206,7 @@ internal sealed class Caller
                 ? users.FirstOrDefault(user => CryptographicOperations.FixedTimeEquals(user.TokenHash.Span, digest))
                 : FindUserByCertificate(users);
             _lastLookup = lookup = new UserLookup(users, found);
+            LastKnownUser = found ?? LastKnownUser;
         }
 
         return lookup.User;
@@ -211,7 +224,14 @@ internal sealed class Caller
 
         if (FindUserByCommonName(users) is not { } user)
         {
-            return UnauthenticatedError;
+            return _clientCertificate is null
+                ? UnauthenticatedError
+                : UnauthenticatedError with
+                {
+                    Message =
+                        $"The client certificate for {ClientInputText.QuoteAndTruncate(_clientCertificate.Subject)} "
+                        + "does not name a user. An admin can create the user with 'ordo access grant'.",
+                };
         }
 
         return UnauthenticatedError with

@@ -1,6 +1,7 @@
 using System.Security.Claims;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Http;
+using Ordo.Server.Operations;
 
 namespace Ordo.Server.Access;
 
@@ -32,7 +33,10 @@ internal sealed class CallerAuthenticationHandler(Authenticator authenticator) :
             HashBearerToken(),
             connection.ClientCertificate,
             connection.RemoteIpAddress
-        );
+        )
+        {
+            Api = _context.GetEndpoint()?.Metadata.GetMetadata<Operation>() is null ? "http" : "grpc",
+        };
         _context.Features.Set(caller);
         if (caller.User is not { } user)
         {

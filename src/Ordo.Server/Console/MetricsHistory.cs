@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.Metrics;
 using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Builder;
@@ -9,12 +10,12 @@ using Ordo.Server.Http;
 namespace Ordo.Server.WebConsole;
 
 /// <summary>
-/// Samples the member's metrics every ten seconds, and keeps the last hour in memory for the status page.
+/// Samples the member's metrics every five seconds, and keeps the last hour in memory for the web console.
 /// </summary>
 internal sealed class MetricsHistory : IDisposable
 {
-    private const int MaxSamples = 360;
-    private static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(10);
+    private const int MaxSamples = 720;
+    private static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(5);
 
     private readonly TimeProvider _time;
     private readonly MeterListener _meterListener = new();
@@ -70,9 +71,14 @@ internal sealed class MetricsHistory : IDisposable
         int LeaderId
     );
 
-    /// <summary>Maps the endpoint for the charts. It is private to the status page, so its format may change.</summary>
+    /// <summary>Maps the endpoint that returns the samples.</summary>
     public void MapEndpoint(IEndpointRouteBuilder routes) =>
-        routes.MapGet("/status.json", WriteHistoryResponseAsync).RequireAnyUser();
+        routes
+            .MapGet("/metrics/history", () => new JsonResult<MetricsHistoryResponse>(GetHistory()))
+            .RequireAnyUser()
+            .WithTags("metrics")
+            .WithName("getMetricsHistory")
+            .WithSummary("Get the throughput and latency of the last hour, as this member has seen them");
 
     public void Dispose()
     {
@@ -121,7 +127,7 @@ internal sealed class MetricsHistory : IDisposable
     private static double GetCounterDelta(double current, double previous) =>
         current < previous ? current : current - previous;
 
-    internal Task WriteHistoryResponseAsync(HttpContext context)
+    internal MetricsHistoryResponse GetHistory()
     {
         List<MetricsSample> samples;
         lock (_lock)
@@ -129,7 +135,7 @@ internal sealed class MetricsHistory : IDisposable
             samples = [.. _samples];
         }
 
-        var history = new MetricsHistoryResponse(
+        return new MetricsHistoryResponse(
             SampleInterval.TotalMilliseconds,
             GetSeries(sample => sample.IdsPerSecond),
             GetSeries(sample => sample.MessagesPerSecond),
@@ -137,24 +143,22 @@ internal sealed class MetricsHistory : IDisposable
             GetSeries(sample => sample.P99Ms),
             GetSeries(sample => sample.LeaderId)
         );
-        context.Response.WriteJson(history, MetricsHistoryJsonContext.Default.MetricsHistoryResponse);
-        return Task.CompletedTask;
 
         IEnumerable<double?> GetSeries(Func<MetricsSample, double?> getValue) =>
             samples.Select(sample => getValue(sample) is { } value ? Math.Round(value, 2) : (double?)null);
     }
 }
 
-/// <summary>The data points of the status page's charts, oldest first.</summary>
+[Description("Samples at a fixed interval, oldest first. The last one is at most one interval old.")]
 internal sealed record MetricsHistoryResponse(
     double IntervalMs,
-    IEnumerable<double?> Ids,
-    IEnumerable<double?> Messages,
-    IEnumerable<double?> P50Ms,
-    IEnumerable<double?> P99Ms,
-    IEnumerable<double?> Leader
+    [property: Description("The IDs that the whole cluster issued per second.")] IEnumerable<double?> Ids,
+    [property: Description("The messages that the whole cluster published per second.")] IEnumerable<double?> Messages,
+    [property: Description("The median latency of this member's requests, or null without requests.")]
+        IEnumerable<double?> P50Ms,
+    [property: Description("The 99th percentile of the same latencies.")] IEnumerable<double?> P99Ms,
+    [property: Description("The ID of the leader, or 0 if no leader was known.")] IEnumerable<double?> Leader
 );
 
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 [JsonSerializable(typeof(MetricsHistoryResponse))]
 internal sealed partial class MetricsHistoryJsonContext : JsonSerializerContext;

@@ -34,7 +34,17 @@ internal static class AccessEndpoints
             .Calls(AccessOperations.Revoke)
             .WithName("removeUser")
             .WithSummary("Revoke a user");
+        routes
+            .MapGet("/v1/whoami", GetCurrentUserAsync)
+            .Calls(AccessOperations.GetCurrentUser)
+            .WithName("getCurrentUser")
+            .WithSummary("Get your own user and permissions, even without a quorum");
     }
+
+    private static Task<JsonResult<CurrentUserResponse>> GetCurrentUserAsync(RestCall call) =>
+        call.RunAsync(AccessOperations.GetCurrentUser, new(), reply => new CurrentUserResponse(
+            reply.User is null ? null : UserResponse.From(reply.User)
+        ));
 
     private static Task<JsonResult<UserListResponse>> ListAsync(RestCall call) =>
         call.RunAsync(AccessOperations.ListUsers, new() { Level = call.ReadLevel }, reply => new UserListResponse(
@@ -117,6 +127,10 @@ internal sealed record UserResponse(
 )]
 internal sealed record UserListResponse(IEnumerable<UserResponse> Users);
 
+[Description("The caller. `user` is null if the cluster has no users, in which case every client may do everything.")]
+internal sealed record CurrentUserResponse(UserResponse? User);
+
+[JsonSerializable(typeof(CurrentUserResponse))]
 [JsonSerializable(typeof(GrantBody))]
 [JsonSerializable(typeof(UserListResponse))]
 internal sealed partial class AccessJsonContext : JsonSerializerContext;

@@ -24,23 +24,46 @@ internal static class ClusterEndpoints
             .MapPost("/v1/cluster/transfer-leader", TransferLeaderAsync)
             .Calls(ClusterOperations.TransferLeader)
             .WithName("transferLeader")
-            .WithSummary("Make another member the leader")
-            .WithDescription("Send the request to the leader.");
+            .WithSummary("Make another member the leader");
         routes
             .MapPost("/v1/cluster/members", ChangeMembersAsync)
             .Calls(ClusterOperations.ChangeMembers)
             .WithName("changeMembers")
             .WithSummary("Add, promote, remove or replace a member")
             .WithDescription(
-                "Send the request to the leader. A member that is added as a voter starts voting only after "
-                    + "it has caught up with the leader's log."
+                "A follower forwards the request to the leader, except for its own removal. A member that is added "
+                    + "as a voter starts voting only after it has caught up with the leader's log."
             );
         routes
             .MapGet("/v1/cluster/quotas", ListQuotasAsync)
             .Calls(ClusterOperations.ListQuotas)
             .WithName("listQuotas")
             .WithSummary("List the usage and limit of each quota, for the cluster and for each user");
+        routes
+            .MapGet("/v1/cluster/settings", GetSettingsAsync)
+            .Calls(ClusterOperations.GetSettings)
+            .WithName("getSettings")
+            .WithSummary("Get the settings that are stored in the cluster");
+        routes
+            .MapPut("/v1/cluster/settings", SetSettingsAsync)
+            .Calls(ClusterOperations.SetSettings)
+            .WithName("setSettings")
+            .WithSummary("Replace the settings that are stored in the cluster");
     }
+
+    private static Task<JsonResult<SettingsResponse>> GetSettingsAsync(RestCall call) =>
+        call.RunAsync(ClusterOperations.GetSettings, new(), SettingsResponse.From);
+
+    private static Task<JsonResult<SettingsResponse>> SetSettingsAsync(
+        JsonBody<SettingsBody> body,
+        SessionHeaders session,
+        RestCall call
+    ) =>
+        call.RunAsync(
+            ClusterOperations.SetSettings,
+            new() { AutoCreateSequences = body.Value.AutoCreateSequences, Session = session.Request },
+            SettingsResponse.From
+        );
 
     private static Task<JsonResult<ClusterResponse>> DescribeAsync(RestCall call) =>
         call.RunAsync(ClusterOperations.Describe, new(), ClusterResponse.From);
@@ -74,7 +97,8 @@ internal sealed record ClusterResponse(
     uint? Leader,
     long Term,
     IEnumerable<MemberResponse> Members,
-    BackendResponse Backend
+    BackendResponse Backend,
+    [property: Description("The ID of the member that sent this response.")] uint Responder
 )
 {
     public static ClusterResponse From(DescribeReply cluster) =>
@@ -82,7 +106,8 @@ internal sealed record ClusterResponse(
             cluster.Leader == 0 ? null : cluster.Leader,
             cluster.Term,
             cluster.Members.Select(MemberResponse.From),
-            BackendResponse.From(cluster.Backend)
+            BackendResponse.From(cluster.Backend),
+            cluster.ResponderId
         );
 }
 
@@ -113,11 +138,23 @@ internal sealed record MemberResponse(
     bool Voter,
     [property: Description("The index of the last log entry that the member has applied.")] long Applied,
     string Address,
-    string Version
+    string Version,
+    [property: Description("The recent average duration of its log flushes. Null if unknown, or with etcd.")]
+        double? FlushMs,
+    [property: Description("An estimate of how many log entries it is behind the most advanced member.")] long Lag
 )
 {
     public static MemberResponse From(Member member) =>
-        new(member.Id, member.Role, member.Voter, member.Applied, member.Address, member.Version);
+        new(
+            member.Id,
+            member.Role,
+            member.Voter,
+            member.Applied,
+            member.Address,
+            member.Version,
+            member.FlushMs == 0 ? null : member.FlushMs,
+            member.Lag
+        );
 }
 
 [Description("Selects the new leader. Set `to` to a member ID, or omit it to let the current leader choose.")]
@@ -180,6 +217,21 @@ internal sealed record QuotaResponse(
         new(RestJson.NullIfEmpty(quota.User), quota.Resource, quota.Count, quota.MaxCount, quota.Bytes, quota.MaxBytes);
 }
 
+[Description("New values for the settings that are stored in the cluster.")]
+internal sealed record SettingsBody([property: Description(SettingsResponse.AutoCreateHelp)] bool AutoCreateSequences);
+
+[Description("The settings that are stored in the cluster.")]
+internal sealed record SettingsResponse(
+    [property: Description(SettingsResponse.AutoCreateHelp)] bool AutoCreateSequences
+)
+{
+    public const string AutoCreateHelp = "Whether a request for IDs may create its sequence.";
+
+    public static SettingsResponse From(SettingsReply settings) => new(settings.AutoCreateSequences);
+}
+
+[JsonSerializable(typeof(SettingsBody))]
+[JsonSerializable(typeof(SettingsResponse))]
 [JsonSerializable(typeof(ClusterResponse))]
 [JsonSerializable(typeof(TransferLeaderBody))]
 [JsonSerializable(typeof(LeaderResponse))]

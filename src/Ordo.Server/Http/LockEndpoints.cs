@@ -120,11 +120,18 @@ internal static class LockEndpoints
     private static Task ListAsync(
         [Description("Lists only the names that sort after the given name.")] string? after,
         [IntegerRange(1), Description("The maximum number of locks to return. The default is all locks.")] long? limit,
+        [Description(ListQuery.PrefixHelp)] string? prefix,
+        [Description(ListQuery.ContainsHelp)] string? contains,
         RestCall call
     ) =>
         call.SendJsonListAsync(
             "locks",
-            call.ListPagesAsync(LockOperations.List, after, limit, reply => reply.Locks, status => status.Name),
+            call.ListPagesAsync(
+                LockOperations.List,
+                new ListQuery(after, limit, prefix, contains),
+                reply => reply.Locks,
+                status => status.Name
+            ),
             page => page.Select(LockResponse.Summarize)
         );
 }
@@ -173,17 +180,29 @@ internal sealed record LockResponse(
 }
 
 [Description("A lease that holds a lock, with its fencing token and the value that it attached.")]
-internal sealed record LockHolderResponse(string Lease, ulong Token, string Value)
+internal sealed record LockHolderResponse(
+    string Lease,
+    ulong Token,
+    string Value,
+    [property: Description(LockHolderResponse.RemainingHelp)] long RemainingMs
+)
 {
+    public const string RemainingHelp =
+        "An estimate of the time until the lease expires, unless it is renewed. Use it only for display.";
+
     public static LockHolderResponse From(LockParticipant holder) =>
-        new(LeaseIdText.Format(holder.Lease), holder.Token, holder.Value);
+        new(LeaseIdText.Format(holder.Lease), holder.Token, holder.Value, holder.RemainingMs);
 }
 
 [Description("A lease that waits for a lock, with the value that it attached.")]
-internal sealed record LockWaiterResponse(string Lease, string Value)
+internal sealed record LockWaiterResponse(
+    string Lease,
+    string Value,
+    [property: Description(LockHolderResponse.RemainingHelp)] long RemainingMs
+)
 {
     public static LockWaiterResponse From(LockParticipant waiter) =>
-        new(LeaseIdText.Format(waiter.Lease), waiter.Value);
+        new(LeaseIdText.Format(waiter.Lease), waiter.Value, waiter.RemainingMs);
 }
 
 [Description("Locks in ordinal order of their names.")]

@@ -236,7 +236,8 @@ internal sealed record MessageResponse(
     ]
         string Cursor,
     string? Data = null,
-    byte[]? Base64 = null
+    byte[]? Base64 = null,
+    [property: Description("Present and true if replicas skip this message.")] bool? Skipped = null
 )
 {
     /// <summary>
@@ -259,7 +260,8 @@ internal sealed record MessageResponse(
             message.Type,
             new Cursor(topicId, message.Offset + 1).ToString(),
             isText ? message.Data.ToStringUtf8() : null,
-            isText ? null : message.Data.ToByteArray()
+            isText ? null : message.Data.ToByteArray(),
+            message.Skipped ? true : null
         );
     }
 

@@ -61,6 +61,12 @@ internal static class RegisterEndpoints
         [Description("Returns only the numbers from this ID or document date onward.")] string? from,
         [Description("Returns only the numbers up to and including this ID or document date.")] string? to,
         [Description("Returns only this number, given as the full formatted number or as its ID.")] string? number,
+        [NotEmpty, Description("Returns only the numbers that were issued with this idempotency key.")] string? key,
+        [Description("Returns only the void numbers, or only the others.")] bool? voided,
+        [Description("Whether to start with the last number of the newest period.")] bool? descending,
+        [Description("Continues after this formatted number, which is the last one of the previous page.")]
+            string? after,
+        [IntegerRange(1, int.MaxValue), Description("The maximum count of numbers. The default is all.")] long? limit,
         RestCall call
     )
     {
@@ -74,8 +80,17 @@ internal static class RegisterEndpoints
             ToId = last.Id ?? long.MaxValue,
             ToDate = last.Date,
             Number = number ?? "",
+            Key = key ?? "",
+            Descending = descending == true,
+            After = after ?? "",
+            Limit = (uint)(limit ?? 0),
             Level = call.ReadLevel,
         };
+        if (voided is { } isVoid)
+        {
+            request.Voided = isVoid;
+        }
+
         var pages = call.Stream(RegisterOperations.ReadLines, request);
         return call.Request.Headers.Accept.ToString().Contains(CsvContentType, StringComparison.OrdinalIgnoreCase)
             ? call.SendPartsAsync(pages, StartCsv, WriteCsv)

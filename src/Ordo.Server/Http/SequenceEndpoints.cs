@@ -122,16 +122,19 @@ internal static class SequenceEndpoints
         [Description("Lists only the names that sort after the given name.")] string? after,
         [IntegerRange(1), Description("The maximum number of sequences to list. The default is all sequences.")]
             long? limit,
+        [Description(ListQuery.PrefixHelp)] string? prefix,
+        [Description(ListQuery.ContainsHelp)] string? contains,
+        [Description("Lists only the sequences with a format, or only those without one.")] bool? hasFormat,
         RestCall call
     ) =>
         call.SendJsonListAsync(
             "sequences",
             call.ListPagesAsync(
                 SequenceOperations.List,
-                after,
-                limit,
+                new ListQuery(after, limit, prefix, contains),
                 reply => reply.Sequences,
-                sequence => sequence.Name
+                sequence => sequence.Name,
+                sequence => hasFormat is null || hasFormat == (sequence.Format.Length > 0)
             ),
             page => page.Select(SequenceResponse.From)
         );
@@ -349,8 +352,8 @@ internal sealed record UpdateSequenceBody(
 
 [Description(
     "The settings and state of a sequence. The fields `format`, `formats`, `period`, `periods`, `yearBegins` "
-        + "and `chronological` are present only if the sequence has a format. They are always omitted when you list "
-        + "sequences."
+        + "and `chronological` are present only if the sequence has a format. Of these fields, a list of sequences "
+        + "has only `format`."
 )]
 internal sealed record SequenceResponse(
     string Name,
@@ -358,8 +361,11 @@ internal sealed record SequenceResponse(
         long Last,
     long Step,
     long KeyRetentionMs,
+    [property: Description("The first ID.")] long Start,
     string? Format = null,
-    [property: WrittenWith("format")] string? Period = null,
+    [property: Description("The last formatted number. Present only if the sequence has issued one.")]
+        string? LastText = null,
+    [property: WrittenWith("periods")] string? Period = null,
     string? YearBegins = null,
     bool? Chronological = null,
     IEnumerable<FormatResponse>? Formats = null,
@@ -379,7 +385,9 @@ internal sealed record SequenceResponse(
             sequence.Last,
             sequence.Step,
             sequence.KeyRetentionMs,
-            register?.Formats[^1].Format,
+            sequence.Start,
+            RestJson.NullIfEmpty(sequence.Format),
+            RestJson.NullIfEmpty(sequence.LastText),
             RestJson.NullIfEmpty(register?.Period ?? ""),
             register?.YearStart,
             register?.Chronological,

@@ -78,11 +78,18 @@ internal static class TopicEndpoints
         [Description("Lists only the names that sort after the given name.")] string? after,
         [IntegerRange(1), Description("The maximum number of topics to return. The default is all topics.")]
             long? limit,
+        [Description(ListQuery.PrefixHelp)] string? prefix,
+        [Description(ListQuery.ContainsHelp)] string? contains,
         RestCall call
     ) =>
         call.SendJsonListAsync(
             "topics",
-            call.ListPagesAsync(TopicOperations.List, after, limit, reply => reply.Topics, topic => topic.Name),
+            call.ListPagesAsync(
+                TopicOperations.List,
+                new ListQuery(after, limit, prefix, contains),
+                reply => reply.Topics,
+                topic => topic.Name
+            ),
             page => page.Select(TopicResponse.From)
         );
 

@@ -51,6 +51,12 @@ internal static class TreeEndpoints
             .WithName("getNodeStat")
             .WithSummary("Get the metadata of a node");
         routes
+            .MapGet("/v1/tree/acl/{**path}", GetAclAsync)
+            .Calls(TreeOperations.Get)
+            .WithMetadata(ErrorTable.Get(OrdoErrorCode.NodeNotFound))
+            .WithName("getNodeAcl")
+            .WithSummary("Get the access control list (ACL) of a node");
+        routes
             .MapGet("/v1/tree/children/{**path}", ListChildrenAsync)
             .Calls(TreeOperations.ListChildren)
             .WithName("listNodeChildren")
@@ -119,6 +125,17 @@ internal static class TreeEndpoints
         return node.IsError
             ? new(node.Error)
             : new JsonResult<NodeResponse>(new NodeResponse(node.Value.Path, NodeStatResponse.From(node.Value.Stat)));
+    }
+
+    private static async Task<JsonResult<NodeAclResponse>> GetAclAsync(
+        [Description(PathHelp)] string? path,
+        RestCall call
+    )
+    {
+        var node = await FindNodeAsync(path, NodeScope.Node, call);
+        return node.IsError
+            ? new(node.Error)
+            : new JsonResult<NodeAclResponse>(new NodeAclResponse(node.Value.Acl.Select(AclEntryResponse.From)));
     }
 
     private static Task<JsonResult<NodeChildrenResponse>> ListChildrenAsync(

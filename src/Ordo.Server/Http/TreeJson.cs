@@ -213,6 +213,24 @@ internal sealed record NodeChangeResponse(
     public static long EstimateBytes(TreeEvent change) => change.CalculateSize() + JsonOverheadBytes;
 }
 
+[Description("The access control list of a node. Password hashes are hidden unless the caller may change the list.")]
+internal sealed record NodeAclResponse(IEnumerable<AclEntryResponse> Acl);
+
+[Description("One entry of an ACL, as in ZooKeeper.")]
+internal sealed record AclEntryResponse(
+    string Scheme,
+    string Id,
+    [property: Description("Any of read, write, create, delete and admin.")] IEnumerable<string> Permissions
+)
+{
+    /// <summary>The names of the permissions, in the order of their bits.</summary>
+    private static readonly string[] PermissionNames = ["read", "write", "create", "delete", "admin"];
+
+    public static AclEntryResponse From(AclRule rule) =>
+        new(rule.Scheme, rule.Id, PermissionNames.Where((_, bit) => (rule.Permissions & (1 << bit)) != 0));
+}
+
+[JsonSerializable(typeof(NodeAclResponse))]
 [JsonSerializable(typeof(TreeTransactionBody))]
 [JsonSerializable(typeof(TreeTransactionResponse))]
 [JsonSerializable(typeof(NodeChildrenResponse))]

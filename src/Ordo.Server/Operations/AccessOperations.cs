@@ -1,4 +1,5 @@
 using Ordo.Protocol.V1;
+using Ordo.Server.Access;
 using Ordo.StateMachine;
 using static Ordo.Client.OrdoErrorCode;
 using static Ordo.Server.Operations.RequestFields;
@@ -8,6 +9,18 @@ namespace Ordo.Server.Operations;
 /// <summary>Manages users and their permissions. A member receives only the hash of a new token.</summary>
 internal static class AccessOperations
 {
+    /// <summary>Answers from the member's own user list, so that an operator can sign in during an outage.</summary>
+    public static readonly ActionOperation<GetCurrentUserRequest, GetCurrentUserReply> GetCurrentUser = new(
+        AccessControl.Descriptor,
+        nameof(GetCurrentUser),
+        Permission.None
+    )
+    {
+        Target = _ => "",
+        Level = _ => ReadLevel.Local,
+        Run = (_, call) => Task.FromResult(DescribeCaller(call.Caller)),
+    };
+
     public static readonly ReadOperation<ListUsersRequest, ListUsersReply> ListUsers = new(
         AccessControl.Descriptor,
         nameof(ListUsers),
@@ -49,6 +62,14 @@ internal static class AccessOperations
         Session = request => request.Session,
         Errors = [UserNotFound, LastAdmin],
     };
+
+    private static OperationResult<GetCurrentUserReply> DescribeCaller(Caller caller) =>
+        caller.User switch
+        {
+            { } user => new GetCurrentUserReply { User = ToUser(user) },
+            null when caller.MustAuthenticate => Caller.UnauthenticatedError,
+            null => new GetCurrentUserReply(),
+        };
 
     private static List<AccessRule> ToRules(Grants? grants) =>
         grants is null

@@ -151,6 +151,7 @@ internal static class BackupOperations
         var fences = state.Sequences.ListActiveRestoreFences();
         var page = fences
             .Where(fence => string.CompareOrdinal(fence.SequenceName, request.After) > 0)
+            .Where(fence => fence.SequenceName.StartsWith(request.Prefix, StringComparison.Ordinal))
             .GroupBy(fence => fence.SequenceName)
             .Take(GetPageSize(request))
             .SelectMany(fencesOfSequence => fencesOfSequence);

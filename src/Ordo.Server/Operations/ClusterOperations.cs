@@ -61,6 +61,26 @@ internal static class ClusterOperations
         Read = (_, state) => new ListQuotasReply { Quotas = { GetQuotas(state) } },
     };
 
+    public static readonly ReadOperation<GetSettingsRequest, SettingsReply> GetSettings = new(
+        Cluster.Descriptor,
+        nameof(GetSettings),
+        Permission.None
+    )
+    {
+        Target = _ => "",
+        Read = (_, state) => new SettingsReply { AutoCreateSequences = state.Sequences.IsAutoCreateEnabled },
+    };
+
+    public static readonly CommandOperation<SetSettingsRequest, SettingsReply> SetSettings = new(
+        Cluster.Descriptor,
+        nameof(SetSettings)
+    )
+    {
+        ToCommand = request => new SetAutoCreateCommand(request.AutoCreateSequences),
+        Session = request => request.Session,
+        ToReply = (request, _) => new SettingsReply { AutoCreateSequences = request.AutoCreateSequences },
+    };
+
     private static async Task<OperationResult<DescribeReply>> DescribeAsync(OperationCall call)
     {
         var cluster = await call.Member.GetClusterStatusAsync();
@@ -87,6 +107,8 @@ internal static class ClusterOperations
                     Applied = member.AppliedIndex,
                     Address = member.ApiAddress,
                     Version = member.SoftwareVersion,
+                    Lag = cluster.GetLag(member),
+                    FlushMs = Math.Round(member.FlushTime.TotalMilliseconds, 3),
                 }),
             },
         };
@@ -121,15 +143,15 @@ internal static class ClusterOperations
         }
 
         int? target = request.To == 0 ? null : (int)request.To;
-        if (await call.Member.TransferLeaderAsync(target) is not { } leader)
+        if (
+            await call.Member.Membership.TransferLeaderAsync(call.Caller.Principal, target)
+            is not var (previous, leader)
+        )
         {
-            return new OperationError(
-                NotLeader,
-                "This member is not the leader. Send the request to the leader, which 'ordo cluster status' shows."
-            );
+            return new OperationError(NotLeader, "This member does not know the leader. Retry after the election.");
         }
 
-        if (leader == target || (target is null && leader != call.Member.Id))
+        if (leader == target || (target is null && leader != previous))
         {
             return new TransferLeaderReply { Leader = (uint)leader };
         }
@@ -199,28 +221,16 @@ internal static class ClusterOperations
             return fenceError;
         }
 
-        var id = (int)GetMemberToChange(request);
-        Failure? failure;
-        if (GetAddressToAdd(request) is { } address)
+        var kind = request.ChangeCase switch
         {
-            (id, failure) = await call.Member.AddMemberAsync(
-                caller.Principal,
-                address,
-                isLearner: request.HasAddLearner,
-                call.Timeout
-            );
-        }
-        else
-        {
-            MembershipChange change = request.ChangeCase switch
-            {
-                MemberChange.Promote => new MembershipChange.PromoteLearner(id),
-                MemberChange.Remove => new MembershipChange.RemoveMember(id),
-                _ => new MembershipChange.ReplaceMember(id),
-            };
-            failure = await call.Member.ChangeMembershipAsync(caller.Principal, change, call.Timeout);
-        }
-
+            MemberChange.Add => MembershipRequestKind.AddVoter,
+            MemberChange.AddLearner => MembershipRequestKind.AddLearner,
+            MemberChange.Promote => MembershipRequestKind.Promote,
+            MemberChange.Remove => MembershipRequestKind.Remove,
+            _ => MembershipRequestKind.Replace,
+        };
+        var change = new MembershipRequest(kind, (int)GetMemberToChange(request), GetAddressToAdd(request) ?? "");
+        var (id, failure) = await call.Member.Membership.ChangeAsync(caller.Principal, change, call.Timeout);
         return failure is null ? new ChangeMembersReply { Member = (uint)id } : OperationError.From(failure.Value);
     }
 

@@ -188,6 +188,11 @@ internal static class CommandErrors
                     + "created after the backup is missing. Run 'ordo seq create' with the original settings. Then "
                     + "pass the last issued number to 'ordo seq release --above'."
             ),
+            CommandStatus.SequenceNotFound when command is NextIdsCommand { CreateIfMissing: true } => new(
+                OrdoErrorCode.SequenceNotFound,
+                $"There is no sequence '{name}', and this cluster does not create sequences automatically. Check the "
+                    + "name, or create the sequence with 'ordo seq create'."
+            ),
             CommandStatus.SequenceNotFound => SequenceNotFound(name),
             CommandStatus.SequenceRemoved => SequenceRemoved(name, result.GetPayload<RemovedSequence>().NextId),
             CommandStatus.SequenceExhausted => new(OrdoErrorCode.SequenceExhausted, DescribeExhaustion(command, name)),

@@ -59,17 +59,16 @@ internal static class LockOperations
         Run = GetAsync,
     };
 
-    public static readonly ReadOperation<ListRequest, ListLocksReply> List = new(
+    public static readonly ActionOperation<ListRequest, ListLocksReply> List = new(
         Locks.Descriptor,
         nameof(List),
         Permission.Read
     )
     {
-        Target = _ => "",
+        Target = request => request.Prefix,
         Level = request => request.Level,
         Validate = request => ValidateList(request, "lock"),
-        Read = (request, state) => ReadPage(request, state.Locks),
-        ReservesMemory = true,
+        Run = ListAsync,
     };
 
     public static AcquireLockCommand ToAcquireCommand(string name, LockAcquisition acquisition) =>
@@ -185,7 +184,7 @@ internal static class LockOperations
             request.WaitMs,
             state =>
                 state.Locks.Find(request.Name) is { } description
-                    ? ToStatus(description, LockRules.MaxHolders, MaxListedWaiters)
+                    ? ToStatus(description, LockRules.MaxHolders, MaxListedWaiters, state, call)
                     : new LockStatus { Name = request.Name },
             isFinal: status => !status.Holders.Select(holder => holder.Token).SequenceEqual(request.KnownTokens)
         );
@@ -202,14 +201,32 @@ internal static class LockOperations
         return state.Locks.FindClaim(name, leaseId) is { } claim ? claim : CommandErrors.LockNotHeld(name);
     }
 
-    private static ListLocksReply ReadPage(ListRequest request, ILocksView locks)
+    private static async Task<OperationResult<ListLocksReply>> ListAsync(ListRequest request, OperationCall call)
     {
-        var page = locks.EnumerateAfter(request.After).Take(GetPageSize(request));
-        return new ListLocksReply { Locks = { page.Select(item => ToStatus(item, maxHolders: 1, maxWaiters: 0)) } };
+        var found = await call.ReadAsync<ListLocksReply>(Permission.Read, request.Prefix, request.Level, state =>
+        {
+            var page = GetPage(
+                request,
+                (after, limit) => state.Locks.EnumerateAfter(after).Take(limit),
+                item => item.Name
+            );
+            return new ListLocksReply
+            {
+                Locks = { page.Select(item => ToStatus(item, maxHolders: 1, maxWaiters: 0, state, call)) },
+            };
+        });
+        return !found.IsError && call.ReserveMemory(found.Value) is { } busy ? busy : found;
     }
 
-    private static LockStatus ToStatus(LockDescription description, int maxHolders, int maxWaiters) =>
-        new()
+    private static LockStatus ToStatus(
+        LockDescription description,
+        int maxHolders,
+        int maxWaiters,
+        IStateView state,
+        OperationCall call
+    )
+    {
+        return new LockStatus
         {
             Name = description.Name,
             Limit = (uint)description.Limit,
@@ -220,11 +237,13 @@ internal static class LockOperations
             RevokedHolderCount = (uint)description.RevokedHolderCount,
         };
 
-    private static LockParticipant ToParticipant(LockClaim claim) =>
-        new()
-        {
-            Lease = claim.LeaseId,
-            Token = claim.Token,
-            Value = claim.Value,
-        };
+        LockParticipant ToParticipant(LockClaim claim) =>
+            new()
+            {
+                Lease = claim.LeaseId,
+                Token = claim.Token,
+                Value = claim.Value,
+                RemainingMs = call.Member.LeaseCountdown.GetRemainingMs(state.Leases.Find(claim.LeaseId)!.Value),
+            };
+    }
 }

@@ -108,6 +108,7 @@ internal static class RegisterOperations
             new Sequence
             {
                 Name = request.Name,
+                Format = request.Format,
                 Register = new RegisterDetails { Formats = { new RegisterFormat { Format = request.Format } } },
             },
         CompleteReply = (request, _, state) => SequenceOperations.Find(request.Name, state),
@@ -131,8 +132,8 @@ internal static class RegisterOperations
     {
         Validate = request =>
             request.Position == 0
-                ? "The 'position' field is missing from the archive request. First read the register, "
-                    + "and then send the position from that read's response."
+                ? "The 'position' field is missing or 0. First read the register with no filter other than the "
+                    + "period, and then send the position from that read's response."
                 : null,
         ToCommand = request => new ArchiveNumbersCommand(request.Name, request.Period, request.Position),
         Session = request => request.Session,
@@ -172,6 +173,20 @@ internal static class RegisterOperations
             };
         }
 
+        return AddSummary(sequence, state);
+    }
+
+    /// <summary>
+    /// Adds the format and the last number to the reply that describes a sequence, if it has a format.
+    /// </summary>
+    public static Sequence AddSummary(Sequence sequence, IStateView state)
+    {
+        if (state.Registers.Summarize(sequence.Name) is var (format, lastNumber))
+        {
+            sequence.Format = format;
+            sequence.LastText = lastNumber ?? "";
+        }
+
         return sequence;
     }
 
@@ -193,15 +208,21 @@ internal static class RegisterOperations
         var page = await call.ReadAsync(Permission.Read, request.Name, request.Level, state =>
             ReadPage(request, default, state)
         );
+
+        // Archive removes all lines up to a position. A read that omits lines of a period must not supply one.
+        var hasLimit = request.Limit > 0 || request.FromId > 0 || request is { HasToId: true, ToId: < long.MaxValue };
+        var hasFilter = request is not { Number: "", Key: "", HasVoided: false, After: "", FromDate: "", ToDate: "" };
+        var remaining = request.Limit == 0 ? int.MaxValue : ToInt32(request.Limit);
         while (!page.IsError)
         {
             var cursor = page.Value.NextCursor;
             yield return new RegisterLines
             {
-                Lines = { page.Value.Numbers.Select(ToLine) },
-                Position = cursor.AsOfLogPosition,
+                Lines = { page.Value.Numbers.Take(remaining).Select(ToLine) },
+                Position = hasLimit || hasFilter ? 0 : cursor.AsOfLogPosition,
             };
-            if (page.Value.IsLastPage)
+            remaining -= page.Value.Numbers.Count;
+            if (page.Value.IsLastPage || remaining <= 0)
             {
                 yield break;
             }
@@ -226,9 +247,16 @@ internal static class RegisterOperations
             ParseDate(request.FromDate),
             ParseDate(request.ToDate),
             request.Number
-        );
+        )
+        {
+            IdempotencyKey = request.Key,
+            IsVoid = request.HasVoided ? request.Voided : null,
+            IsDescending = request.Descending,
+            AfterNumber = request.After,
+        };
         var (status, page) = state.Registers.ReadPage(request.Name, query, cursor, state.Position, LinesPerPage);
-        return page is null ? CommandErrors.FromRegisterRead(status, request.Name, request.Number) : page;
+        var number = NullIfEmpty(request.Number) ?? request.After;
+        return page is null ? CommandErrors.FromRegisterRead(status, request.Name, number) : page;
     }
 
     private static VoidReply ToVoidReply(VoidedNumber number) =>

@@ -96,13 +96,17 @@ internal static class SequenceOperations
         Permission.Read
     )
     {
-        Target = _ => "",
+        Target = request => request.Prefix,
         Level = request => request.Level,
         Validate = request => ValidateList(request, "sequence"),
         Read = (request, state) =>
             new ListReply
             {
-                Sequences = { state.Sequences.List(request.After, GetPageSize(request)).Select(ToSequence) },
+                Sequences =
+                {
+                    GetPage(request, state.Sequences.List, sequence => sequence.Name)
+                        .Select(sequence => RegisterOperations.AddSummary(ToSequence(sequence), state)),
+                },
             },
     };
 

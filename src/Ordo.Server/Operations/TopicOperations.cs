@@ -88,13 +88,13 @@ internal static class TopicOperations
         Permission.Read
     )
     {
-        Target = _ => "",
+        Target = request => request.Prefix,
         Level = request => request.Level,
         Validate = request => ValidateList(request, "topic"),
         Read = (request, state) =>
             new ListTopicsReply
             {
-                Topics = { state.Topics.List(request.After, GetPageSize(request)).Select(topic => ToTopic(topic)) },
+                Topics = { GetPage(request, state.Topics.List, topic => topic.Name).Select(topic => ToTopic(topic)) },
             },
     };
 

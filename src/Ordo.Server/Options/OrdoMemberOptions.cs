@@ -82,7 +82,7 @@ public sealed record OrdoMemberOptions : MemberSettings
     public string ClusterName { get; set; } = "";
 
     /// <summary>
-    /// The port for REST, gRPC, the status page and metrics (<c>apiPort</c>). The default, 0, means the port of this
+    /// The port for REST, gRPC, the web console and metrics (<c>apiPort</c>). The default, 0, means the port of this
     /// member's entry in <see cref="Members"/>, if it has one.
     /// </summary>
     [Setting("apiPort", Scope = SettingScope.Embedded), Range(0, 65_535, ErrorMessage = "{1} to {2} (0 for none)")]

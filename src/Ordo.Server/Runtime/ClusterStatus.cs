@@ -62,6 +62,10 @@ internal sealed record ClusterStatus(
             ?? "";
     }
 
+    /// <summary>Estimates how many entries a member is behind the most advanced member.</summary>
+    public long GetLag(ClusterMemberInfo member) =>
+        Members.Max(other => other.EstimatedAppliedIndex) - member.EstimatedAppliedIndex;
+
     private static ClusterMemberInfo CreateMemberInfo(
         MemberEntry entry,
         string address,
@@ -97,7 +101,23 @@ internal sealed record ClusterStatus(
             entry.IsVoter || role is not ("follower" or "candidate") ? role
             : entry.ShouldBeVoter ? "joining"
             : "learner";
-        return new ClusterMemberInfo(id.Value, role, entry.IsVoter, applied.Value, address);
+        // A peer's status is up to half a second old. On a busy cluster, comparing it with the current index would make
+        // every peer appear to lag. Assume that a reachable peer has made the same progress as this member since then.
+        var progressSinceStatus =
+            role != "unreachable" && info is not null && info.AppliedIndexAtPeerStatus.TryGetValue(id, out var then)
+                ? info.AppliedIndex.Value - then.Value
+                : 0;
+        var flushTime =
+            id == info?.SelfId ? info.FlushTime : info?.PeerStatuses.GetValueOrDefault(id).Status?.FlushTime;
+        return new ClusterMemberInfo(
+            id.Value,
+            role,
+            entry.IsVoter,
+            applied.Value,
+            address,
+            FlushTime: flushTime ?? default,
+            EstimatedAppliedIndex: applied.Value + progressSinceStatus
+        );
     }
 
     internal static string FormatRole(ConsensusRole role) =>
@@ -132,11 +152,15 @@ internal sealed record LogBackendStatus(string Name, IReadOnlyList<string> Endpo
 /// no status recently.
 /// </param>
 /// <param name="SoftwareVersion">The version from the member's last handshake, or empty if unknown.</param>
+/// <param name="FlushTime">The recent average duration of its log flushes, or zero if unknown.</param>
+/// <param name="EstimatedAppliedIndex">The applied index, corrected for the age of the member's status.</param>
 internal sealed record ClusterMemberInfo(
     int Id,
     string Role,
     bool IsVoter,
     long AppliedIndex,
     string ApiAddress,
-    string SoftwareVersion = ""
+    string SoftwareVersion = "",
+    TimeSpan FlushTime = default,
+    long EstimatedAppliedIndex = 0
 );

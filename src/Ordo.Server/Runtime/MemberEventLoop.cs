@@ -132,6 +132,7 @@ internal sealed class MemberEventLoop(
         if (_eventLog.LogChanges(member))
         {
             supervisor.InfoAtLastRoleChange = member.GetInfo();
+            services.OnRoleChanged?.Invoke();
         }
 
         if (!_hasStarted)

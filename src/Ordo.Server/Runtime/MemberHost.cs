@@ -23,7 +23,6 @@ internal sealed class MemberHost : IAsyncDisposable
     private readonly MemberLifecycle _lifecycle;
     private readonly MemberSupervisor _supervisor;
     private readonly RequestGateway _gateway;
-    private readonly MembershipRequests _membershipRequests;
     private readonly Lazy<Task> _shutdown;
 
     /// <summary>Opens a member's data directory. Nothing runs before <see cref="Start"/>.</summary>
@@ -63,11 +62,16 @@ internal sealed class MemberHost : IAsyncDisposable
 
         Metrics = new MemberMetrics(options.SelfId);
         var log = loggerFactory.CreateLogger<MemberHost>();
-        _services = new MemberServices(options, directory, new StepClock(clock), Metrics, new WaitingReads(), log);
+        _services = new MemberServices(options, directory, new StepClock(clock), Metrics, new WaitingReads(), log)
+        {
+            OnRoleChanged = LeaseCountdown.RestartAll,
+        };
         AddStateListener(TreeHistory);
+        AddStateListener(LeaseCountdown);
+        AuditLog = new AuditLog(loggerFactory.CreateLogger(AuditLog.Category), options.SelfId, time);
         _supervisor = new MemberSupervisor(_lifecycle, _services, loggerFactory, time);
         _gateway = new RequestGateway(_supervisor, Metrics);
-        _membershipRequests = new MembershipRequests(_gateway, Peers, options, time);
+        Peers.Membership = new MembershipRequests(_gateway, Peers, options, time);
 #pragma warning disable VSTHRD011 // Task.Run avoids a deadlock on the caller's synchronization context.
         _shutdown = new Lazy<Task>(() => Task.Run(_supervisor.ShutDownAsync));
 #pragma warning restore VSTHRD011
@@ -84,6 +88,12 @@ internal sealed class MemberHost : IAsyncDisposable
     public TreeHistory TreeHistory { get; } = new();
 
     public PeerHost Peers => _supervisor.Peers;
+
+    public MembershipRequests Membership => Peers.Membership;
+
+    public LeaseCountdown LeaseCountdown { get; } = new();
+
+    public AuditLog AuditLog { get; }
 
     /// <summary>
     /// The users in this member's copy of the replicated state. If the list is empty, access control is disabled.
@@ -302,33 +312,6 @@ internal sealed class MemberHost : IAsyncDisposable
             new LogBackendStatus(backend.Factory.Name, backend.Endpoints, IsHealthy: problem is null, problem ?? "")
         );
     }
-
-    /// <summary>Hands leadership to a member, or to the best candidate if none is named.</summary>
-    /// <returns>
-    /// The ID of the leader afterward, which is this member's ID if no other member took over in time. Null if this
-    /// member was not the leader when the method was called.
-    /// </returns>
-    public Task<int?> TransferLeaderAsync(int? to) => _membershipRequests.TransferLeaderAsync(to);
-
-    /// <summary>Adds a member that has been started with an empty data directory.</summary>
-    /// <param name="principal">Who asks for the change.</param>
-    /// <param name="address">The peer port of the new member, as <c>host:port</c>.</param>
-    /// <param name="isLearner">Whether it stays a learner, instead of becoming a voter once it has caught up.</param>
-    /// <param name="timeout">How long to wait for the change to be applied.</param>
-    /// <returns>The new member's ID, and the failure if the member was not added.</returns>
-    public Task<(int Member, Failure? Failure)> AddMemberAsync(
-        Principal principal,
-        string address,
-        bool isLearner,
-        TimeSpan timeout
-    ) => _membershipRequests.AddMemberAsync(principal, address, isLearner, timeout);
-
-    /// <summary>
-    /// Changes the cluster's membership. This member must be the leader. Returns null once the change is applied, or
-    /// the reason why it failed.
-    /// </summary>
-    public Task<Failure?> ChangeMembershipAsync(Principal principal, MembershipChange change, TimeSpan timeout) =>
-        _membershipRequests.ChangeMembershipAsync(principal, change, timeout);
 
     /// <summary>Shuts the member down gracefully. A second call waits for the first.</summary>
     public Task StopAsync() => _shutdown.Value;

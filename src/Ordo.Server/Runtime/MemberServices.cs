@@ -17,4 +17,7 @@ internal sealed record MemberServices(
 {
     /// <summary>The listeners from <see cref="MemberHost.AddStateListener"/>.</summary>
     public List<IStateListener> AddedListeners { get; } = [];
+
+    /// <summary>Runs on the event loop after the leader or the availability of the log has changed.</summary>
+    public Action? OnRoleChanged { get; init; }
 }

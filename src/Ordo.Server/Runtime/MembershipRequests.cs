@@ -1,3 +1,6 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
 using Ordo.Primitives;
 using Ordo.Replication;
 using Ordo.StateMachine;
@@ -5,6 +8,10 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Runtime;
 
 /// <summary>Submits membership changes and leadership transfers, and waits until they take effect.</summary>
+/// <remarks>
+/// Only the leader can execute these requests, so other members forward them over the peer connection. A client behind
+/// a load balancer, such as the web console, could not reach the leader itself.
+/// </remarks>
 internal sealed class MembershipRequests(
     RequestGateway gateway,
     PeerHost peers,
@@ -12,54 +19,222 @@ internal sealed class MembershipRequests(
     TimeProvider time
 )
 {
-    /// <summary>
-    /// How often a leadership transfer checks for the new leader. The election usually takes a few of these intervals.
-    /// </summary>
-    private static readonly TimeSpan LeaderPollInterval = TimeSpan.FromMilliseconds(10);
+    /// <summary>How often a request checks whether the leader or the members have changed.</summary>
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
-    /// <inheritdoc cref="MemberHost.TransferLeaderAsync"/>
-    public async Task<int?> TransferLeaderAsync(int? to)
+    /// <summary>How long the leader waits for a forwarded change. The follower usually has a shorter timeout.</summary>
+    private static readonly TimeSpan ForwardedChangeTimeout = TimeSpan.FromMinutes(1);
+
+    private static readonly Failure TimedOut = new(
+        FailureKind.OutcomeUnknown,
+        "The membership change was not applied before the deadline, but it may still take effect. See 'ordo "
+            + "cluster status'."
+    );
+
+    /// <summary>One entry for each client request that waits for the leader's reply.</summary>
+    private readonly ConcurrentDictionary<long, TaskCompletionSource<MembershipReply>> _pendingReplies = new();
+
+    /// <summary>Hands leadership to a member, or to the best candidate if none is named.</summary>
+    /// <returns>
+    /// The IDs of the leader before and after the request. They are equal if no other member took over in time. Null if
+    /// no leader is known.
+    /// </returns>
+    public async Task<(int Before, int After)?> TransferLeaderAsync(Principal principal, int? to)
     {
-        if (await gateway.GetInfoAsync() is not { } info || info.LeaderId != info.SelfId)
+        if (await gateway.GetInfoAsync() is not { LeaderId: { IsNone: false } before } info)
         {
             return null;
         }
 
-        // The caller passes a plain integer, such as 2 for member 2. Look up the full MemberId, which also has a
-        // generation. The generation changes when the member's data directory is replaced.
-        var target = to is { } number ? info.Configuration[number]?.Id ?? new MemberId(number) : MemberId.None;
-        gateway.Post(new TransferLeadershipInput(target));
-        var canChange = to != options.SelfId && peers.Links.Count > 0;
+        var request = new MembershipRequest(MembershipRequestKind.TransferLeadership, to ?? 0);
+        if (before == info.SelfId)
+        {
+            StartTransfer(request, info);
+        }
+        else
+        {
+            peers.Links.Send([(before, new ForwardedMembershipRequest(Id: 0, principal, request))]);
+        }
+
+        var canChange = to != before.Value && peers.Links.Count > 0;
         var deadline = StepClock.Now + (2 * options.ElectionTimeoutMax);
         while (canChange && StepClock.Now < deadline)
         {
-            await Task.Delay(LeaderPollInterval, time);
-            if (await gateway.GetInfoAsync() is { LeaderId: { IsNone: false } leader } && leader != info.SelfId)
+            await Task.Delay(PollInterval, time);
+            if (await gateway.GetInfoAsync() is { LeaderId: { IsNone: false } after } && after != before)
             {
-                return leader.Value;
+                return (before.Value, after.Value);
             }
         }
 
-        return options.SelfId;
+        return (before.Value, before.Value);
     }
 
-    /// <inheritdoc cref="MemberHost.AddMemberAsync"/>
-    public async Task<(int Member, Failure? Failure)> AddMemberAsync(
+    /// <summary>Adds, promotes, removes or replaces a member, and waits until the change is applied.</summary>
+    /// <returns>The ID of that member, and the failure if the change is not known to be applied.</returns>
+    public async Task<(int Member, Failure? Failure)> ChangeAsync(
         Principal principal,
-        string address,
-        bool isLearner,
+        MembershipRequest request,
         TimeSpan timeout
     )
     {
+        var deadline = StepClock.Now + timeout;
+        var info = await gateway.GetInfoAsync();
+        if (IsFollower(info))
+        {
+            // Confirm that the leader is alive. A request to a dead leader would end with an unknown outcome.
+            if (await CatchUpAsync(deadline) is { } failure)
+            {
+                return (0, failure);
+            }
+
+            info = await gateway.GetInfoAsync();
+        }
+
+        return IsFollower(info)
+            ? await ForwardAsync(principal, request, info, deadline)
+            : await SubmitAsync(principal, request, timeout);
+    }
+
+    /// <summary>Handles a forwarded request or a reply. Returns false for any other message.</summary>
+    public bool TryHandle(MemberId from, PeerMessage message)
+    {
+        switch (message)
+        {
+            case ForwardedMembershipRequest forwarded:
+                _ = ExecuteForwardedAsync(from, forwarded);
+                return true;
+            case MembershipReply reply:
+                _pendingReplies.GetValueOrDefault(reply.Id)?.TrySetResult(reply);
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    private static bool IsFollower([NotNullWhen(true)] LocalMemberInfo? info) =>
+        info is { LeaderId.IsNone: false } && info.LeaderId != info.SelfId;
+
+    private static bool IsRemovalOf(MemberId member, MembershipRequest request) =>
+        request.Kind == MembershipRequestKind.Remove && request.MemberNumber == member.Value;
+
+    private async Task<(int Member, Failure? Failure)> ForwardAsync(
+        Principal principal,
+        MembershipRequest request,
+        LocalMemberInfo info,
+        Instant deadline
+    )
+    {
+        if (IsRemovalOf(info.SelfId, request))
+        {
+            var reason =
+                $"Member {request.MemberNumber} cannot forward its own removal, because it would not receive the "
+                + "leader's reply. Send the request to another member.";
+            return (0, new Failure(FailureKind.Unavailable, reason));
+        }
+
+        var id = Random.Shared.NextInt64();
+        var pending = new TaskCompletionSource<MembershipReply>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _pendingReplies[id] = pending;
+        try
+        {
+            peers.Links.Send([(info.LeaderId, new ForwardedMembershipRequest(id, principal, request))]);
+            while (!pending.Task.IsCompleted)
+            {
+                if (StepClock.Now >= deadline || await gateway.GetInfoAsync() is not { } current)
+                {
+                    return (0, TimedOut);
+                }
+
+                // A leader that removes itself may close its connections before it has sent the reply.
+                if (IsRemovalOf(info.LeaderId, request) && current.Configuration.FindMember(info.LeaderId) is null)
+                {
+                    return (request.MemberNumber, null);
+                }
+
+                if (!IsRemovalOf(info.LeaderId, request) && current.Term != info.Term)
+                {
+                    return (
+                        0,
+                        new Failure(
+                            FailureKind.OutcomeUnknown,
+                            "The leader changed before it replied. See 'ordo cluster status'."
+                        )
+                    );
+                }
+
+                await Task.Delay(PollInterval, time);
+            }
+        }
+        finally
+        {
+            _pendingReplies.TryRemove(id, out _);
+        }
+
+        var reply = await pending.Task;
+        if (reply.Failure is null)
+        {
+            // The client expects to see the change in this member's status. It is committed even if this wait fails.
+            await CatchUpAsync(deadline);
+        }
+
+        return (reply.MemberNumber, reply.Failure);
+    }
+
+    private async Task ExecuteForwardedAsync(MemberId from, ForwardedMembershipRequest forwarded)
+    {
+        if (forwarded.Request.Kind != MembershipRequestKind.TransferLeadership)
+        {
+            var (member, failure) = await SubmitAsync(forwarded.Principal, forwarded.Request, ForwardedChangeTimeout);
+            peers.Links.Send([(from, new MembershipReply(forwarded.Id, member, failure))]);
+        }
+        else if (await gateway.GetInfoAsync() is { } info)
+        {
+            StartTransfer(forwarded.Request, info);
+        }
+    }
+
+    private void StartTransfer(MembershipRequest request, LocalMemberInfo info)
+    {
+        // The request has a plain integer, such as 2 for member 2. Look up the full MemberId, which also has a
+        // generation. The generation changes when the member's data directory is replaced.
+        var number = request.MemberNumber;
+        var target = number == 0 ? MemberId.None : info.Configuration[number]?.Id ?? new MemberId(number);
+        gateway.Post(new TransferLeadershipInput(target));
+    }
+
+    /// <summary>Submits a change to this member, which rejects it unless it is the leader.</summary>
+    private async Task<(int Member, Failure? Failure)> SubmitAsync(
+        Principal principal,
+        MembershipRequest request,
+        TimeSpan timeout
+    )
+    {
+        var (change, error) = request.Kind switch
+        {
+            MembershipRequestKind.Promote => (new MembershipChange.PromoteLearner(request.MemberNumber), null),
+            MembershipRequestKind.Remove => (new MembershipChange.RemoveMember(request.MemberNumber), null),
+            MembershipRequestKind.Replace => (new MembershipChange.ReplaceMember(request.MemberNumber), null),
+            MembershipRequestKind.AddVoter => await ProbeNewMemberAsync(request.Address, isLearner: false),
+            MembershipRequestKind.AddLearner => await ProbeNewMemberAsync(request.Address, isLearner: true),
+            _ => throw new UnreachableException(),
+        };
+        if (change is null)
+        {
+            return (0, new Failure(FailureKind.Rejected, error!));
+        }
+
+        var caller = new CommandCompletionSource();
+        gateway.Submit(new MembershipChangeInput(caller, change, principal));
+        await Task.WhenAny(caller.Task, Task.Delay(timeout, time));
+        return (change.MemberNumber, caller.Task.IsCompleted ? (await caller.Task).Failure : TimedOut);
+    }
+
+    private async Task<(MembershipChange? Change, string? Error)> ProbeNewMemberAsync(string address, bool isLearner)
+    {
         if (MemberAddress.TryParse(address) is not { } endpoint)
         {
-            return (
-                0,
-                new Failure(
-                    FailureKind.Rejected,
-                    $"Invalid member address '{address}'. Use HOST:PORT, where PORT is the member's peer port."
-                )
-            );
+            return (null, $"Invalid member address '{address}'. Use HOST:PORT, where PORT is the member's peer port.");
         }
 
         var request = peers.CreateOutgoingHandshake(MemberId.None);
@@ -69,27 +244,16 @@ internal sealed class MembershipRequests(
             var reason =
                 $"No member answers at {address}: {error} Start the new member first, and give the address "
                 + "of its peer port.";
-            return (0, new Failure(FailureKind.Rejected, reason));
+            return (null, reason);
         }
 
-        var change = new MembershipChange.AddMember(handshake with { PeerAddress = address }, isLearner);
-        return (handshake.From.Value, await ChangeMembershipAsync(principal, change, timeout));
+        return (new MembershipChange.AddMember(handshake with { PeerAddress = address }, isLearner), null);
     }
 
-    /// <inheritdoc cref="MemberHost.ChangeMembershipAsync"/>
-    public async Task<Failure?> ChangeMembershipAsync(Principal principal, MembershipChange change, TimeSpan timeout)
+    private async Task<Failure?> CatchUpAsync(Instant deadline)
     {
-        var caller = new CommandCompletionSource();
-        gateway.Submit(new MembershipChangeInput(caller, change, principal));
-        if (await Task.WhenAny(caller.Task, Task.Delay(timeout, time)) == caller.Task)
-        {
-            return (await caller.Task).Failure;
-        }
-
-        return new Failure(
-            FailureKind.OutcomeUnknown,
-            "The membership change was not applied before the deadline, but it may still take effect. See 'ordo "
-                + "cluster status'."
-        );
+        var read = new ReadCompletionSource<bool>(_ => true);
+        gateway.Submit(new ReadInput(read, IsLocal: false, deadline));
+        return (await read.Task).Failure;
     }
 }

@@ -23,10 +23,12 @@ internal sealed class StorageThread : IDisposable
     {
         _logWorker = new LogWorker(storage, input =>
         {
-            if (input is LogRecordPersistedInput)
+            if (input is LogRecordPersistedInput persisted)
             {
                 // Record the flush first, so that the metrics include it by the time a client gets its response.
-                metrics.RecordFlush(Stopwatch.GetElapsedTime(_flushStartedAt), storage.FlushedBytes);
+                var duration = Stopwatch.GetElapsedTime(_flushStartedAt);
+                metrics.RecordFlush(duration, storage.FlushedBytes);
+                input = persisted with { FlushTime = duration };
             }
 
             report(input);

@@ -29,7 +29,7 @@ internal sealed class ZooKeeperClient : IDisposable
         EndPoint = (IPEndPoint)connection.RemoteEndPoint!;
         Address = EndPoint.Address.IsIPv4MappedToIPv6 ? EndPoint.Address.MapToIPv4() : EndPoint.Address;
         var certificate = connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate;
-        Caller = new Caller(services.Authenticator, tokenDigest: null, certificate, Address);
+        Caller = new Caller(services.Authenticator, tokenDigest: null, certificate, Address) { Api = "zookeeper" };
         if (Address.AddressFamily == AddressFamily.InterNetwork)
         {
             Identity = Identity with { Ipv4Address = BinaryPrimitives.ReadUInt32BigEndian(Address.GetAddressBytes()) };
@@ -89,12 +89,10 @@ internal sealed class ZooKeeperClient : IDisposable
             && _services.Authenticator.Users.Any(user => user.Name == userName)
         )
         {
-            var caller = new Caller(
-                _services.Authenticator,
-                Authenticator.HashToken(token),
-                certificate: null,
-                Address
-            );
+            var caller = new Caller(_services.Authenticator, Authenticator.HashToken(token), certificate: null, Address)
+            {
+                Api = Caller.Api,
+            };
             if (
                 await caller.AdmitAsync(Permission.None, "", isLocalRead: false) is not null
                 || caller.User?.Name != userName

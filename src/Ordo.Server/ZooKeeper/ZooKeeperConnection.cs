@@ -1,3 +1,5 @@
+using Ordo.Server.Operations;
+using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.ZooKeeper;
@@ -18,6 +20,10 @@ internal sealed class ZooKeeperConnection : IDisposable
     /// <summary>How long a busy connection may keep its thread before other work gets a turn.</summary>
     private const int TimeSliceMs = 1;
 
+    /// <summary>How many writes may wait for the audit log before the connection stops reading.</summary>
+    private const int MaxPendingAudits = 64;
+
+    private readonly Queue<Task> _pendingAudits = new();
     private readonly ZooKeeperServices _services;
     private readonly PacketTransport _transport;
     private readonly ZooKeeperSession _session;
@@ -189,7 +195,30 @@ internal sealed class ZooKeeperConnection : IDisposable
         var permit = await _services.Writes.AcquireAsync(requestBytes, _client.Disconnected);
         var pending = new PendingWrite(xid, write, requestBytes, permit);
         _services.Host.TrySubmit(pending, _client.Caller.Principal, command, session: null, _session.Timeout);
+        if (AuditPolicy.DescribeTreeWrite(write.Operations, _client.Caller.LastKnownUser) is { } subject)
+        {
+            _pendingAudits.Enqueue(AuditAsync(pending, command, subject));
+        }
+
+        if (_pendingAudits.Count > MaxPendingAudits)
+        {
+            await _pendingAudits.Dequeue();
+        }
+
         await _sender.AddPendingWriteAsync(pending);
+    }
+
+    /// <summary>Records a write once its outcome is known, even if the client has disconnected by then.</summary>
+    private async Task AuditAsync(PendingWrite write, Command command, AuditSubject subject)
+    {
+        var caller = _client.Caller;
+        var error = await write.Task switch
+        {
+            { Failure: { } failure } => OperationError.From(failure),
+            { Result.Status: CommandStatus.Ok } => null,
+            { Result: var result } => CommandErrors.FromResult(result, command),
+        };
+        await _services.Host.AuditLog.WriteAsync(caller, TreeOperations.Update, subject, error);
     }
 
     private async ValueTask ReadAsync(int xid, ReadRequest read)

@@ -40,8 +40,8 @@ public sealed partial class ModuleIsolationTests
     public void Event_loop_and_waiting_reads_know_no_feature_module() =>
         Assert.Equal(
             // The first two types are exempt, because they choose each feature's name in metrics and traces. The other
-            // two are services of the tree that every member needs. The event loop refers to neither of them.
-            ["CommandLatencyRecorder", "FeatureMetrics", "TreeHistory", "TreeSweeper"],
+            // three are services of leases and the tree. The event loop does not refer to them.
+            ["CommandLatencyRecorder", "FeatureMetrics", "LeaseCountdown", "TreeHistory", "TreeSweeper"],
             FindUsersOfFeatures(
                 ProjectAssembly.Load("Ordo.Server").GetTypes().Where(type => type.Namespace == "Ordo.Server.Runtime")
             )

@@ -72,12 +72,11 @@ public sealed class SessionlessWriteTests
     }
 
     [Fact]
-    public async Task Membership_change_goes_to_another_member_only_if_it_had_no_effect()
+    public async Task Membership_change_is_retried_only_if_it_had_no_effect()
     {
         await using var harness = await StartAsync(Unavailable, Unknown);
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => harness.Client.Admin.RemoveMemberAsync(2));
         Assert.Equal(["ChangeMembers", "ChangeMembers"], _writes);
-        Assert.Equal(2, harness.FakeMembers.Sum(member => member.TotalAcceptedConnectionCount));
     }
 
     /// <summary>

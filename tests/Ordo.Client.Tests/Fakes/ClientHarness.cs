@@ -79,6 +79,7 @@ internal sealed class ClientHarness : IAsyncDisposable
             settings with
             {
                 ConnectTimeout = LongTimeout,
+                ConnectionAttemptDelay = LongTimeout,
                 ClusterIdCheckTimeout = LongTimeout,
                 CloseSessionTimeout = LongTimeout,
             }

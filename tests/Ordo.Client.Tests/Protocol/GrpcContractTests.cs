@@ -27,7 +27,17 @@ public sealed class GrpcContractTests
             SequencesReflection.Descriptor.Services.Single().Methods.Select(FormatMethodNameWithStreaming)
         );
         Assert.Equal(
-            ["Describe", "TransferLeader", "ChangeMembers", "ListQuotas", "Backup >", "ListFences", "ReleaseFence"],
+            [
+                "Describe",
+                "TransferLeader",
+                "ChangeMembers",
+                "ListQuotas",
+                "GetSettings",
+                "SetSettings",
+                "Backup >",
+                "ListFences",
+                "ReleaseFence",
+            ],
             ClusterReflection.Descriptor.Services.Single().Methods.Select(FormatMethodNameWithStreaming)
         );
         Assert.Equal("ordo.v1", SequencesReflection.Descriptor.Package);

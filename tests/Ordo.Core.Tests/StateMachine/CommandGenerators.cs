@@ -94,6 +94,7 @@ internal static class CommandGenerators
                     ? random.NextInRange(IdempotencyKeyRules.MinRetentionMs, IdempotencyKeyRules.MaxRetentionMs)
                     : null
             ),
+            2 when random.NextInRange(0, 3) == 0 => new SetAutoCreateCommand(IsEnabled: random.NextInRange(0, 2) > 0),
             2 => new RemoveSequenceCommand(NextName(random)),
             3 => new SetKeyRetentionCommand(
                 NextName(random),

@@ -110,7 +110,7 @@ public sealed class BrowserGuardTests(BrowserGuardTests.AllowlistedMemberFixture
 
     [Theory]
     [InlineData("/", "Sec-Fetch-Site: cross-site|Sec-Fetch-Mode: navigate")]
-    [InlineData("/registers", "Sec-Fetch-Site: same-site|Sec-Fetch-Mode: navigate")]
+    [InlineData("/", "Sec-Fetch-Site: same-site|Sec-Fetch-Mode: navigate")]
     [InlineData("/v1/cluster", "Sec-Fetch-Site: none")]
     [InlineData("/v1/cluster", "Host: 10.1.2.3|" + BrowserUserAgentHeader)]
     public async Task Allows_links_to_pages_and_direct_navigation(string path, string headers) =>

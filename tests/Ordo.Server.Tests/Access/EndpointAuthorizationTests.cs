@@ -87,20 +87,10 @@ public sealed class EndpointAuthorizationTests
         }
 
         Assert.Equal(
-            [
-                "/",
-                "/api.js",
-                "/charts.js",
-                "/favicon.svg",
-                "/health/live",
-                "/health/ready",
-                "/openapi/{documentName}.json",
-                "/registers",
-                "/registers.js",
-                "/status.css",
-                "/status.js",
-            ],
-            publicRoutes.Order(StringComparer.Ordinal)
+            ["/", "/health/live", "/health/ready", "/openapi/{documentName}.json"],
+            publicRoutes
+                .Where(route => !route.StartsWith("/console/", StringComparison.Ordinal))
+                .Order(StringComparer.Ordinal)
         );
     }
 
@@ -153,7 +143,9 @@ public sealed class EndpointAuthorizationTests
 
         Assert.Equal(
             [
+                "AccessControl.GetCurrentUser",
                 "Cluster.Describe",
+                "Cluster.GetSettings",
                 "Leases.Close",
                 "Leases.Grant",
                 "Leases.KeepAlive",

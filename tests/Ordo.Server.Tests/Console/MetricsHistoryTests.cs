@@ -1,7 +1,8 @@
 using System.Diagnostics.Metrics;
+using System.Text.Json;
 using System.Text.Json.Nodes;
-using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Time.Testing;
+using Ordo.Server.Http;
 using Ordo.Server.WebConsole;
 
 namespace Ordo.Server.Tests.WebConsole;
@@ -9,7 +10,7 @@ namespace Ordo.Server.Tests.WebConsole;
 public sealed class MetricsHistoryTests : IDisposable
 {
     /// <summary>The maximum size of one hour of chart data.</summary>
-    public const int MaxResponseBytes = 30_000;
+    public const int MaxResponseBytes = 40_000;
 
     private readonly FakeTimeProvider _timeProvider = new();
     private readonly Meter _meter = new("Ordo");
@@ -35,7 +36,7 @@ public sealed class MetricsHistoryTests : IDisposable
     }
 
     [Fact]
-    public async Task Samples_rates_latency_and_leader_every_10_seconds()
+    public void Samples_rates_latency_and_leader_every_5_seconds()
     {
         _issuedIdCount = 50;
         for (var ms = 1; ms <= 100; ms++)
@@ -48,9 +49,9 @@ public sealed class MetricsHistoryTests : IDisposable
         AdvanceClockOneSampleInterval();
         (_isMemberRunning, _issuedIdCount, _leaderId) = (true, 51, 1);
         AdvanceClockOneSampleInterval();
-        var json = await GetHistoryJsonAsync();
-        Assert.Equal("[5,0,0.1]", json["ids"]!.ToJsonString());
-        Assert.Equal("[10,0,0.2]", json["messages"]!.ToJsonString());
+        var json = GetHistoryJson();
+        Assert.Equal("[10,0,0.2]", json["ids"]!.ToJsonString());
+        Assert.Equal("[20,0,0.4]", json["messages"]!.ToJsonString());
         Assert.Equal("[3,0,1]", json["leader"]!.ToJsonString());
         Assert.InRange((double)json["p50Ms"]![0]!, 50, 57);
         Assert.InRange((double)json["p99Ms"]![0]!, 99, 112);
@@ -58,33 +59,26 @@ public sealed class MetricsHistoryTests : IDisposable
     }
 
     [Fact]
-    public async Task Retains_only_the_last_hour()
+    public void Retains_only_the_last_hour()
     {
-        for (var sample = 1; sample <= 400; sample++)
+        for (var sample = 1; sample <= 760; sample++)
         {
             _issuedIdCount += 100_000_000_000 + sample;
             _requestDurationHistogram.Record(123.456789);
             AdvanceClockOneSampleInterval();
         }
 
-        var json = await GetHistoryJsonAsync();
+        var json = GetHistoryJson();
         Assert.Equal(
-            (360, 10_000_000_004.1, 10_000_000_040),
-            (json["ids"]!.AsArray().Count, (double)json["ids"]![0]!, (double)json["ids"]![359]!)
+            (720, 20_000_000_008.2, 20_000_000_152),
+            (json["ids"]!.AsArray().Count, (double)json["ids"]![0]!, (double)json["ids"]![719]!)
         );
         Assert.InRange(json.ToJsonString().Length, 1000, MaxResponseBytes);
     }
 
-    private void AdvanceClockOneSampleInterval() => _timeProvider.Advance(TimeSpan.FromSeconds(10));
+    private void AdvanceClockOneSampleInterval() => _timeProvider.Advance(TimeSpan.FromSeconds(5));
 
     private IEnumerable<Measurement<long>> CreateMeasurements(long value) => _isMemberRunning ? [new(value)] : [];
 
-    private async Task<JsonNode> GetHistoryJsonAsync()
-    {
-        using var body = new MemoryStream();
-        var context = new DefaultHttpContext { Response = { Body = body } };
-        await _history.WriteHistoryResponseAsync(context);
-        await context.Response.CompleteAsync();
-        return JsonNode.Parse(body.ToArray())!;
-    }
+    private JsonNode GetHistoryJson() => JsonSerializer.SerializeToNode(_history.GetHistory(), RestJson.Options)!;
 }

@@ -50,7 +50,11 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
             await Eventually.TrueAsync($"member {id} is added", async () =>
             {
                 await GetMemberHost(1)
-                    .AddMemberAsync(Principal.System, address, isLearner: false, Eventually.DefaultTimeout);
+                    .Membership.ChangeAsync(
+                        Principal.System,
+                        new MembershipRequest(MembershipRequestKind.AddVoter, Address: address),
+                        Eventually.DefaultTimeout
+                    );
                 return GetMemberHost(id).BootstrapState == BootstrapState.Bootstrapped;
             });
             Assert.Equal(id, await AllocateIdWithRetryAsync(id));
@@ -65,19 +69,12 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
 
         await Eventually.TrueAsync("member 1 is replaced", async () =>
             await GetMemberHost(2)
-                .ChangeMembershipAsync(
+                .Membership.ChangeAsync(
                     Principal.System,
-                    new MembershipChange.ReplaceMember(1),
+                    new MembershipRequest(MembershipRequestKind.Replace, 1),
                     Eventually.DefaultTimeout
                 )
-                is null
-            || await GetMemberHost(3)
-                .ChangeMembershipAsync(
-                    Principal.System,
-                    new MembershipChange.ReplaceMember(1),
-                    Eventually.DefaultTimeout
-                )
-                is null
+                is (_, null)
         );
         Assert.Equal(4, await AllocateIdWithRetryAsync(1));
     }

@@ -75,7 +75,7 @@ public sealed class RawHttpTests
 
     [Theory]
     [InlineData("/")]
-    [InlineData("/status.js")]
+    [InlineData("/console/app.js")]
     [InlineData("/health/live")]
     [InlineData("/health/ready")]
     [InlineData("/metrics")]
@@ -193,6 +193,7 @@ public sealed class RawHttpTests
             .Split("\r\n")
             .Where(line =>
                 !line.StartsWith("Date:", StringComparison.Ordinal)
+                && !line.StartsWith("Last-Modified:", StringComparison.Ordinal)
                 && !line.StartsWith("Transfer-Encoding:", StringComparison.Ordinal)
             );
 

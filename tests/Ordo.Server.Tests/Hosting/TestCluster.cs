@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
@@ -46,6 +47,8 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>Customizes the options of every member that is started afterward.</summary>
     public Func<OrdoMemberOptions, OrdoMemberOptions> ConfigureOptions { get; set; } = options => options;
 
+    public ILoggerFactory LoggerFactory { get; init; } = NullLoggerFactory.Instance;
+
     private bool IsSingleMember => MemberConfigEntries.Count == 1;
 
     public OrdoMemberOptions GetMemberOptions(int id) =>
@@ -67,8 +70,7 @@ internal sealed class TestCluster : IAsyncDisposable
             }
         );
 
-    public OrdoServer BuildUnstartedMember(int id) =>
-        OrdoServer.Build(GetMemberOptions(id), NullLoggerFactory.Instance);
+    public OrdoServer BuildUnstartedMember(int id) => OrdoServer.Build(GetMemberOptions(id), LoggerFactory);
 
     public async Task<OrdoServer> StartMemberAsync(int id)
     {

@@ -17,8 +17,10 @@ public sealed class GeneralEndpointTests(SingleMemberFixture member) : IClassFix
         var clusterMember = Assert.Single(cluster["members"]!.AsArray())!;
         Assert.Equal(Primitives.ProductVersion.InformationalVersion, (string?)clusterMember["version"]);
         clusterMember.AsObject().Remove("version");
+        Assert.True((double)clusterMember["flushMs"]! > 0);
+        clusterMember.AsObject().Remove("flushMs");
         Assert.Equal(
-            """{"id":1,"role":"leader","voter":true,"address":"127.0.0.1:7410"}""",
+            """{"id":1,"role":"leader","voter":true,"address":"127.0.0.1:7410","lag":0}""",
             SerializeWithoutProperty(clusterMember, "applied")
         );
         Assert.True((long)clusterMember["applied"]! > 0);

@@ -1,5 +1,4 @@
 using System.Net;
-using Grpc.Core;
 using Grpc.Net.Client;
 using Ordo.Protocol.V1;
 
@@ -13,7 +12,7 @@ public sealed class LeadershipTransferTests
     private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Only_the_leader_transfers_leadership_to_the_requested_member()
+    public async Task Any_member_transfers_leadership_to_the_requested_member()
     {
         await using var cluster = new Hosting.TestCluster(3);
         await Task.WhenAll(Enumerable.Range(1, 3).Select(cluster.StartMemberAsync));
@@ -21,10 +20,9 @@ public sealed class LeadershipTransferTests
         var leader = (int)(await cluster.CreateApiClient(1).GetAsync("/v1/cluster")).BodyJson["leader"]!;
         var (other, third) = ((leader % 3) + 1, ((leader + 1) % 3) + 1);
 
-        var rejected = await cluster.CreateApiClient(other).SendAsync("POST", TransferLeaderUrlPath, "{}");
-        Assert.Equal((HttpStatusCode.ServiceUnavailable, "not-leader"), (rejected.Status, rejected.ErrorCode));
+        await cluster.CreateApiClient(third).PostAsync("/v1/sequences/a/next");
         var transferred = await cluster
-            .CreateApiClient(leader)
+            .CreateApiClient(third)
             .SendAsync("POST", TransferLeaderUrlPath, $$"""{"to":{{other}}}""");
         Assert.Equal((HttpStatusCode.OK, $$"""{"leader":{{other}}}"""), (transferred.Status, transferred.BodyText));
         Assert.Equal(
@@ -43,16 +41,39 @@ public sealed class LeadershipTransferTests
                 )
             ).Leader
         );
-        Assert.Equal(
-            StatusCode.Unavailable,
-            (
-                await Assert.ThrowsAsync<RpcException>(() =>
-                    client
-                        .TransferLeaderAsync(new TransferLeaderRequest(), cancellationToken: TestCancellationToken)
-                        .ResponseAsync
-                )
-            ).StatusCode
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Follower_forwards_the_removal_of_another_member_and_then_shows_it(bool removesLeader)
+    {
+        await using var cluster = new Hosting.TestCluster(3)
+        {
+            ConfigureOptions = options =>
+                options with
+                {
+                    ElectionTimeoutMin = TimeSpan.FromSeconds(4),
+                    ElectionTimeoutMax = TimeSpan.FromSeconds(5),
+                },
+        };
+        await Task.WhenAll(Enumerable.Range(1, 3).Select(cluster.StartMemberAsync));
+        await Task.WhenAll(
+            Enumerable.Range(1, 3).Select(id => cluster.CreateApiClient(id).PostAsync("/v1/sequences/a/next"))
         );
+        var leader = (int)(await cluster.CreateApiClient(1).GetAsync("/v1/cluster")).BodyJson["leader"]!;
+        var follower = (leader % 3) + 1;
+        var removed = removesLeader ? leader : (follower % 3) + 1;
+        var api = cluster.CreateApiClient(follower);
+
+        Assert.Contains("There is no member 9", await RemoveAsync(9), StringComparison.Ordinal);
+        Assert.Contains("its own removal", await RemoveAsync(follower), StringComparison.Ordinal);
+        Assert.Equal($$"""{"member":{{removed}}}""", await RemoveAsync(removed));
+        var members = (await api.GetAsync("/v1/cluster")).BodyJson["members"]!.AsArray();
+        Assert.Equal(Enumerable.Range(1, 3).Except([removed]), members.Select(member => (int)member!["id"]!));
+
+        async Task<string> RemoveAsync(int id) =>
+            (await api.SendAsync("POST", "/v1/cluster/members", $$"""{"remove":{{id}}}""")).BodyText;
     }
 
     [Fact]
@@ -76,10 +97,10 @@ public sealed class LeadershipTransferTests
     }
 
     [Theory]
-    [InlineData("0.0.0.0", 1)]
-    [InlineData("[::]", 1)]
-    [InlineData("a", 300)]
-    public async Task Adding_a_member_at_an_impossible_address_is_rejected(string hostPart, int repetitions)
+    [InlineData("0.0.0.0", 1, 409)]
+    [InlineData("[::]", 1, 409)]
+    [InlineData("a", 300, 400)]
+    public async Task Adding_a_member_at_an_impossible_address_is_rejected(string hostPart, int repetitions, int status)
     {
         await using var cluster = new Hosting.TestCluster(1);
         await cluster.StartMemberAsync(1);
@@ -87,7 +108,7 @@ public sealed class LeadershipTransferTests
         var response = await cluster
             .CreateApiClient(1)
             .SendAsync("POST", "/v1/cluster/members", $$"""{"add":"{{host}}:7412"}""");
-        Assert.Equal(HttpStatusCode.Conflict, response.Status);
+        Assert.Equal(status, (int)response.Status);
     }
 
     [Theory]

@@ -16,6 +16,22 @@ public sealed class LockEndpointsTests(SingleMemberFixture member) : IClassFixtu
         Assert.Equal($$"""{"name":"repeated","token":{{token}}}""", response.BodyText);
     }
 
+    [Fact]
+    public async Task Remaining_time_counts_down_and_rises_with_a_renewal()
+    {
+        var (lease, _) = await _api.HoldLockAsync("countdown");
+        var start = await GetRemainingMsAsync();
+        await Eventually.TrueAsync("the time has decreased", async () => await GetRemainingMsAsync() < start - 200);
+        await Eventually.TrueAsync("a renewal has increased the time", async () =>
+        {
+            await _api.PostAsync($"/v1/leases/{lease}/keepalive");
+            return await GetRemainingMsAsync() > start - 200;
+        });
+
+        async Task<long> GetRemainingMsAsync() =>
+            (long)(await _api.GetLockAsync("countdown"))["holder"]!["remainingMs"]!;
+    }
+
     [Theory]
     [InlineData("no-wait", "")]
     [InlineData("short-wait", "&wait=20ms")]
@@ -50,8 +66,8 @@ public sealed class LockEndpointsTests(SingleMemberFixture member) : IClassFixtu
         var firstToken = AssertGranted(await first.Response);
         Assert.True(firstToken > holder.Token);
         Assert.Equal(
-            $$"""[{"lease":"{{second.Lease}}","value":""}]""",
-            (await _api.GetLockAsync("queue"))["waiters"]!.ToJsonString()
+            second.Lease,
+            (string?)Assert.Single((await _api.GetLockAsync("queue"))["waiters"]!.AsArray())!["lease"]
         );
 
         await _api.DeleteAsync($"/v1/locks/queue?lease={first.Lease}");

@@ -18,7 +18,7 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
         Assert.Equal(
             (
                 HttpStatusCode.Created,
-                """{"name":"invoices","last":0,"step":1,"keyRetentionMs":604800000,"format":"INV-{yyyy}-{id:00000}","period":"year","yearBegins":"07-01","chronological":false,"formats":[{"from":null,"format":"INV-{yyyy}-{id:00000}"}],"periods":[]}"""
+                """{"name":"invoices","last":0,"step":1,"keyRetentionMs":604800000,"start":1,"format":"INV-{yyyy}-{id:00000}","period":"year","yearBegins":"07-01","chronological":false,"formats":[{"from":null,"format":"INV-{yyyy}-{id:00000}"}],"periods":[]}"""
             ),
             (created.Status, created.BodyText)
         );

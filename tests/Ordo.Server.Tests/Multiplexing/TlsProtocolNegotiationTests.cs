@@ -74,13 +74,13 @@ public sealed class TlsProtocolNegotiationTests : IDisposable
     }
 
     [Fact]
-    public async Task Closes_a_cleartext_connection_without_affecting_others()
+    public async Task Rejects_a_cleartext_connection_without_affecting_others()
     {
         await using var server = await StartTlsServerAsync();
         using (var connection = await server.OpenRawConnectionAsync())
         {
             await connection.SendAsync("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
-            Assert.DoesNotContain("HTTP", await connection.ReceiveAsync(100), StringComparison.Ordinal);
+            Assert.StartsWith("HTTP/1.1 400 ", await connection.ReceiveAsync(100), StringComparison.Ordinal);
         }
 
         using var client = new HttpClient(new SocketsHttpHandler { SslOptions = CreateClientTlsOptions() });

@@ -35,7 +35,22 @@ public sealed class ClusterStatusTests
             )
         );
 
+    [Theory]
+    [InlineData(2, 3)]
+    [InlineData(0, 93)] // The peer is unreachable, so it falls further behind.
+    public void Lag_of_a_reachable_peer_excludes_the_entries_since_its_status(long receivedAt, long lag)
+    {
+        var peer = new MemberStatus(ConsensusRole.Follower, new LogIndex(7), default, default, default);
+        var cluster = CreateStatus(Member1Id, new() { [Member2Id] = (peer, new Instant(receivedAt)) });
+        Assert.Equal(lag, cluster.GetLag(cluster.Members[1]));
+    }
+
     private static IEnumerable<string> GetReportedMemberRoles(
+        MemberId leader,
+        Dictionary<MemberId, (MemberStatus, Instant)> peerStatuses
+    ) => CreateStatus(leader, peerStatuses).Members.Select(member => member.Role);
+
+    private static ClusterStatus CreateStatus(
         MemberId leader,
         Dictionary<MemberId, (MemberStatus, Instant)> peerStatuses
     )
@@ -49,7 +64,8 @@ public sealed class ClusterStatusTests
             LastLogIndex = default,
             FlushedIndex = default,
             CommitIndex = default,
-            AppliedIndex = default,
+            AppliedIndex = new LogIndex(100),
+            AppliedIndexAtPeerStatus = peerStatuses.Keys.ToDictionary(id => id, _ => new LogIndex(10)),
             StateMachinePosition = 0,
             StateHash = default,
             PendingCommandCount = 0,
@@ -64,15 +80,13 @@ public sealed class ClusterStatusTests
             .Range(1, 3)
             .Select(id => new ConfiguredMember(id, new DnsEndPoint("x", id), $"x:{id}"))
             .ToList();
-        return ClusterStatus
-            .Create(
-                localInfo.Configuration,
-                configured,
-                _ => null,
-                localInfo,
-                unreachableBefore: new Instant(1),
-                new LogBackendStatus("raft", [], IsHealthy: true, "")
-            )
-            .Members.Select(member => member.Role);
+        return ClusterStatus.Create(
+            localInfo.Configuration,
+            configured,
+            _ => null,
+            localInfo,
+            unreachableBefore: new Instant(1),
+            new LogBackendStatus("raft", [], IsHealthy: true, "")
+        );
     }
 }

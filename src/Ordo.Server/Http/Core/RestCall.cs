@@ -84,21 +84,28 @@ internal sealed class RestCall(HttpContext context, RestRoute route, OperationCa
     }
 
     /// <summary>
-    /// Reads a list page by page, until the list ends or <paramref name="limit"/> items have been returned.
+    /// Reads a list page by page, until the list ends or the query's limit is reached.
     /// </summary>
+    /// <remarks>Items are filtered here, so that a search never scans a whole list on the event loop.</remarks>
     public async IAsyncEnumerable<OperationResult<IReadOnlyList<TItem>>> ListPagesAsync<TReply, TItem>(
         UnaryOperation<ListRequest, TReply> operation,
-        string? after,
-        long? limit,
+        ListQuery query,
         Func<TReply, IReadOnlyList<TItem>> getItems,
-        Func<TItem, string> getName
+        Func<TItem, string> getName,
+        Func<TItem, bool>? filter = null
     )
         where TReply : class
     {
-        var request = new ListRequest { After = after ?? "", Level = ReadLevel };
-        for (var remaining = limit ?? long.MaxValue; remaining > 0; remaining -= ListPageSize)
+        var request = new ListRequest
         {
-            request.Limit = (uint)Math.Min(remaining, ListPageSize);
+            After = query.After ?? "",
+            Prefix = query.Prefix ?? "",
+            Limit = ListPageSize,
+            Level = ReadLevel,
+        };
+        var remaining = int.CreateSaturating(query.Limit ?? long.MaxValue);
+        while (remaining > 0)
+        {
             var result = await ExecuteAsync(operation, request);
             if (result.IsError)
             {
@@ -106,8 +113,13 @@ internal sealed class RestCall(HttpContext context, RestRoute route, OperationCa
                 yield break;
             }
 
-            List<TItem> items = [.. getItems(result.Value)];
-            yield return items;
+            var items = getItems(result.Value);
+            var matches = items
+                .Where(item => query.MatchesSearch(getName(item)) && filter?.Invoke(item) != false)
+                .Take(remaining)
+                .ToList();
+            remaining -= matches.Count;
+            yield return matches;
             if (items.Count < ListPageSize)
             {
                 yield break;
@@ -115,7 +127,8 @@ internal sealed class RestCall(HttpContext context, RestRoute route, OperationCa
 
             // Read later pages from this member's local state. That state only moves forward, so no page is older than
             // the first. Local reads save a quorum check if the cluster has no user accounts.
-            request = new ListRequest { After = getName(items[^1]), Level = ReadLevel.Local };
+            request.After = getName(items[^1]);
+            request.Level = ReadLevel.Local;
         }
     }
 

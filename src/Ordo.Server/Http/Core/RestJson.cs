@@ -5,6 +5,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Http;
+using Ordo.Server.WebConsole;
 
 namespace Ordo.Server.Http;
 
@@ -31,7 +32,7 @@ internal static class RestJson
         // Relaxed escaping is safe, because responses are never embedded in HTML.
         options.Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping;
         options.TypeInfoResolver = JsonTypeInfoResolver
-            .Combine([ProblemJsonContext.Default, .. RestApi.JsonContexts])
+            .Combine([ProblemJsonContext.Default, MetricsHistoryJsonContext.Default, .. RestApi.JsonContexts])
             .WithAddedModifier(OmitAbsentMembers);
         return options;
     }

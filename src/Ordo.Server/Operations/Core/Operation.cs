@@ -53,6 +53,12 @@ internal abstract class Operation(ServiceDescriptor service, string name)
 
     /// <summary>Calls the visitor with the request and reply types of this operation.</summary>
     public abstract void Accept(IOperationVisitor visitor);
+
+    /// <summary>Writes an entry to the audit log if the request is administrative.</summary>
+    protected Task AuditAsync(object request, OperationCall call, OperationError? error) =>
+        AuditPolicy.Describe(this, request, call.Caller.LastKnownUser) is { } subject
+            ? call.Member.AuditLog.WriteAsync(call.Caller, this, subject, error)
+            : Task.CompletedTask;
 }
 
 /// <summary>Lets a front end bind operations without knowing their message types.</summary>

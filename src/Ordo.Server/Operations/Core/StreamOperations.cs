@@ -49,6 +49,7 @@ internal sealed class ServerStreamOperation<TRequest, TReply>(
         var target = Target(request);
         if (await AdmitAsync(request, call, permission, target) is { } rejection)
         {
+            await AuditAsync(request, call, rejection);
             yield return rejection;
             yield break;
         }
@@ -56,12 +57,20 @@ internal sealed class ServerStreamOperation<TRequest, TReply>(
         var stopping = call.Host.Stopping;
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, call.Cancellation, stopping);
         await using var replies = Run(request, call, ending.Token).GetAsyncEnumerator(ending.Token);
+        var isFirstReply = true;
         while (await ReadNextAsync(replies, stopping) is { } result)
         {
             // Check the permission before every reply, because it can be revoked while the stream is open.
             if (await call.Caller.CheckPermissionCatchingUpIfDeniedAsync(permission, target) is { } denial)
             {
                 result = denial;
+            }
+
+            // Record a stream before its first reply, because the client may never read it to the end.
+            if (isFirstReply)
+            {
+                await AuditAsync(request, call, result.Error);
+                isFirstReply = false;
             }
 
             yield return result;

@@ -12,9 +12,17 @@ internal abstract class UnaryOperation<TRequest, TReply>(ServiceDescriptor servi
     where TRequest : class
     where TReply : class
 {
-    public abstract ValueTask<OperationResult<TReply>> ExecuteAsync(TRequest request, OperationCall call);
+    /// <summary>Runs the operation, and records it in the audit log if it is administrative.</summary>
+    public async ValueTask<OperationResult<TReply>> ExecuteAsync(TRequest request, OperationCall call)
+    {
+        var result = await ExecuteCoreAsync(request, call);
+        await AuditAsync(request, call, result.Error);
+        return result;
+    }
 
     public sealed override void Accept(IOperationVisitor visitor) => visitor.Visit(this);
+
+    protected abstract ValueTask<OperationResult<TReply>> ExecuteCoreAsync(TRequest request, OperationCall call);
 }
 
 /// <summary>
@@ -55,7 +63,7 @@ internal sealed class CommandOperation<TRequest, TReply>(ServiceDescriptor servi
 
     public override IEnumerable<OrdoErrorCode> AllErrors => base.AllErrors.Append(OrdoErrorCode.StaleFencingToken);
 
-    public override async ValueTask<OperationResult<TReply>> ExecuteAsync(TRequest request, OperationCall call)
+    protected override async ValueTask<OperationResult<TReply>> ExecuteCoreAsync(TRequest request, OperationCall call)
     {
         var command = ToCommand(request);
         if (await AdmitAsync(request, call, command.RequiredPermission, command.TargetName) is { } rejection)
@@ -108,7 +116,7 @@ internal sealed class ReadOperation<TRequest, TReply>(ServiceDescriptor service,
 
     public override Permission Permission => permission;
 
-    public override async ValueTask<OperationResult<TReply>> ExecuteAsync(TRequest request, OperationCall call)
+    protected override async ValueTask<OperationResult<TReply>> ExecuteCoreAsync(TRequest request, OperationCall call)
     {
         var target = Target(request);
         if (await AdmitAsync(request, call, permission, target) is { } rejection)
@@ -145,7 +153,10 @@ internal sealed class ActionOperation<TRequest, TReply>(ServiceDescriptor servic
 
     public override Permission Permission => permission;
 
-    public override async ValueTask<OperationResult<TReply>> ExecuteAsync(TRequest request, OperationCall call) =>
+    protected override async ValueTask<OperationResult<TReply>> ExecuteCoreAsync(
+        TRequest request,
+        OperationCall call
+    ) =>
         await AdmitAsync(request, call, permission, Target(request)) is { } rejection
             ? rejection
             : await Run(request, call);

@@ -6,8 +6,8 @@ using Ordo.Replication;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// Owns the peer connections of a member. It routes handshakes to <see cref="MemberLifecycle"/>, and all other messages
-/// to the event loop.
+/// Owns the peer connections of a member. It routes handshakes to <see cref="MemberLifecycle"/>, forwarded
+/// membership requests to <see cref="MembershipRequests"/>, and all other messages to the event loop.
 /// </summary>
 internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
 {
@@ -43,6 +43,9 @@ internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
     public PeerLinks Links { get; }
 
     public MemberMetrics Metrics { get; }
+
+    /// <summary>Handles the messages about membership requests. It is set before the member starts.</summary>
+    public MembershipRequests Membership { get; set; } = null!;
 
     /// <summary>Why this member currently rejects a peer's handshake, or null if it rejects no peer.</summary>
     public string? RejectionReason => _rejections.CurrentReason;
@@ -120,7 +123,9 @@ internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
     public void OnInboundConnectionClosed(MemberId peer) => _supervisor.Inbox?.Post(new PeerDisconnectedInput(peer));
 
     public ValueTask HandleMessageAsync(MemberId from, PeerMessage message) =>
-        _supervisor.Inbox?.PostAsync(new PeerMessageInput(from, message)) ?? ValueTask.CompletedTask;
+        Membership.TryHandle(from, message)
+            ? ValueTask.CompletedTask
+            : _supervisor.Inbox?.PostAsync(new PeerMessageInput(from, message)) ?? ValueTask.CompletedTask;
 
     public ValueTask DisposeAsync() => Links.DisposeAsync();
 

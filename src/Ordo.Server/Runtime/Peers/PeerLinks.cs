@@ -140,6 +140,9 @@ internal sealed class PeerLinks(
 /// <summary>Formats and parses <c>host:port</c> addresses. An IPv6 host is enclosed in brackets.</summary>
 internal static class MemberAddress
 {
+    /// <summary>The longest DNS name, including a final dot.</summary>
+    private const int MaxHostLength = 254;
+
     public static string Format(DnsEndPoint endpoint) =>
         endpoint.Host.Contains(':', StringComparison.Ordinal)
             ? $"[{endpoint.Host}]:{endpoint.Port}"
@@ -153,7 +156,7 @@ internal static class MemberAddress
             colon > 0
             && int.TryParse(text.AsSpan(colon + 1), out var port)
             && port is > 0 and <= IPEndPoint.MaxPort
-            && text[..colon].Trim('[', ']') is { Length: > 0 } host
+            && text[..colon].Trim('[', ']') is { Length: > 0 and <= MaxHostLength } host
             ? new DnsEndPoint(host, port)
             : null;
     }

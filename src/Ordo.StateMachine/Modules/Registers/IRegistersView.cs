@@ -9,6 +9,9 @@ public interface IRegistersView
     /// <summary>Describes the register of a sequence. Returns null if it has none.</summary>
     RegisterDescription? DescribeRegister(string name);
 
+    /// <summary>Returns the newest format and the last number of a sequence, or null if it has no register.</summary>
+    (string Format, string? LastNumber)? Summarize(string name);
+
     /// <summary>
     /// Reads one page of the register entries that match a query. Every page shows the register as it was when the
     /// first page was read.
@@ -19,7 +22,7 @@ public interface IRegistersView
     /// ignore newer changes.
     /// </param>
     /// <param name="limit">
-    /// The maximum count of numbers to examine, including those that the date filter excludes. A page can be empty even
+    /// The maximum count of numbers to examine, including those that the filters exclude. A page can be empty even
     /// though more pages follow.
     /// </param>
     /// <returns>

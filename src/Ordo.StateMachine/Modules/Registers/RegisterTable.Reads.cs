@@ -1,5 +1,6 @@
 using System;
 using System.Collections.Generic;
+using System.Diagnostics;
 using System.Linq;
 using System.Text;
 
@@ -26,6 +27,19 @@ internal sealed partial class RegisterTable
                 [.. register.Periods.Select(period => DescribePeriod(register, period))]
             )
             : null;
+
+    public (string Format, string? LastNumber)? Summarize(string name)
+    {
+        if (_sequences.Find(name)?.NumberRegister is not { } register)
+        {
+            return null;
+        }
+
+        var lastNumber = register.LatestUsedOrNewestPeriod is { } period
+            ? DescribePeriod(register, period).LastFormattedNumber
+            : null;
+        return (register.FormatRows[^1].FormatPattern, lastNumber);
+    }
 
     public (CommandStatus Status, RegisterPage? Page) ReadPage(
         string name,
@@ -70,53 +84,105 @@ internal sealed partial class RegisterTable
             return (CommandStatus.RegisterChanged, null);
         }
 
-        var numbers = new List<IssuedNumberDescription>();
-        var asOf = cursor.AsOfLogPosition == 0 ? position : cursor.AsOfLogPosition;
-        foreach (
-            var period in register.Periods.Where(period =>
-                period.Row.PeriodStartDate >= cursor.PeriodStartDate
-                && (
-                    query.PeriodName.Length == 0
-                    || register.Row.PeriodRule.GetPeriodName(period.Row.PeriodStartDate) == query.PeriodName
-                )
-            )
-        )
+        if (cursor.AsOfLogPosition > 0)
         {
-            var id = Math.Max(
-                Math.Max(period.Row.FirstRetainedId, query.FromId),
-                period.Row.PeriodStartDate == cursor.PeriodStartDate ? cursor.NextNumberId : 0
-            );
-            for (
-                ;
-                id <= Math.Min(period.Row.LastIssuedId, query.ToId)
-                    && period.TryFindRetainedNumber(id, out var number)
-                    && number.IssuedAtLogPosition <= asOf;
-                id++
-            )
+            return (CommandStatus.Ok, ScanPage(register, query, cursor, limit));
+        }
+
+        var start = new RegisterCursor(
+            query.IsDescending ? DateOnly.MaxValue : DateOnly.MinValue,
+            LastNumberId: -1,
+            position,
+            archivedCount
+        );
+        if (query.AfterNumber.Length > 0)
+        {
+            var status = register.FindIssuedNumber(query.AfterNumber, out var period, out var id);
+            if (status != CommandStatus.Ok)
             {
-                if (limit-- == 0)
+                return (status, null);
+            }
+
+            start = start with { PeriodStartDate = period!.Row.PeriodStartDate, LastNumberId = id };
+        }
+
+        return (CommandStatus.Ok, ScanPage(register, query, start, limit));
+    }
+
+    /// <summary>
+    /// Examines up to <paramref name="limit"/> numbers after the cursor, and returns those that match.
+    /// </summary>
+    private static RegisterPage ScanPage(Register register, RegisterQuery query, RegisterCursor cursor, int limit)
+    {
+        var numbers = new List<IssuedNumberDescription>();
+        var asOf = cursor.AsOfLogPosition;
+        foreach (var period in GetRemainingPeriods(register, query, cursor))
+        {
+            foreach (var id in GetRemainingIds(period.Row, query, cursor))
+            {
+                var number = period.TryFindRetainedNumber(id, out var found) ? found : throw new UnreachableException();
+                var isNewerThanRead = number.IssuedAtLogPosition > asOf;
+                if (isNewerThanRead && !query.IsDescending)
                 {
-                    return (
-                        CommandStatus.Ok,
-                        new RegisterPage(
-                            numbers,
-                            new RegisterCursor(period.Row.PeriodStartDate, id, asOf, archivedCount)
-                        )
-                    );
+                    break;
                 }
 
-                if (query.MatchesDate(number.AreDetailsLostInRestore ? default : number.DocumentDate))
+                if (limit-- == 0)
+                {
+                    return new RegisterPage(numbers, cursor);
+                }
+
+                cursor = cursor with { PeriodStartDate = period.Row.PeriodStartDate, LastNumberId = id };
+                if (!isNewerThanRead && query.Matches(number, isVoid: FindVoidRow(period, id, asOf) is not null))
                 {
                     numbers.Add(DescribeNumber(register, period, id, number, asOf));
                 }
             }
         }
 
-        return (
-            CommandStatus.Ok,
-            new RegisterPage(numbers, new RegisterCursor(DateOnly.MaxValue, long.MaxValue, asOf, archivedCount))
+        return new RegisterPage(numbers, cursor with { PeriodStartDate = DateOnly.MaxValue });
+    }
+
+    private static IEnumerable<Period> GetRemainingPeriods(
+        Register register,
+        RegisterQuery query,
+        RegisterCursor cursor
+    )
+    {
+        var periods = query.IsDescending
+            ? register.Periods.Reverse().Where(period => period.Row.PeriodStartDate <= cursor.PeriodStartDate)
+            : register.Periods.Where(period => period.Row.PeriodStartDate >= cursor.PeriodStartDate);
+        return periods.Where(period =>
+            query.PeriodName.Length == 0
+            || register.Row.PeriodRule.GetPeriodName(period.Row.PeriodStartDate) == query.PeriodName
         );
     }
+
+    private static IEnumerable<long> GetRemainingIds(PeriodRow period, RegisterQuery query, RegisterCursor cursor)
+    {
+        // The lower bound is exclusive, so that no calculation exceeds the largest ID.
+        var above = Math.Max(period.FirstRetainedId, query.FromId) - 1;
+        var last = Math.Min(period.LastIssuedId, query.ToId);
+        if (period.PeriodStartDate == cursor.PeriodStartDate && query.IsDescending)
+        {
+            last = Math.Min(last, cursor.LastNumberId - 1);
+        }
+        else if (period.PeriodStartDate == cursor.PeriodStartDate)
+        {
+            above = Math.Max(above, cursor.LastNumberId);
+        }
+
+        while (above < last)
+        {
+            yield return query.IsDescending ? last-- : ++above;
+        }
+    }
+
+    private static VoidedNumberRow? FindVoidRow(Period period, long id, ulong asOf) =>
+        period.FindVoidedNumberIndex(id) is >= 0 and var index
+        && period.VoidedNumbers[index].VoidedAtLogPosition <= asOf
+            ? period.VoidedNumbers[index]
+            : null;
 
     private static PeriodDescription DescribePeriod(Register register, Period period)
     {
@@ -148,11 +214,7 @@ internal sealed partial class RegisterTable
         ulong asOf
     )
     {
-        var voidRow =
-            period.FindVoidedNumberIndex(id) is >= 0 and var index
-            && period.VoidedNumbers[index].VoidedAtLogPosition <= asOf
-                ? period.VoidedNumbers[index]
-                : default;
+        var voidRow = FindVoidRow(period, id, asOf).GetValueOrDefault();
         return new IssuedNumberDescription(
             register.Row.PeriodRule.GetPeriodName(period.Row.PeriodStartDate),
             id,
@@ -225,7 +287,24 @@ public sealed record RegisterQuery(
     string FormattedNumberOrId = ""
 )
 {
-    internal bool MatchesDate(DateOnly date) =>
+    /// <summary>If not empty, selects the numbers that were issued with this key.</summary>
+    public string IdempotencyKey { get; init; } = "";
+
+    /// <summary>Selects only the void numbers, or only the others. Null selects both.</summary>
+    public bool? IsVoid { get; init; }
+
+    /// <summary>Whether to start with the last number of the newest period.</summary>
+    public bool IsDescending { get; init; }
+
+    /// <summary>If not empty, the first page starts after this formatted number.</summary>
+    public string AfterNumber { get; init; } = "";
+
+    internal bool Matches(in IssuedNumberRow number, bool isVoid) =>
+        (IsVoid is null || IsVoid == isVoid)
+        && (IdempotencyKey.Length == 0 || Ascii.Equals(number.IdempotencyKey, IdempotencyKey))
+        && MatchesDate(number.AreDetailsLostInRestore ? default : number.DocumentDate);
+
+    private bool MatchesDate(DateOnly date) =>
         (FromDate is not { } from || date >= from) && (ToDate is not { } to || (date <= to && date != default));
 }
 
@@ -238,13 +317,14 @@ public sealed record RegisterPage(IReadOnlyList<IssuedNumberDescription> Numbers
 /// <summary>
 /// The point at which a paged read continues. All pages show the register as it was when the first page was read.
 /// </summary>
+/// <param name="LastNumberId">The last ID that was examined in the period.</param>
 /// <param name="ArchivedNumberCount">
 /// How many numbers had been archived when the first page was read. The read cannot continue once this count has
 /// changed.
 /// </param>
 public readonly record struct RegisterCursor(
     DateOnly PeriodStartDate,
-    long NextNumberId,
+    long LastNumberId,
     ulong AsOfLogPosition,
     long ArchivedNumberCount
 );

@@ -7,6 +7,9 @@ public interface ISequencesView
 {
     int Count { get; }
 
+    /// <summary>Whether a request for IDs may create its sequence.</summary>
+    bool IsAutoCreateEnabled { get; }
+
     /// <summary>
     /// Finds a sequence. If the sequence has a register, the reported last ID comes from the latest period that has
     /// issued a number.

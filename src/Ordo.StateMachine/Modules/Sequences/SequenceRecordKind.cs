@@ -9,4 +9,5 @@ internal enum SequenceRecordKind : byte
     SequenceIdempotencyKey = 2,
     RemovedSequence = 3,
     RestoreFence = 4,
+    AutoCreateDisabled = 5,
 }

@@ -22,6 +22,8 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
 
     public int Count => _byName.Count;
 
+    public bool IsAutoCreateEnabled { get; private set; } = true;
+
     /// <summary>
     /// The register module, which executes the commands that unblock registers after a restore. That module sets this
     /// property in its constructor.
@@ -35,6 +37,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         registry.AddCommand(RemoveSequenceCommand.Definition, Remove);
         registry.AddCommand(SetKeyRetentionCommand.Definition, SetIdempotencyKeyRetention);
         registry.AddCommand(ReleaseFenceCommand.Definition, ReleaseRestoreFence);
+        registry.AddCommand(SetAutoCreateCommand.Definition, (command, _) => SetAutoCreate(command.IsEnabled));
         registry.AddResults(
             IssuedIds.Definition,
             SequenceSettings.Definition,
@@ -144,7 +147,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
                 new FencedSequence(fence.BackupTimeMs, sequence?.Row.NextId ?? 0)
             );
         }
-        else if (sequence is null && !createIfMissing)
+        else if (sequence is null && !(createIfMissing && IsAutoCreateEnabled))
         {
             rejection = CommandResult.FromStatus(CommandStatus.SequenceNotFound);
         }
@@ -220,6 +223,21 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         }
 
         return Add(SequenceState.Create(name, start, step, retentionMs) with { OwnerUserId = context.OwnerUserId });
+    }
+
+    private CommandResult SetAutoCreate(bool isEnabled)
+    {
+        if (IsAutoCreateEnabled && !isEnabled)
+        {
+            _contentHash.Add(default(AutoCreateDisabledRow));
+        }
+        else if (!IsAutoCreateEnabled && isEnabled)
+        {
+            _contentHash.Remove(default(AutoCreateDisabledRow));
+        }
+
+        IsAutoCreateEnabled = isEnabled;
+        return CommandResult.Ok();
     }
 
     private CommandResult SetIdempotencyKeyRetention(SetKeyRetentionCommand request, CommandContext context)
@@ -345,6 +363,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         parts.Add(new SequencesSnapshotPart(rows));
         parts.Add(_tombstones.CaptureSnapshot());
         parts.Add(RestoreFences.CaptureSnapshot());
+        parts.Add(new RowsSnapshotPart<AutoCreateDisabledRow>(IsAutoCreateEnabled ? [] : [default]));
     }
 
     /// <summary>
@@ -376,6 +395,9 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
                     && TryLoadTombstone(tombstone, context.LogPosition);
             case SequenceRecordKind.RestoreFence:
                 return RestoreFences.TryLoadSnapshotRecord(ref fields);
+            case SequenceRecordKind.AutoCreateDisabled when IsAutoCreateEnabled:
+                SetAutoCreate(isEnabled: false);
+                return true;
             default:
                 return false;
         }

@@ -32,8 +32,16 @@ public sealed class PeerMessageCodecTests
                 new LogIndex(5),
                 new ClusterTimeReport(1_790_812_800_000, IsConfirmedByLeader: true),
                 new IncarnationRecord(1UL << 40, 9),
-                new StateHash(ulong.MaxValue, 1)
+                new StateHash(ulong.MaxValue, 1),
+                FlushTime: TimeSpan.FromMicroseconds(1234)
             ),
+            new ForwardedMembershipRequest(
+                7,
+                new Principal(PrincipalKind.Token, 12),
+                new MembershipRequest(MembershipRequestKind.AddLearner, 3, "host:7412")
+            ),
+            new MembershipReply(7, 3, Failure: null),
+            new MembershipReply(7, 0, new Failure(FailureKind.Unavailable, "No leader is ready.")),
         ];
 
     [Theory]

@@ -53,7 +53,19 @@ public sealed class OpenApiTests(SingleMemberFixture member) : IClassFixture<Sin
 
         Assert.Equal(operationIds.Count, operationIds.Distinct(StringComparer.Ordinal).Count());
         Assert.Equal(
-            ["access", "cluster", "health", "leases", "locks", "metrics", "sequences", "sessions", "topics", "tree"],
+            [
+                "access",
+                "cluster",
+                "health",
+                "leases",
+                "locks",
+                "metrics",
+                "sequences",
+                "sessions",
+                "topics",
+                "tree",
+                "whoami",
+            ],
             response.BodyJson["tags"]!.AsArray().Select(tag => (string)tag!["name"]!).Order(StringComparer.Ordinal)
         );
     }
@@ -118,7 +130,7 @@ public sealed class OpenApiTests(SingleMemberFixture member) : IClassFixture<Sin
             .Where(route =>
                 route.Path.StartsWith("/v1/", StringComparison.Ordinal)
                 || route.Path.StartsWith("/health/", StringComparison.Ordinal)
-                || route.Path == "/metrics"
+                || route.Path is "/metrics" or "/metrics/history"
             )
             .SelectMany(route =>
                 route.Methods.Select(method =>

@@ -2,6 +2,7 @@ using System.Net.Security;
 using Ordo.Server.Access;
 using Ordo.Server.Options;
 using Ordo.Server.Tests.Hosting;
+using Ordo.Server.Tests.Runtime;
 using Ordo.Server.Tests.ZooKeeper.Wire;
 using Ordo.StateMachine;
 using Ordo.ZooKeeper.TestKit;
@@ -15,6 +16,10 @@ internal sealed class ZooKeeperMember(TestCluster cluster, OrdoServer server) : 
 
     public int Port => cluster.MemberConfigEntries[0].ZooKeeperPort;
 
+    public RecordingLogger Log => (RecordingLogger)cluster.LoggerFactory;
+
+    public OrdoServer Server => server;
+
     public TestApiClient Api { get; } = cluster.CreateApiClient(1);
 
     public static async Task<ZooKeeperMember> StartAsync(Func<OrdoMemberOptions, OrdoMemberOptions>? configure = null)
@@ -22,6 +27,7 @@ internal sealed class ZooKeeperMember(TestCluster cluster, OrdoServer server) : 
         var cluster = new TestCluster(1, opensZooKeeperPorts: true)
         {
             ConfigureOptions = configure ?? (options => options),
+            LoggerFactory = new RecordingLogger(),
         };
         var server = await cluster.StartMemberAsync(1);
         await Eventually.TrueAsync("the member is ready", async () =>

@@ -1,0 +1,126 @@
+// Calls the public HTTP API. All URLs are relative, so that the console also works below a path of a reverse proxy.
+
+const readTimeoutMs = 15_000;
+const writeTimeoutMs = 30_000;
+
+/** The token is kept until the tab is closed. */
+export const getToken = () => sessionStorage.getItem('ordo-token') ?? '';
+
+export function setToken(token) {
+  sessionStorage.setItem('ordo-token', token);
+  dispatchEvent(new Event('ordo-token'));
+}
+
+/** A failed request. The status is 0 if there was no response. The code is absent unless Ordo sent the response. */
+export class ApiError extends Error {
+  constructor(message, status, code) {
+    super(message);
+    this.status = status;
+    this.code = code;
+  }
+
+  get isSignInFailure() {
+    return this.status === 401 || this.code === 'too-many-failures';
+  }
+
+  get isTemporary() {
+    return this.status === 0 || this.status >= 500;
+  }
+
+  /** Whether a write may have taken effect despite this error. */
+  get isOutcomeUnknown() {
+    return this.isTemporary && this.status !== 503;
+  }
+}
+
+/** Encodes one segment of a path. A browser would resolve "." and "..", and so send the request to another resource. */
+export function segment(name) {
+  if (['', '.', '..'].includes(name)) {
+    throw new Error(`The name '${name}' cannot be used in a URL.`);
+  }
+  return encodeURIComponent(name);
+}
+
+/** Appends the parameters that have a value. */
+export function withQuery(path, query = {}) {
+  const entries = Object.entries(query).filter(([, value]) => (value ?? '') !== '');
+  return entries.length === 0 ? path : `${path}?${new URLSearchParams(entries)}`;
+}
+
+/** Returns a successful response, or throws an ApiError. */
+export async function request(method, path, { query, headers, body, signal } = {}) {
+  const authorization = getToken() ? { Authorization: `Bearer ${getToken()}` } : {};
+  const options = { method, body, signal, cache: 'no-store', headers: { ...authorization, ...headers } };
+  const response = await fetch(withQuery(path, query), options).catch(throwNoResponse);
+  if (!response.ok) {
+    const problem = await response.json().catch(() => ({}));
+    throw new ApiError(
+      problem.detail ?? `The request failed with status ${response.status}.`,
+      response.status,
+      problem.code,
+    );
+  }
+  return response;
+}
+
+export const withTimeout = (signal, ms = readTimeoutMs) => AbortSignal.any([signal, AbortSignal.timeout(ms)]);
+
+export const get = async (path, query, signal) =>
+  readJson(await request('GET', path, { query, signal: withTimeout(signal) }));
+
+/** Sends a write with either a `json` value or a raw `body`, and returns the JSON of the response. */
+export async function send(method, path, { json, ...options } = {}) {
+  const content = json && { body: JSON.stringify(json, writeBigInt), headers: { 'Content-Type': 'application/json' } };
+  try {
+    return await readJson(
+      await request(method, path, { ...options, ...content, signal: AbortSignal.timeout(writeTimeoutMs) }),
+    );
+  } catch (error) {
+    if (error.isOutcomeUnknown && !error.code) {
+      error.message += ' The change may have taken effect. Check before you repeat it.';
+    }
+    throw error;
+  }
+}
+
+/** Saves a response as a file once it is complete. A plain link would not send the token. */
+export async function download(path, fileName, { onBytes, ...options }) {
+  const response = await request('GET', path, options);
+  let bytes = 0;
+  const counter = new TransformStream({
+    transform(chunk, controller) {
+      bytes += chunk.length;
+      onBytes(bytes);
+      controller.enqueue(chunk);
+    },
+  });
+  const blob = await new Response(response.body.pipeThrough(counter)).blob().catch(throwNoResponse);
+  const link = document.createElement('a');
+  link.href = URL.createObjectURL(new Blob([blob], { type: 'application/octet-stream' }));
+  link.download = fileName;
+  link.click();
+  URL.revokeObjectURL(link.href);
+}
+
+export function throwNoResponse() {
+  throw new ApiError('The member that serves this page is not responding.', 0);
+}
+
+async function readJson(response) {
+  const text = await response.text().catch(throwNoResponse);
+  // A reviver makes parsing several times slower, so use it only if the text may have a number above 2^53.
+  return text ? JSON.parse(text, /\d{16}/.test(text) ? readBigInt : undefined) : null;
+}
+
+// IDs have 63 bits, but a JavaScript number is exact only up to 53 bits. These functions keep larger IDs exact.
+
+function readBigInt(key, value, context) {
+  return value > Number.MAX_SAFE_INTEGER && /^\d+$/.test(context?.source) ? BigInt(context.source) : value;
+}
+
+function writeBigInt(key, value) {
+  if (typeof value !== 'bigint') {
+    return value;
+  }
+  return value <= Number.MAX_SAFE_INTEGER ? Number(value) : JSON.rawJSON(`${value}`);
+}

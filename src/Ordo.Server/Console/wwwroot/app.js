@@ -1,0 +1,110 @@
+// The frame of the console: signing in, the navigation, and the warning about an outage.
+import { render } from 'preact';
+import { useLayoutEffect, useRef } from 'preact/hooks';
+import { get, getToken, setToken, withTimeout } from './api.js';
+import { Page, button, empty, html, loaded } from './components.js';
+import { Permissions } from './permissions.js';
+import { useEventValue, useQuery } from './query.js';
+import { link, useRoute } from './router.js';
+import { Lock, Locks } from './views/locks.js';
+import { getHealth } from './views/members.js';
+import { Overview } from './views/overview.js';
+import { Register, Registers } from './views/register.js';
+import { Sequence, Sequences } from './views/sequences.js';
+import { Topic, Topics } from './views/topics.js';
+import { Tree } from './views/tree.js';
+import { Users } from './views/users.js';
+
+const mayReadNames = permissions => permissions.namePrefixes('read').length > 0;
+const mayReadTree = permissions => permissions.paths('read').length > 0;
+
+/** `List` is the view at #/ID, and `Item` is the view at #/ID/NAME. */
+const sections = [
+  { id: 'overview', title: 'Overview', List: Overview, isOffered: () => true },
+  { id: 'sequences', title: 'Sequences', List: Sequences, Item: Sequence, isOffered: mayReadNames },
+  { id: 'registers', title: 'Registers', List: Registers, Item: Register, isOffered: mayReadNames },
+  { id: 'topics', title: 'Topics', List: Topics, Item: Topic, isOffered: mayReadNames },
+  { id: 'locks', title: 'Locks', List: Locks, Item: Lock, isOffered: mayReadNames },
+  { id: 'tree', title: 'Tree', List: Tree, Item: Tree, isOffered: mayReadTree },
+  { id: 'users', title: 'Users', List: Users, isOffered: permissions => permissions.isClusterAdmin },
+];
+
+const brand = () => html`<span class="brand"><img src="console/favicon.svg" alt="" /> Ordo</span>`;
+
+function App() {
+  // The time makes each attempt to sign in a new query, even with the same token.
+  const { token, enteredAt } = useEventValue('ordo-token', () => ({ token: getToken(), enteredAt: Date.now() }));
+  const session = useQuery(signal => get('v1/whoami', {}, signal), [token, enteredAt]);
+  if (session.data) {
+    return html`<${Console} permissions=${new Permissions(session.data.user)} />`;
+  }
+  const content = session.error?.isSignInFailure
+    ? html`<${SignIn} error=${token && session.error} />`
+    : loaded(session);
+  return html`<main class="card sign-in">${brand()} ${content}</main>`;
+}
+
+function SignIn({ error }) {
+  const input = useRef();
+  useLayoutEffect(() => input.current.focus(), []);
+  const signIn = event => {
+    event.preventDefault();
+    setToken(input.current.value.trim());
+  };
+  return html`
+    <${Page} title="Sign in">
+      <form onSubmit=${signIn}>
+        <label class="field">Token <input ref=${input} type="password" pattern="[ -~]+" required /></label>
+        <p class="muted">An admin creates a token in the Users view, or with <code>ordo access grant</code>.</p>
+        ${error && html`<p class="alert bad" role="alert">${error.message}</p>`}
+        <button class="primary">Sign in</button>
+      </form>
+    <//>
+  `;
+}
+
+function Console({ permissions }) {
+  const { segments, query } = useRoute();
+  const [id = 'overview', ...rest] = segments;
+  const name = rest.join('/');
+  const cluster = useQuery(signal => get('v1/cluster', {}, withTimeout(signal, 4000)), [], 1000);
+  const offered = sections.filter(section => section.isOffered(permissions));
+  const View = offered.find(section => section.id === id)?.[name ? 'Item' : 'List'] ?? NotFound;
+
+  // Move the focus to each new view, as a page load would. Keyboard users then need not pass the navigation again.
+  const main = useRef();
+  useLayoutEffect(() => {
+    main.current.focus({ preventScroll: true });
+    scrollTo(0, 0);
+  }, [id, name]);
+  useLayoutEffect(() => {
+    scrollTo(0, 0);
+  }, [query.after]);
+
+  const renderLink = section => html`
+    <a href=${link([section.id])} aria-current=${section.id === id ? 'page' : undefined}>${section.title}</a>
+  `;
+  const outage = getHealth(cluster)?.outage;
+  return html`
+    <div class="layout">
+      <header>
+        ${brand()}
+        <nav aria-label="Views">${offered.map(renderLink)}</nav>
+        <div class="account">
+          <span>${permissions.userName ?? 'Access control is off'}</span>
+          ${permissions.userName && getToken() && button('Sign out', () => setToken(''))}
+        </div>
+      </header>
+      <main ref=${main} tabindex="-1">
+        ${outage && html`<p class="alert bad outage" role="alert">${outage} This page keeps trying.</p>`}
+        <${View} key="${id}/${name}" ...${{ name, query, permissions, cluster }} />
+      </main>
+    </div>
+  `;
+}
+
+const NotFound = () => html`
+  <${Page} title="Not available">${empty('This view does not exist, or you lack the permission to see it.')}<//>
+`;
+
+render(html`<${App} />`, document.getElementById('app'));

@@ -1,0 +1,42 @@
+const levels = ['read', 'write', 'admin'];
+
+const isPath = prefix => prefix.startsWith('/');
+
+/** A name prefix matches any continuation. A path matches its subtree, so /app does not match /apple. */
+const matches = (prefix, name) =>
+  isPath(prefix) && prefix !== '/' ? `${name}/`.startsWith(`${prefix}/`) : name.startsWith(prefix);
+
+/** What the signed-in user may do. This only decides what the console offers. The cluster checks every request. */
+export class Permissions {
+  /** `user` comes from /v1/whoami. It is null in a cluster without users, where everything is allowed. */
+  constructor(user) {
+    this.userName = user?.name;
+    this.grants = user ?? { read: [], write: [], admin: [''] };
+  }
+
+  get isClusterAdmin() {
+    return this.has('admin', '');
+  }
+
+  has(level, name) {
+    return this.#prefixes(level).some(prefix => matches(prefix, name));
+  }
+
+  /** The prefixes of the sequences, topics and locks on which the user has a permission. */
+  namePrefixes(level) {
+    return this.#prefixes(level).filter(prefix => !isPath(prefix));
+  }
+
+  /** The roots of the subtrees on which the user has a permission. */
+  paths(level) {
+    return this.#prefixes(level)
+      .map(prefix => prefix || '/')
+      .filter(isPath);
+  }
+
+  /** The result is sorted, and none of its prefixes includes another. */
+  #prefixes(level) {
+    const all = [...new Set(levels.slice(levels.indexOf(level)).flatMap(name => this.grants[name]))].sort();
+    return all.filter(prefix => !all.some(other => other !== prefix && matches(other, prefix)));
+  }
+}

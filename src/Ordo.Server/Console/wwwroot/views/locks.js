@@ -1,0 +1,76 @@
+import { get, segment, send } from '../api.js';
+import { Card, Page, badge, button, empty, facts, html, loaded, table } from '../components.js';
+import { openDialog } from '../dialog.js';
+import { formatCount } from '../format.js';
+import { NameList } from '../name-list.js';
+import { useQuery } from '../query.js';
+import { link } from '../router.js';
+
+const timeLeft = ({ remainingMs }) => `${formatCount(Math.ceil(remainingMs / 1000))} s`;
+
+const revokeButton = (name, { lease }) =>
+  button('Revoke lease', () => revokeLease(name, lease), { subject: lease, style: 'danger' });
+
+export function Locks(props) {
+  const whenEmpty = empty('No lock is in use. Run a command under a lock:', 'ordo lock nightly -- sleep 60');
+  const columns = [
+    ['First holder', ({ holder }) => (holder ? holder.value || `lease ${holder.lease}` : badge('revoked', 'warning'))],
+    ['Time left', ({ holder }) => holder && timeLeft(holder), 'number'],
+    ['Holders', lock => `${lock.holderCount} of ${lock.limit}`, 'number'],
+    ['Waiters', lock => formatCount(lock.waiterCount), 'number'],
+    props.permissions.isClusterAdmin && [
+      'Actions',
+      ({ name, holder }) => holder && revokeButton(name, holder),
+      'buttons',
+    ],
+  ];
+  return html`
+    <${Page} title="Locks">
+      <${NameList} ...${props} resource="locks" columns=${columns} whenEmpty=${whenEmpty} intervalMs=${1000} />
+    <//>
+  `;
+}
+
+export function Lock({ name, permissions }) {
+  const result = useQuery(signal => get(`v1/locks/${segment(name)}`, {}, signal), [], 1000);
+  const columns = [
+    ['State', claim => (claim.token ? badge('holding', 'good') : badge('waiting'))],
+    ['Value', claim => claim.value],
+    ['Lease', claim => claim.lease, 'number'],
+    ['Fencing token', claim => claim.token, 'number'],
+    ['Time left', timeLeft, 'number'],
+    permissions.isClusterAdmin && ['Actions', claim => revokeButton(name, claim), 'buttons'],
+  ];
+  const renderInUse = lock => html`
+    <${Card}>${summary(lock)}<//>
+    <${Card} title="Holders and waiters">
+      ${table([...lock.holders, ...lock.waiters], claim => claim.lease, columns)}
+      ${lock.waiterCount > lock.waiters.length && html`<p>Only the first ${lock.waiters.length} waiters are shown.</p>`}
+      <p class="muted">The time left is an estimate. It starts again whenever the client renews its lease.</p>
+    <//>
+  `;
+  const render = lock => (lock.limit > 0 ? renderInUse(lock) : empty('This lock is not in use.'));
+  return html`<${Page} title=${name} parents=${[['Locks', link(['locks'])]]}>${loaded(result, render)}<//>`;
+}
+
+const summary = lock =>
+  facts({
+    Holders: `${lock.holderCount} of ${lock.limit}`,
+    Waiters: formatCount(lock.waiterCount),
+    'Revoked holders': lock.revokedHolderCount > 0 && `${lock.revokedHolderCount}, until their TTL has passed`,
+  });
+
+function revokeLease(name, lease) {
+  openDialog({
+    title: `Revoke lease ${lease}`,
+    description:
+      'The client loses all locks and ephemeral nodes of this lease, and its fencing tokens are rejected at once. ' +
+      'Others get the locks only after one more TTL, because the client may still be working.',
+    confirmText: name,
+    submitText: 'Revoke',
+    run: async () => {
+      await send('POST', `v1/leases/${segment(lease)}/revoke`);
+      return `Revoked lease ${lease}.`;
+    },
+  });
+}

@@ -1,0 +1,75 @@
+import { download, get } from '../api.js';
+import { Card, Page, badge, button, facts, html, loaded } from '../components.js';
+import { openDialog } from '../dialog.js';
+import { formatBytes, formatCount } from '../format.js';
+import { useQuery } from '../query.js';
+import { Charts } from './charts.js';
+import { Members, countVoters, getHealth, usesRaft } from './members.js';
+
+export function Overview({ cluster, permissions }) {
+  const isAdmin = permissions.isClusterAdmin;
+  return html`
+    <${Page} title="Overview" actions=${isAdmin && button('Download backup', downloadBackup)}>
+      ${cluster.data && cluster.error && otherConsoles(cluster.data)}
+      ${cluster.data && html`<${Card}>${summary(cluster.data, getHealth(cluster))}<//>`}
+      ${cluster.data && html`<${Members} cluster=${cluster.data} mayChange=${isAdmin && usesRaft(cluster.data)} />`}
+      <${Charts} />
+      ${isAdmin && html`<${Quotas} />`}
+    <//>
+  `;
+}
+
+function otherConsoles({ members, responder }) {
+  const others = members.filter(({ id, address }) => id !== responder && address);
+  const links = others.map(({ id, address }) => html` <a href="//${address}/">Try member ${id}.</a>`);
+  return html`<p class="alert warning">The status below is the last one that member ${responder} sent.${links}</p>`;
+}
+
+function summary(cluster, health) {
+  const voters = countVoters(cluster.members);
+  const raftFacts = {
+    Quorum: `${voters.reachable} of ${voters.total} voters up, ${voters.quorum} needed`,
+    Leader: cluster.leader ? `Member ${cluster.leader}, term ${cluster.term}` : 'None',
+  };
+  return facts({
+    Health: badge(health.text, health.tone),
+    ...(usesRaft(cluster) && raftFacts),
+    'Log backend': [cluster.backend.name, ...cluster.backend.endpoints].join(' '),
+    'Reported by': `Member ${cluster.responder}`,
+  });
+}
+
+function Quotas() {
+  const result = useQuery(signal => get('v1/cluster/quotas', {}, signal), [], 5000);
+  const render = ({ quotas }) => quotaMeters(quotas.filter(quota => quota.user === null));
+  return html`<${Card} title="Quotas">${loaded(result, render)}<//>`;
+}
+
+export const quotaMeters = quotas => html`<div class="meters">${quotas.map(quotaMeter)}</div>`;
+
+/** A quota can limit both a count and a size. The meter shows the limit that is closer. */
+function quotaMeter({ resource, count, maxCount, bytes, maxBytes }) {
+  const isCountCloser = maxCount > 0 && count / maxCount > bytes / maxBytes;
+  const [used, limit, format] = isCountCloser ? [count, maxCount, formatCount] : [bytes, maxBytes, formatBytes];
+  return html`
+    <label class="meter">
+      <span>${resource}</span>
+      <span class="muted">${format(used)} of ${format(limit)}</span>
+      <meter value=${limit > 0 ? used / limit : 0} low="0.8" high="0.95" optimum="0" />
+    </label>
+  `;
+}
+
+function downloadBackup() {
+  openDialog({
+    title: 'Download a backup',
+    description: 'The file contains all data and users of the cluster. Store it where only admins can read it.',
+    submitText: 'Download',
+    isCancelable: true,
+    run: async (_, { signal, showProgress }) => {
+      const file = `ordo-${new Date().toISOString().replace(/[-:]|\.\d+/g, '')}.backup`;
+      await download('v1/cluster/backup', file, { signal, onBytes: bytes => showProgress(formatBytes(bytes)) });
+      return `Downloaded ${file}. You can check it with 'ordo backup verify'.`;
+    },
+  });
+}

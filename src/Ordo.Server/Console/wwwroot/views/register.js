@@ -1,0 +1,167 @@
+import { download, get, send } from '../api.js';
+import {
+  Card,
+  Page,
+  Search,
+  badge,
+  button,
+  empty,
+  html,
+  linkButton,
+  loaded,
+  options,
+  pageSize,
+  pager,
+  table,
+} from '../components.js';
+import { openDialog } from '../dialog.js';
+import { formatBytes, formatTime } from '../format.js';
+import { NameList } from '../name-list.js';
+import { useQuery } from '../query.js';
+import { link, linkWith } from '../router.js';
+import { checkRegister } from './register-check.js';
+import { createSequenceButton, sequenceColumns, sequencePath, useSequence } from './sequences.js';
+
+const statusChoices = [
+  ['', 'Valid and void'],
+  ['false', 'Only valid'],
+  ['true', 'Only void'],
+];
+
+const registerPath = name => `${sequencePath(name)}/register`;
+
+export function Registers(props) {
+  const whenEmpty = empty(
+    'A sequence with a format records each of its numbers in a register. Create one:',
+    "ordo seq create invoices --format 'INV-{yyyy}-{id:00000}' --period year",
+  );
+  const list = { resource: 'sequences', view: 'registers', filter: { hasFormat: true }, columns: sequenceColumns };
+  return html`
+    <${Page} title="Registers" actions=${createSequenceButton(props.permissions)}>
+      <${NameList} ...${props} ...${list} whenEmpty=${whenEmpty} intervalMs=${5000} />
+    <//>
+  `;
+}
+
+export function Register({ name, query, permissions }) {
+  const periods = useSequence(name).data?.periods ?? [];
+  const page = useQuery(signal => loadPage(name, query, signal), [query], 5000);
+  const periodChoices = [['', 'All periods'], ...periods.map(({ period }) => [period, period]).reverse()];
+  const actions = [
+    linkButton('Periods and settings', link(['sequences', name])),
+    button('Check against a list', () => checkRegister(registerPath(name), query.period)),
+    button('Export CSV', () => exportCsv(name, query)),
+  ];
+  const noRows =
+    Object.keys(query).length > 0
+      ? empty('No numbers match.')
+      : empty('The register is empty. Request a number:', `ordo next ${name} --key order-1`);
+  const render = numbers => [
+    numbers.length === 0 ? noRows : numberTable(name, numbers.slice(0, pageSize), permissions.has('write', name)),
+    pager(query.after, numbers.length > pageSize && numbers[pageSize - 1].number),
+  ];
+  return html`
+    <${Page} title=${name} parents=${[['Registers', link(['registers'])]]} actions=${actions}>
+      <${Card}>
+        <div class="filters">
+          <${Search} label="Search by exact number, ID or key" value=${query.search} />
+          ${filter('Period', 'period', periodChoices, query)}
+          ${filter('Status', 'voided', statusChoices, query)}
+        </div>
+        ${loaded(page, render)}
+      <//>
+    <//>
+  `;
+}
+
+function filter(label, parameter, choices, query) {
+  const apply = event => location.replace(linkWith({ [parameter]: event.target.value, after: '' }));
+  return html`
+    <select aria-label=${label} value=${query[parameter] ?? ''} onChange=${apply}>${options(choices)}</select>
+  `;
+}
+
+/** Returns the matching numbers, newest first. It returns more than a page if another page follows. */
+async function loadPage(name, { search, period, voided, after }, signal) {
+  const common = { period, voided, after, descending: true, limit: pageSize + 1 };
+  const read = async parameters => (await get(registerPath(name), { ...common, ...parameters }, signal)).numbers;
+  if (!search) {
+    return read({});
+  }
+
+  // A text of digits can be a formatted number, an ID in any period, and a key, all at the same time.
+  const readByNumber = async () => {
+    const [entry] = await read({ number: search }).catch(ignoreMissingNumber);
+    // A lookup by number ignores the filters and the page, so read the same entry again by its ID.
+    const isInPeriod = entry && (!period || period === entry.period);
+    return isInPeriod ? read({ period: entry.period, from: entry.id, to: entry.id }) : [];
+  };
+  const isId = /^\d{1,18}$/.test(search);
+  const byNumber = await readByNumber();
+  if (byNumber.length > 0 && !isId) {
+    return byNumber; // Skip the search for a key, which scans the whole register.
+  }
+  const matches = await Promise.all([byNumber, isId ? read({ from: search, to: search }) : [], read({ key: search })]);
+  const distinct = new Map(matches.flat().map(entry => [entry.number, entry]));
+  return [...distinct.values()].sort((a, b) => b.period.localeCompare(a.period) || (a.id < b.id ? 1 : -1));
+}
+
+function ignoreMissingNumber(error) {
+  if (['number-not-found', 'number-ambiguous', 'number-archived'].includes(error.code)) {
+    return [];
+  }
+  throw error;
+}
+
+/** The CLI generates a key with this prefix if the user gives none. */
+const formatKey = ({ key }) =>
+  key?.startsWith('ordo-retry-') ? html`<span class="muted" title=${key}>generated</span>` : key;
+
+function numberTable(name, numbers, mayVoid) {
+  const status = ({ reason }) =>
+    reason === null ? badge('valid', 'good') : html`<span>${badge('void', 'bad')} ${reason}</span>`;
+  const voidButton = ({ number, reason }) =>
+    reason === null && button('Void', () => voidNumber(name, number), { subject: number, style: 'danger' });
+  return table(numbers, entry => entry.number, [
+    ['Number', entry => html`<code>${entry.number}</code>`, 'identifier'],
+    ['Date', entry => entry.date ?? 'lost in a restore', 'compact'],
+    ['Issued', entry => formatTime(entry.time), 'compact'],
+    ['Key', formatKey],
+    ['Status', status],
+    mayVoid && ['Actions', voidButton, 'buttons'],
+  ]);
+}
+
+function voidNumber(name, number) {
+  openDialog({
+    title: `Void ${number}`,
+    description: 'Void a number only if no document uses it. This cannot be undone, and the number is never reused.',
+    fields: { reason: { label: 'Reason', required: true } },
+    confirmText: number,
+    submitText: 'Void',
+    run: async ({ reason }) => {
+      await send('POST', `${sequencePath(name)}/void`, { json: { number, reason } });
+      return `${number} is void.`;
+    },
+  });
+}
+
+function exportCsv(name, { period, voided }) {
+  const status = { true: 'void', false: 'valid' }[voided];
+  openDialog({
+    title: 'Export as CSV',
+    description: `The file lists all ${status ?? 'valid and void'} numbers of ${period ?? 'all periods'}.`,
+    submitText: 'Export',
+    isCancelable: true,
+    run: async (_, { signal, showProgress }) => {
+      const file = `${[name, period, status].filter(Boolean).join('-')}.csv`;
+      await download(registerPath(name), file, {
+        query: { period, voided },
+        headers: { Accept: 'text/csv' },
+        signal,
+        onBytes: bytes => showProgress(formatBytes(bytes)),
+      });
+      return `Downloaded ${file}.`;
+    },
+  });
+}

@@ -1,0 +1,243 @@
+import { useRef, useState } from 'preact/hooks';
+import { get, segment, send } from '../api.js';
+import {
+  Card,
+  Page,
+  badge,
+  button,
+  empty,
+  facts,
+  html,
+  linkButton,
+  loaded,
+  pageSize,
+  pager,
+  table,
+} from '../components.js';
+import { openDialog } from '../dialog.js';
+import { formatBytes, formatCount, formatDuration, formatTime, plural, randomHex } from '../format.js';
+import { NameList } from '../name-list.js';
+import { useQuery } from '../query.js';
+import { link, linkWith } from '../router.js';
+
+const messagesPerPage = 20;
+const previewLength = 300;
+
+const topicPath = name => `v1/topics/${segment(name)}`;
+const messageCount = topic => topic.last - topic.first + 1;
+const lagOf = (topic, next) => topic.last + 1 - next;
+
+function retention({ limits: { maxMessages, maxBytes, maxAgeMs, onlyCovered } }) {
+  const limits = [
+    maxMessages && plural(maxMessages, 'message'),
+    maxBytes && formatBytes(maxBytes),
+    maxAgeMs && formatDuration(maxAgeMs),
+  ];
+  const text = limits.filter(Boolean).join(', ') || 'no limit';
+  return onlyCovered ? `${text}, and at least until a checkpoint` : text;
+}
+
+export function Topics(props) {
+  const [prefix] = props.permissions.namePrefixes('write');
+  const actions =
+    prefix !== undefined && button('Publish', () => publish(prefix, { mayCreate: true }), { style: 'primary' });
+  const whenEmpty = empty('There are no topics yet. The first message creates one:', 'ordo topic publish events hello');
+  const columns = [
+    ['Retention', retention],
+    ['Messages', topic => formatCount(messageCount(topic)), 'number'],
+    ['Size', topic => formatBytes(topic.bytes), 'number'],
+    ['Consumers', topic => formatCount(Object.keys(topic.readers).length), 'number'],
+  ];
+  return html`
+    <${Page} title="Topics" actions=${actions}>
+      <${NameList} ...${props} resource="topics" columns=${columns} whenEmpty=${whenEmpty} />
+    <//>
+  `;
+}
+
+export function Topic({ name, query, permissions }) {
+  const result = useQuery(signal => get(topicPath(name), {}, signal), [], 1000);
+  const actions = permissions.has('write', name) && button('Publish', () => publish(name), { style: 'primary' });
+  const upTo = parseInt(query.upTo) || null;
+  const render = topic => html`
+    <${Card}>${summary(topic)}<//>
+    <${Card} title="Consumers">${consumers(topic, query.after, permissions.has('write', name))}<//>
+    <${Messages} key=${topic.id} topic=${topic} upTo=${upTo} maySkip=${permissions.has('admin', name)} />
+  `;
+  return html`
+    <${Page} title=${name} parents=${[['Topics', link(['topics'])]]} actions=${actions}>${loaded(result, render)}<//>
+  `;
+}
+
+const summary = topic =>
+  facts({
+    Messages: formatCount(messageCount(topic)),
+    Offsets: messageCount(topic) > 0 && `${topic.first} to ${topic.last}`,
+    Size: formatBytes(topic.bytes),
+    Retention: retention(topic),
+    'Newest checkpoint': topic.checkpoint ? `at offset ${topic.checkpoint}` : 'none',
+  });
+
+function consumers(topic, after = '', mayMove) {
+  const names = Object.keys(topic.readers).sort();
+  if (names.length === 0) {
+    return empty('No consumer has stored a cursor yet.', `ordo topic read ${topic.name} --consumer mailer`);
+  }
+  const remaining = names.filter(name => name > after);
+  const nextOffset = next => (next < topic.first ? html`<span>${badge('trimmed', 'warning')} ${next}</span>` : next);
+  return [
+    table(remaining.slice(0, pageSize), name => name, [
+      ['Name', name => name],
+      ['Next offset', name => nextOffset(topic.readers[name]), 'number'],
+      ['Lag', name => formatCount(lagOf(topic, topic.readers[name])), 'number'],
+      mayMove && [
+        'Actions',
+        name => button('Move cursor', () => moveCursor(topic, name), { subject: name }),
+        'buttons',
+      ],
+    ]),
+    pager(after, remaining.length > pageSize && remaining[pageSize - 1]),
+  ];
+}
+
+/** Shows the messages up to an offset, or follows the end of the topic if `upTo` is null. */
+function Messages({ topic, upTo, maySkip }) {
+  // Pausing keeps the messages that are shown, even after retention has removed them from the topic.
+  const shown = useRef([]);
+  const load = (signal, known) =>
+    shown.current.at(-1)?.offset === upTo ? shown.current : loadMessages(topic.name, upTo, known, signal);
+  const result = useQuery(load, [upTo], 1000);
+  shown.current = result.data ?? shown.current;
+  const newest = result.data?.at(-1)?.offset;
+  const oldest = result.data?.at(0)?.offset;
+  const actions = [
+    !upTo && !result.error && badge('live', 'good'),
+    upTo ? linkButton('Follow', linkWith({ upTo: '' })) : newest && linkButton('Pause', linkWith({ upTo: newest })),
+    button('Go to offset', () => goToOffset(topic)),
+  ];
+  const skipButton = message =>
+    !message.skipped &&
+    button('Skip', () => skipMessage(topic, message), { subject: `message ${message.offset}`, style: 'danger' });
+  const columns = [
+    ['Offset', message => message.offset, 'compact'],
+    ['Published', message => formatTime(message.time), 'compact'],
+    ['Type', message => message.type],
+    ['Content', message => html`<${Content} ...${message} />`, 'wide'],
+    maySkip && ['Actions', skipButton, 'buttons'],
+  ];
+  const noRows =
+    upTo && upTo < topic.first
+      ? empty(`The messages before offset ${topic.first} have been trimmed.`)
+      : empty('The topic has no messages. Publish one:', `ordo topic publish ${topic.name} hello`);
+  const render = messages =>
+    messages.length === 0 ? noRows : table(messages.toReversed(), message => message.offset, columns);
+  return html`
+    <${Card} title="Messages" actions=${actions}>
+      ${loaded(result, render)}
+      <div class="actions pager">
+        ${upTo && upTo < topic.last && linkButton('Newer', linkWith({ upTo: upTo + messagesPerPage }))}
+        ${oldest > topic.first && linkButton('Older', linkWith({ upTo: oldest - 1 }))}
+      </div>
+    <//>
+  `;
+}
+
+/** Fetches only the messages of the page that are not known yet, so a busy topic costs at most one page per poll. */
+async function loadMessages(name, upTo, known = [], signal) {
+  const topic = await get(topicPath(name), {}, signal);
+  const last = Math.min(upTo ?? Infinity, topic.last);
+  const first = Math.max(topic.first, last - messagesPerPage + 1);
+  const messages = known.filter(message => message.offset >= first);
+
+  // A response with large messages can end before the limit.
+  for (let from = first + messages.length; from <= last; from = first + messages.length) {
+    // If the page begins with the oldest message, retention can remove it at any moment. Omit `from` in that case.
+    const page = await get(
+      `${topicPath(name)}/messages`,
+      { from: from > topic.first ? from : '', limit: last - from + 1 },
+      signal,
+    );
+    messages.push(...page.messages);
+    if (page.messages[0]?.offset !== from) {
+      break;
+    }
+  }
+  return messages;
+}
+
+function Content({ data, base64, skipped }) {
+  const [isExpanded, setExpanded] = useState(false);
+  const text = data ?? base64;
+  const isCut = !isExpanded && text.length > previewLength;
+  return html`
+    <div>
+      ${skipped && badge('skipped', 'warning')}
+      ${base64 !== undefined && badge('Base64')} <code>${isCut ? `${text.slice(0, previewLength)}… ` : text}</code>
+      ${isCut && button('Show all', () => setExpanded(true))}
+    </div>
+  `;
+}
+
+function goToOffset({ first, last }) {
+  openDialog({
+    title: 'Go to an offset',
+    fields: { offset: { label: 'Offset', type: 'integer', required: true, hint: `From ${first} to ${last}.` } },
+    submitText: 'Show',
+    run: ({ offset }) => {
+      location.assign(linkWith({ upTo: offset }));
+      return `Showing the messages up to offset ${offset}.`;
+    },
+  });
+}
+
+function publish(defaultName, { mayCreate = false } = {}) {
+  // With the same key, submitting again after a lost response does not publish a second message.
+  const key = `console-${randomHex(16)}`;
+  openDialog({
+    title: 'Publish a message',
+    fields: {
+      name: { label: 'Topic name', value: defaultName, required: true },
+      type: { label: 'Content type', value: 'text/plain', required: true },
+      body: { label: 'Message', type: 'textarea' },
+      create: { label: 'Create the topic if it does not exist', type: 'checkbox', value: mayCreate },
+    },
+    submitText: 'Publish',
+    run: async ({ name = '', type = '', body, create }) => {
+      const headers = { 'Content-Type': type, 'Idempotency-Key': key };
+      const { offset } = await send('POST', `${topicPath(name)}/messages`, { headers, body, query: { create } });
+      return `Published to ${name} at offset ${offset}.`;
+    },
+  });
+}
+
+function moveCursor({ name, first, last, readers }, consumer) {
+  const hint = `${first} is the oldest message, and ${last + 1} is the next new one.`;
+  openDialog({
+    title: `Move the cursor of ${consumer}`,
+    description:
+      'The consumer will miss or repeat messages. Stop it first, because it reads its cursor when it starts.',
+    fields: { next: { label: 'Next offset', type: 'integer', value: readers[consumer], required: true, hint } },
+    confirmText: consumer,
+    submitText: 'Move',
+    run: async json => {
+      await send('PUT', `${topicPath(name)}/readers/${segment(consumer)}`, { json });
+      return `${consumer} continues at offset ${json.next}.`;
+    },
+  });
+}
+
+function skipMessage({ name }, message) {
+  const { offset } = message;
+  openDialog({
+    title: `Skip message ${offset}`,
+    description:
+      'Replicas that cannot apply this message will skip it. Consumers still receive it. This cannot be undone.',
+    confirmText: name,
+    submitText: 'Skip',
+    run: async () => {
+      await send('POST', `${topicPath(name)}/messages/${offset}/skip`);
+      message.skipped = true; // The view does not fetch a known message again.
+      return `Replicas skip offset ${offset}.`;
+    },
+  });
+}

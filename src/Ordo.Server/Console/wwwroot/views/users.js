@@ -1,0 +1,166 @@
+import { get, getToken, segment, send, setToken } from '../api.js';
+import { Card, Page, Search, button, empty, html, loaded, pageSize, pager, table } from '../components.js';
+import { openDialog } from '../dialog.js';
+import { randomHex, toHex } from '../format.js';
+import { useQuery } from '../query.js';
+import { quotaMeters } from './overview.js';
+
+const userPath = name => `v1/access/${segment(name)}`;
+
+// As in the CLI's list, a name prefix ends with an asterisk and a path does not. The empty prefix is then visible.
+const formatPrefix = prefix => (prefix.startsWith('/') ? prefix : `${prefix}*`);
+
+function parsePrefix(text) {
+  if (text.startsWith('/') === text.endsWith('*')) {
+    throw new Error(
+      `Invalid entry '${text}'. A name prefix must end with *, as in shop.*. A path has no *, as in /app.`,
+    );
+  }
+  return text.replace(/\*$/, '');
+}
+
+/** A line that the user has not changed keeps its exact text, because a path may end with a space or an asterisk. */
+function parsePrefixes(text, existing = []) {
+  const parse = line => (line.startsWith('/') && existing.includes(line) ? line : parsePrefix(line.trim()));
+  return text
+    .split('\n')
+    .filter(line => line.trim())
+    .map(parse);
+}
+
+async function loadUsers(signal) {
+  const [{ users }, { quotas }] = await Promise.all([
+    get('v1/access', {}, signal),
+    get('v1/cluster/quotas', {}, signal),
+  ]);
+  const quotasByUser = Map.groupBy(quotas, quota => quota.user);
+  return users.map(user => ({ ...user, quotas: quotasByUser.get(user.name) ?? [] }));
+}
+
+export function Users({ query: { search = '', after = '' }, permissions: { userName: self } }) {
+  const result = useQuery(loadUsers, [], 5000);
+  const userActions = user => [
+    button('Edit', () => grant(user, result.data, self), { subject: user.name }),
+    button('Revoke', () => revoke(user, self), { subject: user.name, style: 'danger' }),
+  ];
+  const columns = [
+    ['Name', user => (user.name === self ? `${user.name} (you)` : user.name)],
+    ['Permissions', permissionList],
+    ['Signs in with', user => (user.hasToken ? 'token' : 'certificate')],
+    ['Quota share', user => `${user.quotaPercent}%`, 'number'],
+    ['Quota use', user => (user.quotas.length > 0 ? quotaMeters(user.quotas) : html`<span class="muted">none</span>`)],
+    ['Actions', userActions, 'buttons'],
+  ];
+  const renderUsers = users => {
+    const matches = users.filter(({ name }) => name > after && name.toLowerCase().includes(search.toLowerCase()));
+    return html`
+      <div class="filters"><${Search} label="Search by name" value=${search} /></div>
+      ${matches.length > 0 ? table(matches.slice(0, pageSize), user => user.name, columns) : empty('No users match.')}
+      ${pager(after, matches.length > pageSize && matches[pageSize - 1].name)}
+    `;
+  };
+  const noUsers = empty(
+    'There are no users, so every client may do everything. Create an admin to turn on access control:',
+    "ordo access grant boss --admin ''",
+  );
+  const actions = result.data && button('Grant access', () => grant(null, result.data, self), { style: 'primary' });
+  return html`
+    <${Page} title="Users" actions=${actions}>
+      <${Card}>${loaded(result, users => (users.length > 0 ? renderUsers(users) : noUsers))}<//>
+    <//>
+  `;
+}
+
+function permissionList(user) {
+  const levels = ['admin', 'write', 'read'].filter(level => user[level].length > 0);
+  const lines = levels.map(level => html`<div>${level} <code>${user[level].map(formatPrefix).join(' ')}</code></div>`);
+  return html`<div>${lines}</div>`;
+}
+
+/** Creates a user, or edits `user` if it is not null. `self` is the name of the signed-in user. */
+function grant(user, users, self) {
+  const isFirst = users.length === 0;
+  const prefixField = (label, prefixes = []) => ({
+    label,
+    type: 'textarea',
+    value: prefixes.map(formatPrefix).join('\n'),
+  });
+  const syntax = 'Put one entry on each line: shop.* for a name prefix, /app for a subtree, or * for everything.';
+  const firstWarning = 'The first user turns on access control for good. Clients without a token are then rejected.';
+  openDialog({
+    title: user ? `Edit ${user.name}` : 'Grant access',
+    description: isFirst ? `${firstWarning} ${syntax}` : syntax,
+    fields: {
+      ...(!user && { name: { label: 'Name', required: true } }),
+      read: prefixField('Read', user?.read),
+      write: prefixField('Write', user?.write),
+      admin: prefixField('Admin', isFirst ? [''] : user?.admin),
+      quotaPercent: {
+        label: 'Share of each quota in percent',
+        type: 'integer',
+        hint: `Leave it empty ${user ? 'to keep the setting' : 'for 25, or 100 for an admin of everything'}.`,
+      },
+      ...(user && { hasNewToken: { label: 'Replace the token. The old one stops working.', type: 'checkbox' } }),
+    },
+    submitText: user ? 'Save' : 'Grant',
+    run: async ({ name = user?.name ?? '', read, write, admin, quotaPercent, hasNewToken = true }, { signal }) => {
+      // The request creates or replaces a user. It must not undo what another admin has done in the meantime.
+      const current = (await get('v1/access', {}, signal)).users.find(other => other.name === name);
+      const permissionsOf = entry => JSON.stringify([entry?.read, entry?.write, entry?.admin]);
+      if (permissionsOf(current) !== permissionsOf(user)) {
+        throw new Error(
+          user
+            ? `The user '${name}' was changed or revoked after you opened this dialog. Nothing was saved.`
+            : `The user '${name}' exists. Edit that user, or choose another name.`,
+        );
+      }
+      const json = {
+        read: parsePrefixes(read, user?.read),
+        write: parsePrefixes(write, user?.write),
+        admin: parsePrefixes(admin, user?.admin),
+        quotaPercent,
+      };
+      if (hasNewToken) {
+        return saveWithNewToken(name, json, isFirst || (name === self && getToken()));
+      }
+      await send('PUT', userPath(name), { json });
+      return `Saved ${name}.`;
+    },
+  });
+}
+
+/** The token is generated here, and the cluster receives only its hash. */
+async function saveWithNewToken(name, json, shouldSignIn) {
+  if (!isSecureContext) {
+    throw new Error("The browser creates tokens only over HTTPS or on localhost. Use 'ordo access grant' instead.");
+  }
+  const token = `ordo-${randomHex(20)}`;
+  const tokenSha256 = toHex(new Uint8Array(await crypto.subtle.digest('SHA-256', new TextEncoder().encode(token))));
+  const show = text => html`<p class="alert warning">${text}</p><pre class="token">${token}</pre>`;
+  try {
+    await send('PUT', userPath(name), { json: { ...json, tokenSha256 } });
+  } catch (error) {
+    if (!error.isOutcomeUnknown) {
+      throw error;
+    }
+    // Losing this token could lock out the only admin.
+    return show(`It is unknown whether the change took effect. If it did, only this token works for ${name}. Save it.`);
+  }
+  if (shouldSignIn) {
+    setToken(token);
+  }
+  return show(`Save the token of ${name} now. It is shown only once.`);
+}
+
+function revoke({ name }, self) {
+  openDialog({
+    title: `Revoke ${name}`,
+    description: `${name === self ? 'Your own' : "The user's"} token and certificates stop working at once.`,
+    confirmText: name,
+    submitText: 'Revoke',
+    run: async () => {
+      await send('DELETE', userPath(name));
+      return `Revoked ${name}.`;
+    },
+  });
+}

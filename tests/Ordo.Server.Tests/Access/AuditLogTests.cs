@@ -1,0 +1,149 @@
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
+using Ordo.Client;
+using Ordo.Server.Embedded;
+using Ordo.Server.Operations;
+using Ordo.Server.Runtime;
+using Ordo.Server.Tests.Runtime;
+using Ordo.Server.Tests.ZooKeeper.Hosting;
+using Ordo.Server.Tests.ZooKeeper.Wire;
+using Ordo.StateMachine;
+using Ordo.ZooKeeper.TestKit;
+using static Ordo.ZooKeeper.TestKit.ZkRequest;
+
+namespace Ordo.Server.Tests.Access;
+
+public sealed class AuditLogTests
+{
+    private static readonly (string, string) Root = ("Authorization", "Bearer token-of-root");
+    private static readonly (string, string) App = ("Authorization", "Bearer token-of-app");
+
+    [Fact]
+    public void Every_operation_for_admins_is_audited_unless_it_only_lists() =>
+        Assert.All(
+            OperationCatalog.All.Where(operation =>
+                operation.Permission == Permission.Admin
+                && !operation.Rpc.Name.StartsWith("List", StringComparison.Ordinal)
+            ),
+            operation =>
+                Assert.NotNull(
+                    AuditPolicy.Describe(
+                        operation,
+                        Activator.CreateInstance(operation.Rpc.InputType.ClrType)!,
+                        user: null
+                    )
+                )
+        );
+
+    [Fact]
+    public async Task Every_front_end_records_the_user_and_the_outcome_of_administrative_actions_only()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        await using var member = await StartWithUsersAsync();
+        await using var grpc = new OrdoClient(
+            new OrdoClientOptions
+            {
+                Endpoints = [member.Api.BaseAddress.Authority],
+                Token = "token-of-root",
+                Timeout = Eventually.DefaultTimeout,
+                StallTimeout = Eventually.DefaultTimeout,
+            }
+        );
+        var embedded = new Protocol.V1.Sequences.SequencesClient(
+            new InProcessCallInvoker(member.Server.MemberHost, Eventually.DefaultTimeout)
+        );
+        var zooKeeper = await member.ConnectAsAsync("app");
+
+        await member.Api.PostAsync("/v1/sequences/a/next", Root);
+        await member.Api.DeleteAsync("/v1/sequences/a", App);
+        await member.Api.DeleteAsync("/v1/sequences/a", Root);
+        await grpc.GetSequence("a").RemoveAsync(cancellation);
+        await grpc.Admin.BackupAsync(Stream.Null, cancellationToken: cancellation);
+        await embedded.CreateAsync(new() { Name = "b" }, cancellationToken: cancellation);
+        await member.Api.PostAsync("/v1/tree/nodes/config", Root);
+        await zooKeeper.SucceedsAsync(Create("/app"), SetAcl("/app", [Acl.World()]));
+        await member.Log.WaitForMessageAsync(LogLevel.Information, "setAcl /app");
+
+        Assert.Equal(
+            [
+                "user=app action=Sequences.Remove outcome=forbidden api=http",
+                "user=root action=Sequences.Remove outcome=ok api=http",
+                "user=root action=Sequences.Remove outcome=sequence-not-found api=grpc",
+                "user=root action=Cluster.Backup outcome=ok api=grpc",
+                "user=(application) action=Sequences.Create outcome=ok api=embedded",
+                "user=root action=Tree.Update outcome=ok api=http",
+                "user=app action=Tree.Update outcome=ok api=zookeeper",
+            ],
+            GetEntries(member).Select(entry => string.Join(' ', entry.Split(' ')[1..5]))
+        );
+    }
+
+    [Fact]
+    public async Task Entries_hide_token_hashes_escape_text_and_name_an_admin_who_revokes_their_own_user()
+    {
+        await using var member = await StartWithUsersAsync();
+        await TestUsers.CreateUserAndGetAuthHeaderAsync(member.Api, "next", "admin", Root);
+        await member.Api.SendAsync(
+            "POST",
+            "/v1/sequences/a/void",
+            """{"number":1,"reason":"\"\nuser=x"}""",
+            headers: Root
+        );
+        await member.Api.DeleteAsync("/v1/access/root", Root);
+
+        Assert.Collection(
+            GetEntries(member),
+            grant =>
+                Assert.EndsWith(
+                    "target=\"next\" details=\"newToken: true, admin: ''\"",
+                    grant,
+                    StringComparison.Ordinal
+                ),
+            voided => Assert.Contains("""reason: \"\nuser=x""", voided, StringComparison.Ordinal),
+            revoke =>
+                Assert.Contains("user=root action=AccessControl.Revoke outcome=ok", revoke, StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
+    public async Task Only_rejected_requests_are_truncated_and_limited_for_each_user()
+    {
+        using var logger = new RecordingLogger();
+        var time = new FakeTimeProvider();
+        var log = new AuditLog(logger, member: 1, time);
+        var subject = new AuditSubject("a", new string('x', 100_000) + "end");
+        var rejected = new AuditEntry(
+            "app",
+            "Tree.Update",
+            subject,
+            "forbidden",
+            MayHaveTakenEffect: false,
+            "http",
+            Address: null
+        );
+
+        await Task.WhenAll(Enumerable.Repeat(rejected, 100).Select(log.WriteAsync));
+        await log.WriteAsync(rejected with { User = "other" });
+        await log.WriteAsync(rejected with { Outcome = "ok", MayHaveTakenEffect = true });
+        time.Advance(TimeSpan.FromSeconds(1));
+        await log.WriteAsync(rejected);
+
+        var lines = logger.GetMessages(LogLevel.Information);
+        Assert.Equal(14, lines.Count);
+        Assert.Contains("not recorded", lines[10], StringComparison.Ordinal);
+        Assert.EndsWith("end\"", Assert.Single(lines, line => line.Length > 400), StringComparison.Ordinal);
+    }
+
+    private static IEnumerable<string> GetEntries(ZooKeeperMember member) =>
+        member
+            .Log.GetMessages(LogLevel.Information)
+            .Where(line => line.StartsWith("Audit: ", StringComparison.Ordinal));
+
+    private static async Task<ZooKeeperMember> StartWithUsersAsync()
+    {
+        var member = await ZooKeeperMember.StartAsync();
+        await member.SetUserAsync("root", Permission.Admin);
+        await member.SetUserAsync("app", Permission.Write);
+        return member;
+    }
+}

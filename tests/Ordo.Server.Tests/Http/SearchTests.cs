@@ -1,0 +1,133 @@
+using System.Net;
+using Ordo.Server.Access;
+using Ordo.Server.Tests.Access;
+using Ordo.Server.Tests.Hosting;
+
+namespace Ordo.Server.Tests.Http;
+
+/// <summary>Tests the filters and the paging of lists and registers.</summary>
+public sealed class SearchTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
+{
+    private readonly TestApiClient _api = member.Api;
+
+    [Theory]
+    [InlineData("prefix=b", "b b- bZ bz")]
+    [InlineData("prefix=b&after=b&limit=2", "b- bZ")]
+    [InlineData("prefix=b&after=a", "b b- bZ bz")]
+    [InlineData("prefix=b&after=bz", "")]
+    [InlineData("contains=Z&limit=2", "azz bZ")]
+    [InlineData("prefix=b&hasFormat=true", "")]
+    public async Task List_selects_names(string query, string expected)
+    {
+        foreach (var name in "azz b b- bZ bz c".Split(' '))
+        {
+            await _api.PostAsync($"/v1/sequences/{name}/next");
+        }
+
+        Assert.Equal(expected, string.Join(' ', await ReadAsync($"/v1/sequences?{query}", "name")));
+    }
+
+    [Fact]
+    public async Task Search_continues_past_pages_without_a_match()
+    {
+        await Task.WhenAll(Enumerable.Range(0, 1100).Select(i => _api.PostAsync($"/v1/sequences/n{i:0000}/next")));
+        Assert.Equal(["n1090", "n1091"], await ReadAsync("/v1/sequences?contains=n109&limit=2", "name"));
+    }
+
+    [Fact]
+    public async Task Prefix_lets_a_user_list_only_the_permitted_names()
+    {
+        await using var cluster = new TestCluster(1);
+        await cluster.StartMemberAsync(1);
+        var api = cluster.CreateApiClient(1);
+        var root = await TestUsers.CreateUserAndGetAuthHeaderAsync(api, "root", "admin");
+        var hash = Convert.ToHexString(Authenticator.HashToken("shop"));
+        await api.PutAsync("/v1/access/shop", $$"""{"tokenSha256":"{{hash}}","admin":["shop.","/"]}""", root);
+
+        foreach (var name in new[] { "secret", "shop.a", "shopping" })
+        {
+            await api.PostAsync($"/v1/sequences/{name}/next", root);
+            await api.PostAsync($"/v1/topics/{name}/messages", root);
+            await api.HoldLockAsync(name, root);
+        }
+
+        foreach (var list in new[] { "sequences", "topics", "locks" })
+        {
+            var permitted = await api.SendAsync(
+                "GET",
+                $"/v1/{list}?prefix=shop.",
+                headers: ("Authorization", "Bearer shop")
+            );
+            Assert.Equal("shop.a", (string?)Assert.Single(permitted.BodyJson[list]!.AsArray())!["name"]);
+            Assert.Equal(HttpStatusCode.Forbidden, await GetStatusAsync($"{list}?prefix=shop"));
+            Assert.Equal(HttpStatusCode.BadRequest, await GetStatusAsync($"{list}?prefix=/"));
+        }
+
+        Assert.Equal(HttpStatusCode.Forbidden, await GetStatusAsync("cluster/backup?prefix=shop."));
+
+        async Task<HttpStatusCode> GetStatusAsync(string path) =>
+            (await api.SendAsync("GET", $"/v1/{path}", headers: ("Authorization", "Bearer shop"))).Status;
+    }
+
+    [Fact]
+    public async Task Register_pages_in_both_directions_return_every_match_once()
+    {
+        // The second period ends at the largest ID, and each period is longer than one internal page.
+        const long High = long.MaxValue - 600;
+        await _api.PutAsync(
+            "/v1/sequences/r",
+            $$$"""{"format":"{yyyy}-{id}","period":"year","start":0,"starts":{"2027":{{{High}}}}}"""
+        );
+        await _api.PostAsync("/v1/sequences/r/next?date=2026-01-01&count=600", ("Idempotency-Key", "old"));
+        await _api.PostAsync("/v1/sequences/r/next?date=2027-01-01&count=600");
+        var offsets = Enumerable.Range(0, 600).ToList();
+        string[] all = [.. offsets.Select(i => $"2026-{i}"), .. offsets.Select(i => $"2027-{High + i}")];
+        string[] voided = [all[0], all[599], all[600], all[^1]];
+        foreach (var number in voided)
+        {
+            await _api.SendAsync("POST", "/v1/sequences/r/void", $$"""{"number":"{{number}}","reason":"jam"}""");
+        }
+
+        foreach (
+            var partial in new[] { "limit=1", "from=3", "to=3", "to=2026-01-01", "number=3", "key=old", "voided=true" }
+        )
+        {
+            Assert.Equal("0", (await _api.GetAsync($"/v1/sequences/r/register?{partial}")).GetHeader("Ordo-Position"));
+        }
+
+        Assert.Equal(all[..501], await ReadAsync("/v1/sequences/r/register?limit=501", "number"));
+        await AssertPagesAsync("limit=600", all);
+        await AssertPagesAsync("limit=1&voided=true", voided);
+        await AssertPagesAsync("limit=500&voided=false", [.. all.Except(voided)]);
+        await AssertPagesAsync("limit=77&key=old", all[..600]);
+        await AssertPagesAsync("limit=2&from=3&to=7", all[3..8]);
+        await AssertPagesAsync("limit=501&period=2027", all[600..]);
+    }
+
+    private async Task AssertPagesAsync(string query, string[] expected)
+    {
+        foreach (var descending in new[] { "false", "true" })
+        {
+            List<string> numbers = [];
+            var path = $"/v1/sequences/r/register?{query}&descending={descending}";
+            while (
+                numbers.Count <= expected.Length
+                && await ReadAsync($"{path}&after={numbers.LastOrDefault()}", "number") is [_, ..] page
+            )
+            {
+                numbers.AddRange(page);
+            }
+
+            Assert.Equal(descending == "true" ? expected.Reverse() : expected, numbers);
+        }
+    }
+
+    private async Task<List<string>> ReadAsync(string path, string field) =>
+        [
+            .. (await _api.GetAsync(path))
+                .BodyJson.AsObject()
+                .Single()
+                .Value!.AsArray()
+                .Select(item => $"{item![field]}"),
+        ];
+}
