@@ -1,3 +1,4 @@
+using Ordo.Cli.Clients;
 using Ordo.Cli.Locks;
 using Ordo.Server.Options;
 
@@ -23,10 +24,13 @@ internal static class EnvironmentVariableChecker
     /// </summary>
     private static readonly string[] KnownCliVariableNames =
     [
-        "ORDO_SERVER",
-        "ORDO_TOKEN",
-        "ORDO_CERTIFICATE",
-        "ORDO_CERTIFICATE_KEY",
+        ConnectionResolver.ContextVariable,
+        ConnectionResolver.ServerVariable,
+        ConnectionResolver.TokenVariable,
+        ConnectionResolver.CaVariable,
+        ConnectionResolver.CertificateVariable,
+        ConnectionResolver.CertificateKeyVariable,
+        ContextFile.PathVariable,
         "ORDO_CHORD_NODE",
         "ORDO_OLYMPICS_AUTH_ID",
         LockedCommandRunner.TokenVariable,
@@ -69,7 +73,11 @@ internal static class EnvironmentVariableChecker
             .In(SettingScope.Standalone)
             .Select(setting => ServerConfiguration.GetVariableName(setting.Key));
         var closest = KnownCliVariableNames.Concat(settings).MinBy(DistanceTo)!;
-        return DistanceTo(closest) <= MaxEditDistance ? closest : null;
+
+        // Allow fewer edits for a short name. Otherwise, every name of two letters would resemble ORDO_CA.
+        return DistanceTo(closest) <= Math.Min(MaxEditDistance, (closest.Length - Prefix.Length - 1) / 2)
+            ? closest
+            : null;
 
         int DistanceTo(string known) => EditDistance(NormalizeName(name), NormalizeName(known));
     }

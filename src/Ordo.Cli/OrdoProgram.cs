@@ -5,7 +5,6 @@ using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
 using System.Net.Sockets;
 using Ordo.Cli.Clients;
-using Ordo.Cli.Commands;
 using Ordo.CommandLine;
 
 namespace Ordo.Cli;
@@ -15,49 +14,28 @@ namespace Ordo.Cli;
 internal static class OrdoProgram
 {
     /// <summary>
-    /// The commands, in the order of the help text. Only the invoked command is constructed, which shortens startup.
-    /// </summary>
-    private static readonly (string Name, Func<CliCommand> Create)[] CommandFactories =
-    [
-        ("up", UpCommand.Create),
-        ("serve", ServeCommand.Create),
-        ("next", NextIdsCliCommand.Create),
-        ("client", InteractiveClientCommand.Create),
-        ("seq", SeqCommand.Create),
-        ("topic", TopicCommand.Create),
-        ("lock", LockCliCommand.Create),
-        ("locks", LocksCommand.Create),
-        ("lease", LeaseCliCommand.Create),
-        ("tree", TreeCommand.Create),
-        ("cluster", ClusterCommand.Create),
-        ("access", AccessCommand.Create),
-        ("certs", CertsCommand.Create),
-        ("backup", BackupCommand.Create),
-        ("restore", RestoreCommand.Create),
-        ("wal", WalCommand.Create),
-        ("bench", BenchCommand.Create),
-        ("demo", DemoCommand.Create),
-        ("lab", BrowserLabCommand.Create),
-        .. SystemCommands.All,
-        ("completion", ShellCompletionCommand.Create),
-    ];
-
-    /// <summary>
     /// Runs the command that the arguments name. The caller can supply commands in addition to the built-in ones.
     /// </summary>
     public static int Run(string[] args, params (string Name, Func<CliCommand> Create)[] extraCommands)
     {
         StandardOutput.InstallAsConsoleOut();
-        var parsed = CreateRootCommand(args, [.. CommandFactories, .. extraCommands])
+        if (FindCommandName(args) == "help")
+        {
+            var index = Array.IndexOf(args, "help");
+            args = [.. args[..index], .. args[(index + 1)..], "--help"];
+        }
+
+        var commands = CommandCatalog.Create(extraCommands);
+        var invoked = commands.Find(command => command.Name == FindCommandName(args));
+        var parsed = CreateRootCommand(invoked, commands)
             .Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
-        if (parsed.Action is null or ParseErrorAction)
+        if (parsed.Action is null or ParseErrorAction || NamesUnknownCommand(parsed))
         {
             return PrintErrorAndReturnExitCode(FormatUsageError(parsed), CommandException.UsageExitCode);
         }
 
         // The reference systems keep the command lines of their originals, and check their own arguments.
-        var isReferenceSystem = Array.Exists(SystemCommands.All, system => system.Name == args.FirstOrDefault());
-        if (!isReferenceSystem && FindUnknownOption(parsed) is { } option)
+        if (invoked?.Group != CommandCatalog.ReferenceSystems && FindUnknownOption(parsed) is { } option)
         {
             return PrintErrorAndReturnExitCode(
                 $"Unknown option '{option}'. See '{GetCommandPath(parsed.CommandResult)} --help'. "
@@ -113,7 +91,7 @@ internal static class OrdoProgram
         // Print no warnings during shell completion. Also print none in a child process, because its parent has already
         // printed them.
         if (
-            args is not [var commandName, ..]
+            FindCommandName(args) is not { } commandName
             || commandName.StartsWith('[')
             || args.Contains(ParentWatcher.ExitOnStdinCloseArgument)
         )
@@ -133,22 +111,45 @@ internal static class OrdoProgram
         }
     }
 
-    private static RootCommand CreateRootCommand(string[] args, (string Name, Func<CliCommand> Create)[] commands)
+    /// <summary>Returns the first argument that is neither an option nor the value of a global option.</summary>
+    private static string? FindCommandName(string[] args)
+    {
+        for (var i = 0; i < args.Length; i++)
+        {
+            if (!args[i].StartsWith('-'))
+            {
+                return args[i];
+            }
+
+            i += GlobalOptions.ForClients.FirstOrDefault(option => option.Name == args[i])?.Arity.MinimumNumberOfValues
+                ?? 0;
+        }
+
+        return null;
+    }
+
+    /// <summary>Detects a request such as <c>ordo help typo</c>, for which the parser reports no error.</summary>
+    private static bool NamesUnknownCommand(ParseResult parsed) =>
+        parsed is { Action: HelpWithExamplesAction, CommandResult.Command.Action: null, UnmatchedTokens.Count: > 0 };
+
+    /// <remarks>Only the invoked command is constructed, which shortens startup.</remarks>
+    private static RootCommand CreateRootCommand(CatalogEntry? invoked, List<CatalogEntry> commands)
     {
         var root = new RootCommand("Ordo is a distributed sequencer and coordination service.");
         root.Directives.Clear();
         root.Directives.Add(new SuggestDirective());
-        var isKnownCommand = args.Length > 0 && Array.Exists(commands, command => command.Name == args[0]);
-        foreach (var (name, create) in commands)
+        foreach (var command in invoked is null ? commands : [invoked])
         {
-            if (!isKnownCommand || args[0] == name)
-            {
-                root.Add(create());
-            }
+            root.Add(command.Create());
+        }
+
+        foreach (var option in invoked?.GlobalOptions ?? GlobalOptions.ForClients)
+        {
+            root.Add(option);
         }
 
         var help = root.Options.OfType<HelpOption>().Single();
-        help.Action = new HelpWithExamplesAction((HelpAction)help.Action!);
+        help.Action = new HelpWithExamplesAction(new GroupedHelpAction((HelpAction)help.Action!, commands));
         return root;
     }
 

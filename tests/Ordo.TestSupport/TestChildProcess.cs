@@ -92,6 +92,9 @@ public sealed class TestChildProcess : IAsyncDisposable
             startInfo.Environment.Remove(name);
         }
 
+        // A developer's current context must not send the commands of a test to a real cluster.
+        startInfo.Environment["ORDO_CONTEXT_FILE"] = Path.Combine(startInfo.WorkingDirectory, "contexts.json");
+
         foreach (var (name, value) in environment ?? new Dictionary<string, string>())
         {
             startInfo.Environment[name] = value;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Ordo.Benchmarks.Registers;
 using Ordo.Benchmarks.Topics;
+using Ordo.Cli;
 using Ordo.Cli.Bench;
 using Ordo.Cli.Commands;
 using Ordo.Cli.Local;
@@ -112,11 +113,7 @@ internal static class BenchmarkCommands
             0,
             MaxRestartBenchIdCount
         );
-        var (members, data, json) = (
-            BenchCommand.CreateMemberCountOption(),
-            BenchCommand.CreateDataDirectoryOption(),
-            CliOptions.JsonOption()
-        );
+        var (members, data) = (BenchCommand.CreateMemberCountOption(), BenchCommand.CreateDataDirectoryOption());
         var command = new CliCommand(
             "restart",
             "Issues IDs, and then measures each member's memory use and its restart time after SIGKILL.",
@@ -126,7 +123,6 @@ internal static class BenchmarkCommands
             ids,
             members,
             data,
-            json,
         };
         command.SetAction(parsed =>
             BenchCommand.RunUntilDoneOrInterruptedAsync(async stop =>
@@ -137,9 +133,7 @@ internal static class BenchmarkCommands
                     parsed.GetValue(data),
                     stop
                 );
-                Action<RestartBenchResult> write = parsed.GetValue(json)
-                    ? RestartBench.WriteJson
-                    : RestartBench.WriteText;
+                Action<RestartBenchResult> write = parsed.WantsJson ? RestartBench.WriteJson : RestartBench.WriteText;
                 write(result);
             })
         );

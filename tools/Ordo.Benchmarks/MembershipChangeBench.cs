@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Ordo.Cli.Clients;
-using Ordo.Cli.Commands;
 using Ordo.Cli.Local;
 using Ordo.Client;
 using Ordo.CommandLine;
@@ -160,7 +159,7 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
     private async Task WipeAndRejoinMemberAsync(ClusterFileMember member, CancellationToken stop)
     {
         Directory.Delete(_cluster.GetDataDirectory(member), recursive: true);
-        using var client = await ClientFactory.ConnectAsync(_apiAddresses);
+        using var client = await ClientFactory.ConnectAsync(new ConnectionSettings(_apiAddresses));
         await client.Admin.ReplaceMemberAsync(member.Id, stop);
         _cluster.StartMember(member);
         while (await FetchMemberRoleAsync(member) is "awaited")
@@ -186,7 +185,10 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
 
     private async Task<string> FetchMemberRoleAsync(ClusterFileMember member)
     {
-        var cluster = await ClusterCommand.FetchMostCompleteStatusAsync(_apiAddresses, TimeSpan.FromSeconds(5));
+        var cluster = await ClusterProbe.FetchStatusAsync(
+            new ConnectionSettings(_apiAddresses),
+            TimeSpan.FromSeconds(5)
+        );
         return cluster.Members.First(row => row.Id == member.Id).Role;
     }
 }

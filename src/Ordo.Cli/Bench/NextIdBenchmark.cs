@@ -56,14 +56,19 @@ internal static class NextIdBenchmark
     /// <summary>Measures an existing cluster, and removes the benchmark's sequences even after a failure.</summary>
     public static async Task<NextIdBenchmarkResult> RunAsync(
         BenchOptions options,
-        IReadOnlyList<ApiServerAddress> servers,
+        ConnectionSettings connection,
         int idsPerRequest,
         CancellationToken stop
     )
     {
-        (await ClientFactory.ConnectAsync(servers)).Dispose(); // Fails quickly if no server listens.
+        (await ClientFactory.ConnectAsync(connection)).Dispose(); // Fails quickly if no server listens.
         using var progress = new ProgressLine();
-        var members = servers.Select(server => new BenchMember(server, null)).ToList();
+        var members = connection
+            .Servers.Select(server => new BenchMember(server, null)
+            {
+                Connection = connection with { Servers = [server] },
+            })
+            .ToList();
         await using var load = new OrdoWorkload(members, idsPerRequest);
         try
         {

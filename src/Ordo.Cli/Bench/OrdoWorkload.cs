@@ -4,6 +4,7 @@ using Ordo.Cli.Clients;
 using Ordo.Cli.Local;
 using Ordo.Client;
 using Ordo.CommandLine;
+using Ordo.Shared;
 
 namespace Ordo.Cli.Bench;
 
@@ -11,6 +12,9 @@ namespace Ordo.Cli.Bench;
 /// <param name="ProcessId">The process ID, or null if the benchmark did not start the member.</param>
 internal sealed record BenchMember(ApiServerAddress ApiAddress, int? ProcessId)
 {
+    /// <summary>The address and the credentials for this member alone.</summary>
+    public ConnectionSettings Connection { get; init; } = new([ApiAddress]);
+
     public static IReadOnlyList<BenchMember> FromCluster(TemporaryCluster cluster) =>
         [
             .. cluster.Members.Select(member => new BenchMember(
@@ -40,7 +44,7 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
 
     private readonly OrdoClient[] _clients =
     [
-        .. members.Select(member => ClientFactory.CreateWithSessions([member.ApiAddress])),
+        .. members.Select(member => ClientFactory.CreateWithSessions(member.Connection)),
     ];
 
     private ISequence[] _sequenceHandlesByMember = [];
@@ -142,7 +146,7 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
     public static Dictionary<string, double> FetchMetrics(BenchMember member)
     {
         var metrics = new Dictionary<string, double>();
-        foreach (var line in ScrapeMetrics(member.ApiAddress).Split('\n'))
+        foreach (var line in ScrapeMetrics(member.Connection).Split('\n'))
         {
             if (
                 line is not ['#', ..]
@@ -202,14 +206,20 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
     /// Downloads a member's Prometheus metrics. The member serves them only over HTTP and not over gRPC, so this method
     /// cannot use the client library.
     /// </summary>
-    private static string ScrapeMetrics(ApiServerAddress server)
+    private static string ScrapeMetrics(ConnectionSettings connection)
     {
-        using var certificate = ClientFactory.LoadCertificate();
+        var server = connection.Servers[0];
+        using var certificate = connection.CertificatePath is { } path
+            ? PemCertificate.Load(path, connection.CertificateKeyPath)
+            : null;
         using var handler = new SocketsHttpHandler { UseProxy = false };
         handler.SslOptions.ClientCertificates = certificate is null ? null : [certificate];
+        handler.SslOptions.CertificateChainPolicy = connection.CaPath is { } ca
+            ? PemCertificate.LoadTrustPolicy(ca)
+            : null;
         using var http = new HttpClient(handler) { Timeout = MetricsTimeout };
         using var request = new HttpRequestMessage(HttpMethod.Get, $"{server.Url}/metrics");
-        if (ClientFactory.Token is { Length: > 0 } token)
+        if (connection.Token is { Length: > 0 } token)
         {
             request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", token);
         }

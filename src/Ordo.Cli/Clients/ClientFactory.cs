@@ -1,20 +1,12 @@
-using System.Security.Cryptography.X509Certificates;
+using System.Net.Sockets;
 using Ordo.Client;
 using Ordo.CommandLine;
-using Ordo.Shared;
 
 namespace Ordo.Cli.Clients;
 
 /// <summary>Creates the clients of all commands.</summary>
-/// <remarks>
-/// Credentials come from environment variables, because other users of the machine can see command-line arguments.
-/// </remarks>
 internal static class ClientFactory
 {
-    private const string TokenVariable = "ORDO_TOKEN";
-    private const string CertificateVariable = "ORDO_CERTIFICATE";
-    private const string CertificateKeyVariable = "ORDO_CERTIFICATE_KEY";
-
     /// <summary>
     /// How long a command keeps trying to connect while no server accepts the connection. The time is long enough for a
     /// member that was just started to open its port.
@@ -27,24 +19,18 @@ internal static class ClientFactory
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(12);
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromMilliseconds(100);
 
-    public static string? Token => Environment.GetEnvironmentVariable(TokenVariable)?.Trim();
-
-    private static string? CertificatePath => Environment.GetEnvironmentVariable(CertificateVariable);
-
-    private static string? CertificateKeyPath => Environment.GetEnvironmentVariable(CertificateKeyVariable);
-
     /// <summary>Returns a connected client for a command that makes a few calls.</summary>
     /// <remarks>
     /// A client session is a record that the cluster keeps to deduplicate retries. This client opens no sessions, so a
     /// killed command leaves none behind. Commands also keep working when the cluster has reached its session limit.
     /// </remarks>
     /// <exception cref="OrdoException">No member is reachable, or the credentials are invalid.</exception>
-    public static async Task<OrdoClient> ConnectAsync(IReadOnlyList<ApiServerAddress> servers)
+    public static async Task<OrdoClient> ConnectAsync(ConnectionSettings connection)
     {
-        var client = CreateForCommand(servers);
+        var client = CreateForCommand(connection);
         try
         {
-            await ConnectAsync(client, servers);
+            await ConnectAsync(client, connection);
             return client;
         }
         catch
@@ -58,7 +44,7 @@ internal static class ClientFactory
     /// <exception cref="OrdoException">No member is reachable, or the credentials are invalid.</exception>
     public static async Task ConnectAsync(
         OrdoClient client,
-        IReadOnlyList<ApiServerAddress> servers,
+        ConnectionSettings connection,
         CancellationToken stop = default
     )
     {
@@ -66,22 +52,28 @@ internal static class ClientFactory
         {
             await client.ConnectAsync(UnreachableTimeout, stop);
         }
-        catch (OrdoUnavailableException failure) when (!servers.Any(server => server.UsesTls))
+        catch (OrdoRejectedException denial)
+            when (denial.ErrorCode == OrdoErrorCode.Unauthenticated && connection.IgnoredContextName is { } context)
         {
-            throw new OrdoUnavailableException(
-                $"{failure.Message} Start a cluster with 'ordo up', or name one with --server.",
-                failure
+            throw new OrdoRejectedException(
+                denial.ErrorCode,
+                $"{denial.Message} The context '{context}' was not used, because it does not list this address.",
+                denial
             );
+        }
+        catch (OrdoUnavailableException failure) when (GetAdvice(connection, failure) is { } advice)
+        {
+            throw new OrdoUnavailableException($"{failure.Message} {advice}", failure);
         }
     }
 
     /// <summary>
     /// Creates a client for a command that makes a few calls, but does not connect it. See
-    /// <see cref="ConnectAsync(IReadOnlyList{ApiServerAddress})"/>.
+    /// <see cref="ConnectAsync(ConnectionSettings)"/>.
     /// </summary>
-    public static OrdoClient CreateForCommand(IReadOnlyList<ApiServerAddress> servers) =>
+    public static OrdoClient CreateForCommand(ConnectionSettings connection) =>
         Create(
-            servers,
+            connection,
             new OrdoClientOptions
             {
                 UseSessions = false,
@@ -95,31 +87,53 @@ internal static class ClientFactory
     /// Creates a client with the library's default options. Demos and benchmarks use it to behave like a real
     /// application. Dispose of the client asynchronously, so that it closes its sessions in the cluster.
     /// </summary>
-    public static OrdoClient CreateWithSessions(IReadOnlyList<ApiServerAddress> servers) =>
-        Create(servers, new OrdoClientOptions());
+    public static OrdoClient CreateWithSessions(ConnectionSettings connection) =>
+        Create(connection, new OrdoClientOptions());
 
-    /// <summary>Loads the client certificate for a request that does not use the client library.</summary>
-    public static X509Certificate2? LoadCertificate() =>
-        CertificatePath is { Length: > 0 } path ? PemCertificate.Load(path, CertificateKeyPath) : null;
-
-    private static OrdoClient Create(IReadOnlyList<ApiServerAddress> servers, OrdoClientOptions options)
+    private static OrdoClient Create(ConnectionSettings connection, OrdoClientOptions options)
     {
-        options.Endpoints = [.. servers.Select(server => server.Url)];
-        options.Token = Token;
-        options.Certificate = CertificatePath;
-        options.CertificateKey = CertificateKeyPath;
+        options.Endpoints = [.. connection.Servers.Select(server => server.Url)];
+        options.Token = connection.Token;
+        options.CaCertificate = connection.CaPath;
+        options.Certificate = connection.CertificatePath;
+        options.CertificateKey = connection.CertificateKeyPath;
+        if (connection.Timeout is { } timeout)
+        {
+            options.Timeout = timeout;
+            options.StallTimeout = timeout / 2 < options.StallTimeout ? timeout / 2 : options.StallTimeout;
+        }
+
         try
         {
             return new OrdoClient(options);
         }
-        catch (ArgumentException failure) when (options.Certificate is { Length: > 0 })
+        catch (ArgumentException failure)
         {
-            throw new CommandException(
-                $"{CertificateVariable} and {CertificateKeyVariable} must be the paths of a certificate "
-                    + "file and its private key file. "
-                    + ClientErrors.GetMessage(failure),
-                CommandException.UsageExitCode
-            );
+            throw new CommandException(ClientErrors.GetMessage(failure), CommandException.UsageExitCode);
         }
+    }
+
+    private static string? GetAdvice(ConnectionSettings connection, OrdoUnavailableException failure)
+    {
+        // TLS 1.3 checks the client's certificate after the handshake, so the client sees only a closed connection.
+        var wasClosed =
+            failure.GetBaseException()
+            is IOException
+                or ObjectDisposedException
+                or SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.Shutdown };
+        if (connection.CertificatePath is { } certificate && connection.Servers[0].UsesTls && wasClosed)
+        {
+            return $"A member closes the connection if the client certificate '{certificate}' has expired or was not "
+                + "issued by the cluster's CA.";
+        }
+
+        if (connection.ContextName is { } context)
+        {
+            return $"The command used the context '{context}'.";
+        }
+
+        var isAbsent =
+            failure.GetBaseException() is SocketException && !connection.Servers.Any(server => server.UsesTls);
+        return isAbsent ? "Start a cluster with 'ordo up', or name one with --server." : null;
     }
 }

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
-using Ordo.Cli.Clients;
 using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.Primitives;
@@ -18,6 +18,7 @@ internal static partial class AccessCommand
             "ordo access ls"
         )
         {
+            CreateWhoAmICommand(),
             CreateListCommand(),
             CreateGrantCommand(),
             CreateRevokeCommand(),
@@ -25,44 +26,67 @@ internal static partial class AccessCommand
 
     private static CliCommand CreateListCommand()
     {
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
-        var command = new CliCommand("ls", "Lists the users and their permissions.", "ordo access ls")
-        {
-            servers,
-            json,
-        };
+        var command = new CliCommand("ls", "Lists the users and their permissions.", "ordo access ls");
         command.SetAction(async parsed =>
         {
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             var users = await client.Admin.ListUsersAsync();
-            if (parsed.GetValue(json))
+            if (parsed.WantsJson)
             {
                 JsonOutput.Print(new UserListJson([.. users.Select(ToJson)]), AccessJsonContext.Default.UserListJson);
                 return;
             }
 
-            var table = new TextTable("user", "read", "write", "admin", "token", "quota");
-            foreach (var user in users)
-            {
-                table.AddRow(
-                    user.Name,
-                    FormatPrefixes(user.Permissions.Read),
-                    FormatPrefixes(user.Permissions.Write),
-                    FormatPrefixes(user.Permissions.Admin),
-                    user.HasToken ? "yes" : "no",
-                    $"{user.QuotaPercent}%"
-                );
-            }
-
-            table.WriteToConsole();
+            PrintTable(users);
         });
         return command;
     }
 
+    private static CliCommand CreateWhoAmICommand()
+    {
+        var command = new CliCommand("whoami", "Shows your own user and permissions.", "ordo access whoami");
+        command.SetAction(async parsed =>
+        {
+            using var client = await parsed.ConnectAsync();
+            if (await client.Admin.GetCurrentUserAsync() is not { } user)
+            {
+                parsed.PrintResult(
+                    "the cluster has no users, so every client has full access",
+                    new() { ["user"] = null }
+                );
+            }
+            else if (parsed.WantsJson)
+            {
+                JsonOutput.Print(new CurrentUserJson(ToJson(user)), AccessJsonContext.Default.CurrentUserJson);
+            }
+            else
+            {
+                PrintTable([user]);
+            }
+        });
+        return command;
+    }
+
+    private static void PrintTable(IEnumerable<UserInfo> users)
+    {
+        var table = new TextTable("user", "read", "write", "admin", "token", "quota");
+        foreach (var user in users)
+        {
+            table.AddRow(
+                user.Name,
+                FormatPrefixes(user.Permissions.Read),
+                FormatPrefixes(user.Permissions.Write),
+                FormatPrefixes(user.Permissions.Admin),
+                user.HasToken ? "yes" : "no",
+                $"{user.QuotaPercent}%"
+            );
+        }
+
+        table.WriteToConsole();
+    }
+
     private static CliCommand CreateGrantCommand()
     {
-        var servers = new ServerOption();
         var name = NameArgument.ForUser(
             "The user name. The user authenticates with a token, or with a client certificate that was "
                 + "issued for this name."
@@ -108,7 +132,6 @@ internal static partial class AccessCommand
             name,
             keepToken,
             quota,
-            servers,
             read,
             write,
             admin,
@@ -132,7 +155,8 @@ internal static partial class AccessCommand
 
             var user = parsed.GetRequiredValue(name);
             var token = parsed.GetValue(keepToken) ? null : OrdoAdmin.GenerateToken();
-            using var client = await servers.ConnectAsync(parsed);
+            var result = new JsonObject { ["name"] = user, ["token"] = token };
+            using var client = await parsed.ConnectAsync();
             try
             {
                 await client.Admin.GrantAsync(user, permissions, token, (int?)parsed.GetValue(quota));
@@ -145,11 +169,15 @@ internal static partial class AccessCommand
                     "It is unknown whether the change took effect. If it did, only this new token works "
                         + $"for {user}, so save it:"
                 );
-                Console.Out.WriteLine(token);
+                parsed.PrintResult(token, result);
                 throw;
             }
 
-            if (token is not null)
+            if (parsed.WantsJson)
+            {
+                JsonOutput.Print(result);
+            }
+            else if (token is not null)
             {
                 StandardError.WriteLine(
                     $"The token of {user} is shown only once. Put it in the environment variable ORDO_TOKEN "
@@ -163,7 +191,6 @@ internal static partial class AccessCommand
 
     private static CliCommand CreateRevokeCommand()
     {
-        var servers = new ServerOption();
         var name = NameArgument.ForUser("The user.");
         var command = new CliCommand(
             "revoke",
@@ -172,20 +199,27 @@ internal static partial class AccessCommand
         )
         {
             name,
-            servers,
         };
         command.SetAction(async parsed =>
         {
             var user = parsed.GetRequiredValue(name);
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             await client.Admin.RevokeAsync(user);
-            Console.Out.WriteLine($"removed user {user}");
+            parsed.PrintResult($"removed user {user}");
         });
         return command;
     }
 
     private static Option<string[]> CreatePrefixOption(string name, string description) =>
-        new(name) { Description = description, HelpName = "PREFIX" };
+        new(name)
+        {
+            Description = description,
+            HelpName = "PREFIX",
+            CustomParser = result => [.. result.Tokens.Select(token => ParsePrefix(token.Value))],
+        };
+
+    /// <summary>Also accepts a name prefix as <c>access ls</c> prints it, with a final asterisk.</summary>
+    private static string ParsePrefix(string text) => text.EndsWith('*') && !text.StartsWith('/') ? text[..^1] : text;
 
     private static string FormatPrefixes(IEnumerable<string> prefixes) =>
         string.Join(' ', prefixes.Select(FormatPrefix));
@@ -208,6 +242,8 @@ internal static partial class AccessCommand
             user.QuotaPercent
         );
 
+    private sealed record CurrentUserJson(UserJson User);
+
     private sealed record UserListJson(IReadOnlyList<UserJson> Users);
 
     private sealed record UserJson(
@@ -220,6 +256,7 @@ internal static partial class AccessCommand
     );
 
     [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
+    [JsonSerializable(typeof(CurrentUserJson))]
     [JsonSerializable(typeof(UserListJson))]
     private sealed partial class AccessJsonContext : JsonSerializerContext;
 }

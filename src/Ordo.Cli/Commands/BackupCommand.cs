@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
+using System.Text.Json.Nodes;
 using Ordo.Cli.Clients;
 using Ordo.Client;
 using Ordo.CommandLine;
@@ -28,6 +29,8 @@ internal static class BackupCommand
                 "A file, a directory, or - for standard output. An existing file is replaced once the backup is "
                 + "complete. In a directory, each backup gets a file name with a timestamp.",
             HelpName = "FILE|DIR",
+            Arity = ArgumentArity.ZeroOrOne, // The subcommand has its own argument.
+
             CustomParser = CliOptions.CreateValidatingParser(static text =>
                 text is { Length: > 0 } ? null : "FILE|DIR is empty"
             ),
@@ -41,11 +44,11 @@ internal static class BackupCommand
             1,
             100_000
         );
-        var servers = new ServerOption();
         var command = new CliCommand(
             "backup",
-            "Writes a backup of the running cluster to a file. It includes all sequences, topics and users.",
+            "Writes a backup of the running cluster, or verifies one. It includes all sequences, topics and users.",
             "ordo backup ordo.backup",
+            "ordo backup verify ordo.backup",
             "ordo backup /var/backups/ordo/ --every 1d --keep 14",
             "ordo backup - | ssh vault 'cat > ordo.backup'"
         )
@@ -53,13 +56,13 @@ internal static class BackupCommand
             path,
             every,
             keep,
-            servers,
+            VerifyBackupCommand.Create(),
         };
         command.SetAction(
             async (parsed, _) =>
             {
                 var (destination, interval, keepCount) = (
-                    parsed.GetRequiredValue(path),
+                    GetDestination(parsed, path),
                     parsed.GetValue(every),
                     (int?)parsed.GetValue(keep)
                 );
@@ -78,7 +81,13 @@ internal static class BackupCommand
                 using var stop = new ShutdownSignals();
                 try
                 {
-                    var job = new BackupOptions(servers.GetServers(parsed), destination, isDirectory, keepCount);
+                    var job = new BackupOptions(
+                        parsed.GetConnection(),
+                        destination,
+                        isDirectory,
+                        keepCount,
+                        parsed.PrintResult
+                    );
                     await (
                         interval is { } ms
                             ? BackUpPeriodicallyAsync(job, TimeSpan.FromMilliseconds(ms), stop.ShutdownToken)
@@ -97,11 +106,26 @@ internal static class BackupCommand
     }
 
     private sealed record BackupOptions(
-        IReadOnlyList<ApiServerAddress> Servers,
+        ConnectionSettings Connection,
         string DestinationPath,
         bool IsDestinationDirectory,
-        int? KeepCount
+        int? KeepCount,
+        Action<string, JsonObject> PrintResult
     );
+
+    private static string GetDestination(ParseResult parsed, Argument<string> path) =>
+        parsed.GetValue(path) switch
+        {
+            null => throw new CommandException(
+                "FILE|DIR is missing; see 'ordo backup --help'.",
+                CommandException.UsageExitCode
+            ),
+            StandardOutputArgument when parsed.WantsJson => throw new CommandException(
+                "--json cannot be combined with -, because the backup goes to standard output.",
+                CommandException.UsageExitCode
+            ),
+            var destination => destination,
+        };
 
     private static async Task BackUpPeriodicallyAsync(BackupOptions job, TimeSpan interval, CancellationToken stop)
     {
@@ -137,11 +161,11 @@ internal static class BackupCommand
             if (file == StandardOutputArgument)
             {
                 await using var output = StandardOutput.OpenStream();
-                await DownloadAsync(job.Servers, output, stop);
+                await DownloadAsync(job.Connection, output, stop);
                 return;
             }
 
-            await WriteBackupFileAsync(job.Servers, file, stop);
+            await WriteBackupFileAsync(job.Connection, file, stop);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or InvalidDataException)
         {
@@ -152,7 +176,8 @@ internal static class BackupCommand
         {
             // The rename must be durable before older backups are removed.
             new PosixDisk(Path.GetDirectoryName(Path.GetFullPath(file))!).FlushDirectory();
-            Console.Out.WriteLine($"wrote {file}, {new FileInfo(file).Length} bytes");
+            var bytes = new FileInfo(file).Length;
+            job.PrintResult($"wrote {file}, {bytes} bytes", new() { ["file"] = file, ["bytes"] = bytes });
             if (job is { IsDestinationDirectory: true, KeepCount: { } keep })
             {
                 PruneOldFiles(job.DestinationPath, keep);
@@ -176,16 +201,12 @@ internal static class BackupCommand
         }
     }
 
-    private static async Task DownloadAsync(
-        IReadOnlyList<ApiServerAddress> servers,
-        Stream output,
-        CancellationToken stop
-    )
+    private static async Task DownloadAsync(ConnectionSettings connection, Stream output, CancellationToken stop)
     {
         try
         {
-            using var client = ClientFactory.CreateForCommand(servers);
-            await ClientFactory.ConnectAsync(client, servers, stop);
+            using var client = ClientFactory.CreateForCommand(connection);
+            await ClientFactory.ConnectAsync(client, connection, stop);
             using var progress = new DownloadProgress();
             await client.Admin.BackupAsync(output, progress, stop);
         }
@@ -215,11 +236,7 @@ internal static class BackupCommand
     /// Downloads a backup to a temporary file, verifies and flushes it, and then renames it. A failed download
     /// therefore never replaces an existing backup.
     /// </summary>
-    private static async Task WriteBackupFileAsync(
-        IReadOnlyList<ApiServerAddress> servers,
-        string file,
-        CancellationToken stop
-    )
+    private static async Task WriteBackupFileAsync(ConnectionSettings connection, string file, CancellationToken stop)
     {
         var partial = $"{file}.{Guid.NewGuid():N}.partial";
         var directory = Path.GetDirectoryName(Path.GetFullPath(file))!;
@@ -227,7 +244,7 @@ internal static class BackupCommand
         await using var output = OwnerOnlyFiles.CreateFile(partial);
         try
         {
-            await DownloadAsync(servers, output, stop);
+            await DownloadAsync(connection, output, stop);
             BackupFile.VerifyAndReadClusterId(output);
             output.Flush(flushToDisk: true);
             File.Move(partial, file, overwrite: true);

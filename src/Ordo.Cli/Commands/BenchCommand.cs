@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
 using Ordo.Cli.Bench;
-using Ordo.Cli.Clients;
 using Ordo.CommandLine;
 using Ordo.StateMachine;
 
@@ -44,8 +43,8 @@ internal static class BenchCommand
         var roundsDescription =
             "The number of times to run each measurement. The median run is reported. Default: " + $"{defaultRounds}.";
         var rounds = CliOptions.IntegerOption("--rounds", roundsDescription, 1, 100);
-        var (data, json) = (CreateDataDirectoryOption(), CliOptions.JsonOption());
-        foreach (var option in new Option[] { callers, seconds, warmUp, rounds, data, json })
+        var data = CreateDataDirectoryOption();
+        foreach (var option in new Option[] { callers, seconds, warmUp, rounds, data })
         {
             command.Add(option);
         }
@@ -59,7 +58,7 @@ internal static class BenchCommand
                 (int)(parsed.GetValue(rounds) ?? defaultRounds),
                 parsed.GetValue(data)
             );
-            return RunUntilDoneOrInterruptedAsync(stop => run(parsed, options, parsed.GetValue(json), stop));
+            return RunUntilDoneOrInterruptedAsync(stop => run(parsed, options, parsed.WantsJson, stop));
         });
         return command;
     }
@@ -104,14 +103,12 @@ internal static class BenchCommand
             1,
             SequenceRules.MaxIdsPerCommand
         );
-        var servers = new ServerOption();
-        servers.Description =
-            "Measure an existing cluster at these API addresses. Write them as host:port, separated by commas. You "
-            + "can omit a repeated host, as in localhost:7410,7420.";
+
         var command = new CliCommand(
             "next",
             "Measures the throughput and latency of ID requests, and checks that no ID is lost or duplicated. "
-                + "By default, it starts a temporary cluster on this machine and requests one ID at a time.",
+                + "By default, it starts a temporary cluster on this machine and requests one ID at a time. "
+                + "To measure an existing cluster, pass --server or --context.",
             "ordo bench next",
             "ordo bench next --callers 1,64,256 --seconds 5",
             "ordo bench next --callers 64 --server 127.0.0.1:7410,7420,7430 --json"
@@ -119,23 +116,22 @@ internal static class BenchCommand
         {
             members,
             count,
-            servers,
         };
         command.Validators.Add(result =>
         {
             if (
-                result.GetResult(servers) is not null
+                NamesCluster(result)
                 && (result.GetResult(members) is not null || result.GetResult("--data") is not null)
             )
             {
-                result.AddError("--members and --data cannot be combined with --server");
+                result.AddError("--members and --data cannot be combined with --server or --context");
             }
         });
         return AddBenchmarkOptionsAndAction(command, defaultRounds: 1, async (parsed, options, json, stop) =>
         {
             var idsPerRequest = (int)(parsed.GetValue(count) ?? 1);
-            var result = parsed.GetValue(servers) is { } existingServers
-                ? await NextIdBenchmark.RunAsync(options, existingServers, idsPerRequest, stop)
+            var result = NamesCluster(parsed.CommandResult)
+                ? await NextIdBenchmark.RunAsync(options, parsed.GetConnection(), idsPerRequest, stop)
                 : await NextIdBenchmark.RunAsync(options, (int)(parsed.GetValue(members) ?? 3), idsPerRequest, stop);
             Action<NextIdBenchmarkResult> write = json
                 ? NextIdBenchmarkReport.WriteJson
@@ -144,6 +140,10 @@ internal static class BenchCommand
             result.Series.ThrowIfIdViolations();
         });
     }
+
+    /// <remarks>The environment and the current context do not count, so no cluster gets load by accident.</remarks>
+    private static bool NamesCluster(SymbolResult result) =>
+        (result.GetResult(GlobalOptions.Server) ?? result.GetResult(GlobalOptions.Context)) is not null;
 
     private static List<int>? ParseCallerCounts(ArgumentResult result)
     {

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text.Json.Nodes;
 using Ordo.CommandLine;
 
 namespace Ordo.Cli.Commands;
@@ -107,6 +108,19 @@ internal static class CertsCommand
             }
 
             var certificate = Path.Combine(outputDirectory, subjectName);
+            if (parsed.WantsJson)
+            {
+                JsonOutput.Print(
+                    new JsonObject
+                    {
+                        ["certificate"] = $"{certificate}.pem",
+                        ["key"] = $"{certificate}.key",
+                        ["ca"] = Path.Combine(outputDirectory, "ca.pem"),
+                    }
+                );
+                return;
+            }
+
             Console.Out.WriteLine(
                 $"created {certificate}.pem and {certificate}.key, signed by the CA in {outputDirectory}"
             );
@@ -114,7 +128,7 @@ internal static class CertsCommand
             {
                 Console.Out.WriteLine(
                     $"for the CLI: export ORDO_CERTIFICATE={certificate}.pem ORDO_CERTIFICATE_KEY={certificate}.key "
-                        + $"SSL_CERT_FILE={Path.Combine(outputDirectory, "ca.pem")}"
+                        + $"ORDO_CA={Path.Combine(outputDirectory, "ca.pem")}"
                 );
                 return;
             }
@@ -124,7 +138,7 @@ internal static class CertsCommand
                 $$"""  "tls": { "certificate": "{{certificate}}.pem", "key": "{{certificate}}.key","""
                     + $$""" "ca": "{{Path.Combine(outputDirectory, "ca.pem")}}" }"""
             );
-            Console.Out.WriteLine($"for the CLI: export SSL_CERT_FILE={Path.Combine(outputDirectory, "ca.pem")}");
+            Console.Out.WriteLine($"for the CLI: export ORDO_CA={Path.Combine(outputDirectory, "ca.pem")}");
         });
         return command;
     }

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Ordo.Cli.Clients;
@@ -12,15 +11,6 @@ namespace Ordo.Cli.Commands;
 /// <summary><c>ordo cluster</c>: shows the status of the cluster, and changes its members and its leader.</summary>
 internal static partial class ClusterCommand
 {
-    /// <summary>
-    /// How long to wait before reporting that there is no leader. The time is long enough for several elections.
-    /// </summary>
-    private static readonly TimeSpan LeaderWaitTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan LeaderPollInterval = TimeSpan.FromMilliseconds(100);
-
-    /// <summary>How long one unresponsive member can delay the status.</summary>
-    private static readonly TimeSpan MemberTimeout = TimeSpan.FromSeconds(5);
-
     public static CliCommand Create()
     {
         var command = new CliCommand(
@@ -31,7 +21,9 @@ internal static partial class ClusterCommand
         )
         {
             CreateStatusCommand(),
+            HealthCommand.Create(),
             QuotasCommand.Create(),
+            CreateSettingsCommand(),
             CreateTransferLeaderCommand(),
             RestoreCommand.CreateRecoverFromMemberCommand(),
         };
@@ -41,68 +33,6 @@ internal static partial class ClusterCommand
         }
 
         return command;
-    }
-
-    /// <summary>
-    /// Returns the most complete cluster status that any member reports. If no member can reach a quorum, this method
-    /// retries until the timeout, because an election may be in progress.
-    /// </summary>
-    /// <remarks>
-    /// A member that has just started or has just lost its leader may report healthy members as unreachable. This
-    /// method therefore queries the members in turn. It stops at the first status that shows a quorum and no
-    /// unreachable or joining member.
-    /// </remarks>
-    /// <param name="members">One function for each member, which fetches the status from that member.</param>
-    /// <param name="timeout">How long to keep asking while no member reaches a quorum.</param>
-    /// <exception cref="OrdoUnavailableException">No member answered.</exception>
-    internal static async Task<ClusterInfo> FetchMostCompleteStatusAsync(
-        IReadOnlyList<Func<Task<ClusterInfo>>> members,
-        TimeSpan timeout
-    )
-    {
-        var startedAt = Stopwatch.GetTimestamp();
-        while (true)
-        {
-            var statuses = new List<ClusterInfo>();
-            OrdoUnavailableException? lastFailure = null;
-            foreach (var describe in members)
-            {
-                try
-                {
-                    statuses.Add(await describe());
-                    if (CountUnknowns(statuses[^1]) == 0)
-                    {
-                        break;
-                    }
-                }
-                catch (OrdoUnavailableException failure)
-                {
-                    lastFailure = failure;
-                }
-            }
-
-            var best = statuses.MinBy(CountUnknowns) ?? throw lastFailure!;
-            if (ReachesQuorum(best) || Stopwatch.GetElapsedTime(startedAt) >= timeout)
-            {
-                return best;
-            }
-
-            await Task.Delay(LeaderPollInterval);
-        }
-    }
-
-    /// <summary>Returns the most complete status among these servers, with one client for each.</summary>
-    internal static async Task<ClusterInfo> FetchMostCompleteStatusAsync(
-        IReadOnlyList<ApiServerAddress> servers,
-        TimeSpan timeout
-    )
-    {
-        // If no server is listening, this call reports a single error that lists all of them.
-        (await ClientFactory.ConnectAsync(servers)).Dispose();
-        return await FetchMostCompleteStatusAsync(
-            [.. servers.Select<ApiServerAddress, Func<Task<ClusterInfo>>>(server => () => DescribeAsync(server))],
-            timeout
-        );
     }
 
     /// <summary>
@@ -122,43 +52,19 @@ internal static partial class ClusterCommand
         return cluster with { Members = [.. members] };
     }
 
-    private static async Task<ClusterInfo> DescribeAsync(ApiServerAddress server)
-    {
-        using var client = ClientFactory.CreateForCommand([server]);
-        using var timeout = new CancellationTokenSource(MemberTimeout);
-        try
-        {
-            await client.ConnectAsync(retryFor: TimeSpan.Zero, timeout.Token);
-            return await client.DescribeClusterAsync(timeout.Token);
-        }
-        catch (OperationCanceledException failure)
-        {
-            throw new OrdoUnavailableException(
-                $"Cannot get the cluster's status, because {server} did not answer in time.",
-                failure
-            );
-        }
-    }
-
     private static CliCommand CreateStatusCommand()
     {
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "status",
-            "Shows the members, their roles and their progress.",
+            "Shows the members, their roles and their progress. In scripts, use 'ordo cluster health'.",
             "ordo cluster status",
             "ordo cluster status --json --server 127.0.0.1:7420"
-        )
-        {
-            servers,
-            json,
-        };
+        );
         command.SetAction(async parsed =>
         {
-            var cluster = await FetchMostCompleteStatusAsync(servers.GetServers(parsed), LeaderWaitTimeout);
+            var cluster = await ClusterProbe.FetchStatusAsync(parsed.GetConnection());
             cluster = MarkUnknownMembers(cluster);
-            if (parsed.GetValue(json))
+            if (parsed.WantsJson)
             {
                 JsonOutput.Print(ToJson(cluster), ClusterJsonContext.Default.ClusterJson);
             }
@@ -172,7 +78,6 @@ internal static partial class ClusterCommand
 
     private static CliCommand CreateTransferLeaderCommand()
     {
-        var servers = new ServerOption();
         var member = CliOptions.IntegerArgument(
             "ID",
             "The new leader. By default, the current leader chooses one.",
@@ -188,28 +93,51 @@ internal static partial class ClusterCommand
         )
         {
             member,
-            servers,
         };
         command.SetAction(async parsed =>
         {
             var target = (int)parsed.GetValue(member);
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             var leader = await client.Admin.TransferLeaderAsync(target == 0 ? null : target);
-            Console.Out.WriteLine($"member {leader} is the leader");
+            parsed.PrintResult($"member {leader} is the leader", new() { ["leader"] = leader });
         });
         return command;
     }
 
-    private static bool ReachesQuorum(ClusterInfo cluster) =>
-        cluster.LeaderId is not null || cluster.Backend is { IsHealthy: true };
+    private static CliCommand CreateSettingsCommand()
+    {
+        var autoCreate = new Option<string>("--auto-create-sequences")
+        {
+            Description =
+                "Whether a request for IDs may create its sequence. Turn this off to reject misspelled names.",
+        };
+        autoCreate.AcceptOnlyFromAmong("on", "off");
+        var command = new CliCommand(
+            "settings",
+            "Shows or changes the settings that are stored in the cluster.",
+            "ordo cluster settings",
+            "ordo cluster settings --auto-create-sequences off"
+        )
+        {
+            autoCreate,
+        };
+        command.SetAction(async parsed =>
+        {
+            using var client = await parsed.ConnectAsync();
+            var settings = await client.Admin.GetSettingsAsync();
+            if (parsed.GetValue(autoCreate) is { } value)
+            {
+                settings = settings with { AutoCreateSequences = value == "on" };
+                await client.Admin.SetSettingsAsync(settings);
+            }
 
-    /// <summary>
-    /// Scores how incomplete a cluster status is. Lower is better. Each unreachable or joining member adds 1. A status
-    /// without a quorum gets a penalty, so it always scores worse than a status with a quorum.
-    /// </summary>
-    private static int CountUnknowns(ClusterInfo cluster) =>
-        cluster.Members.Count(member => member.Role is "unreachable" or "joining")
-        + (ReachesQuorum(cluster) ? 0 : 1 + cluster.Members.Count);
+            parsed.PrintResult(
+                $"auto-create-sequences: {(settings.AutoCreateSequences ? "on" : "off")}",
+                new() { ["autoCreateSequences"] = settings.AutoCreateSequences }
+            );
+        });
+        return command;
+    }
 
     private static string DescribeLeaderAndBackend(ClusterInfo cluster)
     {
@@ -230,7 +158,7 @@ internal static partial class ClusterCommand
     private static void PrintStatus(ClusterInfo cluster)
     {
         Console.Out.WriteLine(DescribeLeaderAndBackend(cluster));
-        var maxApplied = cluster.Members.Select(member => member.AppliedIndex).DefaultIfEmpty().Max();
+
         var table = new TextTable("member", "role", "voter", "applied", "behind", "version", "address");
         foreach (var member in cluster.Members)
         {
@@ -240,7 +168,7 @@ internal static partial class ClusterCommand
                 member.Role,
                 member.IsVoter ? "yes" : "no",
                 isKnown ? $"{member.AppliedIndex}" : "-",
-                isKnown ? $"{maxApplied - member.AppliedIndex}" : "-",
+                isKnown ? $"{member.Lag}" : "-",
                 ShortenVersion(member.Version),
                 member.Address
             );
@@ -263,20 +191,45 @@ internal static partial class ClusterCommand
             cluster.LeaderId,
             cluster.Term,
             [.. cluster.Members.Select(ToJson)],
-            cluster.Backend is { } backend ? ToJson(backend) : null
+            cluster.Backend is { } backend ? ToJson(backend) : null,
+            cluster.RespondingMemberId
         );
 
     private static BackendJson ToJson(ClusterBackend backend) =>
         new(backend.Name, backend.Endpoints, backend.IsHealthy, backend.Detail);
 
     private static MemberJson ToJson(ClusterMember member) =>
-        new(member.Id, member.Role, member.IsVoter, member.AppliedIndex, member.Address, member.Version);
+        new(
+            member.Id,
+            member.Role,
+            member.IsVoter,
+            member.AppliedIndex,
+            member.Address,
+            member.Version,
+            member.FlushTime?.TotalMilliseconds,
+            member.Lag
+        );
 
-    private sealed record ClusterJson(int? Leader, long Term, IReadOnlyList<MemberJson> Members, BackendJson? Backend);
+    private sealed record ClusterJson(
+        int? Leader,
+        long Term,
+        IReadOnlyList<MemberJson> Members,
+        BackendJson? Backend,
+        int Responder
+    );
 
     private sealed record BackendJson(string Name, IReadOnlyList<string> Endpoints, bool Healthy, string Detail);
 
-    private sealed record MemberJson(int Id, string Role, bool Voter, long Applied, string Address, string Version);
+    private sealed record MemberJson(
+        int Id,
+        string Role,
+        bool Voter,
+        long Applied,
+        string Address,
+        string Version,
+        double? FlushMs,
+        long Lag
+    );
 
     [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
     [JsonSerializable(typeof(ClusterJson))]

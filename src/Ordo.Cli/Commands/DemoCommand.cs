@@ -17,7 +17,6 @@ internal static class DemoCommand
             0.1,
             600
         );
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "demo",
             "Demonstrates failover. It requests IDs from a temporary cluster of three processes, kills the leader, "
@@ -29,7 +28,6 @@ internal static class DemoCommand
         {
             kills,
             seconds,
-            json,
         };
         command.SetAction(async parsed =>
         {
@@ -37,7 +35,7 @@ internal static class DemoCommand
                 (int)(parsed.GetValue(kills) ?? 3),
                 parsed.GetValue(seconds) ?? TimeSpan.FromSeconds(3)
             );
-            return await RunAsync(plan, parsed.GetValue(json));
+            return await RunAsync(plan, parsed.WantsJson);
         });
         return command;
     }

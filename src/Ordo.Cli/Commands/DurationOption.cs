@@ -11,12 +11,13 @@ namespace Ordo.Cli.Commands;
 /// </summary>
 internal static class DurationOption
 {
-    private static readonly (char Suffix, string Name, long Ms)[] Units =
+    private static readonly (string Suffix, string Name, long Ms)[] Units =
     [
-        ('d', "day", 86_400_000),
-        ('h', "hour", 3_600_000),
-        ('m', "minute", 60_000),
-        ('s', "second", 1000),
+        ("d", "day", 86_400_000),
+        ("h", "hour", 3_600_000),
+        ("m", "minute", 60_000),
+        ("s", "second", 1000),
+        ("ms", "millisecond", 1),
     ];
 
     private const long MaxAllowedMessageAgeMs = 36_500 * 86_400_000L; // A hundred years.
@@ -28,7 +29,7 @@ internal static class DurationOption
 
     public static Option<long?> ForMaxMessageAge(string description) =>
         Create("--max-age", description, "1 second to 36500 days, or 0 for no limit", ms =>
-            ms <= MaxAllowedMessageAgeMs
+            ms is 0 or (>= 1000 and <= MaxAllowedMessageAgeMs)
         );
 
     public static Option<long?> ForBackupInterval(string description) =>
@@ -38,7 +39,20 @@ internal static class DurationOption
         Create("--ttl", description, "1 second to 1 hour", ms => LeaseRules.ValidateTtl(ms) is null, "30s, 5m");
 
     public static Option<long?> ForNodeTtl(string description) =>
-        Create("--ttl", description, "1 second to 12725 days", ms => ms is > 0 and <= TreeRules.MaxTtlMs);
+        Create("--ttl", description, "1 second to 12725 days", ms => ms is >= 1000 and <= TreeRules.MaxTtlMs);
+
+    public static Option<long?> ForTimeout(string description)
+    {
+        var option = Create(
+            "--timeout",
+            description,
+            "200 ms to 10 minutes",
+            ms => ms is >= 200 and <= 600_000,
+            "500ms, 30s"
+        );
+        option.Recursive = true;
+        return option;
+    }
 
     public static TimeSpan? ToTimeSpan(long? milliseconds) =>
         milliseconds is { } value ? TimeSpan.FromMilliseconds(value) : null;
@@ -60,9 +74,7 @@ internal static class DurationOption
     /// <summary>Formats a duration in the largest unit that needs no fraction, such as <c>36 hours</c>.</summary>
     public static string Format(long milliseconds)
     {
-        var (_, unitName, ms) = Array.Find(Units, unit => milliseconds % unit.Ms == 0) is { Ms: > 0 } unit
-            ? unit
-            : (' ', "millisecond", 1);
+        var (_, unitName, ms) = Array.Find(Units, unit => milliseconds % unit.Ms == 0);
         return milliseconds == ms ? $"1 {unitName}" : $"{milliseconds / ms} {unitName}s";
     }
 
@@ -75,8 +87,8 @@ internal static class DurationOption
     )
     {
         var text = result.Tokens[0].Value;
-        var unit = Array.Find(Units, unit => text.EndsWith(unit.Suffix));
-        var (number, ms) = unit.Ms > 0 ? (text[..^1], unit.Ms) : (text, 1000);
+        var unit = Array.FindLast(Units, unit => text.EndsWith(unit.Suffix, StringComparison.Ordinal));
+        var (number, ms) = unit.Ms > 0 ? (text[..^unit.Suffix.Length], unit.Ms) : (text, 1000);
         if (
             int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var count)
             && isAllowed(count * ms)

@@ -19,8 +19,6 @@ internal static class InteractiveClientCommand
             CustomParser = CliOptions.CreateValidatingParser(NameArgument.ValidateSequenceName),
             DefaultValueFactory = _ => "default",
         };
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "client",
             "Requests one ID each time you type 'get', until you type 'quit'. "
@@ -30,18 +28,16 @@ internal static class InteractiveClientCommand
         )
         {
             sequence,
-            servers,
-            json,
         };
         command.SetAction(parsed =>
-            RunAsync(servers.GetServers(parsed), parsed.GetRequiredValue(sequence), parsed.GetValue(json))
+            RunAsync(parsed.GetConnection(), parsed.GetRequiredValue(sequence), parsed.WantsJson)
         );
         return command;
     }
 
-    private static async Task<int> RunAsync(IReadOnlyList<ApiServerAddress> servers, string sequence, bool json)
+    private static async Task<int> RunAsync(ConnectionSettings connection, string sequence, bool json)
     {
-        using var client = ClientFactory.CreateForCommand(servers);
+        using var client = ClientFactory.CreateForCommand(connection);
         var exitCode = 0;
         while (true)
         {
@@ -61,7 +57,7 @@ internal static class InteractiveClientCommand
             var key = ClientErrors.NewIdempotencyKey();
             try
             {
-                await ClientFactory.ConnectAsync(client, servers);
+                await ClientFactory.ConnectAsync(client, connection);
                 var issued = new IssuedIds(sequence, await client.GetSequence(sequence).NextAsync(count: 1, key), key);
                 Console.Out.WriteLine(json ? issued.ToJson() : $"Received id: {issued.Ids.First}");
             }

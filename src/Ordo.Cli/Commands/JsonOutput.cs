@@ -1,8 +1,10 @@
 using System.Buffers;
+using System.CommandLine;
 using System.Globalization;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Ordo.Cli.Commands;
@@ -14,9 +16,6 @@ namespace Ordo.Cli.Commands;
 /// </remarks>
 internal static class JsonOutput
 {
-    /// <summary>The output of a command that has no result.</summary>
-    public const string Empty = "{}";
-
     // The output is not embedded in HTML, so quotes and non-ASCII letters need no escaping.
     private static readonly JsonWriterOptions WriterOptions = new()
     {
@@ -25,16 +24,37 @@ internal static class JsonOutput
 
     public static void Print<T>(T value, JsonTypeInfo<T> type) => Console.Out.WriteLine(Format(value, type));
 
-    public static string Format<T>(T value, JsonTypeInfo<T> type)
+    public static void Print(JsonObject value) => Console.Out.WriteLine(Write(writer => value.WriteTo(writer)));
+
+    /// <summary>
+    /// Prints a result as text, or as JSON if the user has asked for that. The default JSON is <c>{}</c>.
+    /// </summary>
+    public static void PrintResult(this ParseResult parsed, string text, JsonObject? json = null)
     {
-        var buffer = new ArrayBufferWriter<byte>();
-        using var writer = new Utf8JsonWriter(buffer, WriterOptions);
-        JsonSerializer.Serialize(writer, value, type);
-        return Encoding.UTF8.GetString(buffer.WrittenSpan);
+        if (parsed.WantsJson)
+        {
+            Print(json ?? []);
+        }
+        else
+        {
+            Console.Out.WriteLine(text);
+        }
     }
+
+    public static string Format<T>(T value, JsonTypeInfo<T> type) =>
+        Write(writer => JsonSerializer.Serialize(writer, value, type));
 
     public static string? FormatTime(DateTimeOffset? time) =>
         time?.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
     public static string? FormatDate(DateOnly? date) => date?.ToString("O", CultureInfo.InvariantCulture);
+
+    private static string Write(Action<Utf8JsonWriter> write)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        using var writer = new Utf8JsonWriter(buffer, WriterOptions);
+        write(writer);
+        writer.Flush();
+        return Encoding.UTF8.GetString(buffer.WrittenSpan);
+    }
 }

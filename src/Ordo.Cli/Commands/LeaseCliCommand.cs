@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Ordo.Cli.Clients;
 using Ordo.Client;
 using Ordo.CommandLine;
 
@@ -19,15 +18,13 @@ internal static partial class LeaseCliCommand
 
     private static CliCommand CreateListCommand()
     {
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
-        var command = new CliCommand("list", "Lists the leases.", "ordo lease list") { servers, json };
+        var command = new CliCommand("list", "Lists the leases.", "ordo lease list");
         command.Aliases.Add("ls");
         command.SetAction(async parsed =>
         {
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             var leases = await client.Admin.ListLeasesAsync().ToListAsync();
-            if (parsed.GetValue(json))
+            if (parsed.WantsJson)
             {
                 JsonOutput.Print(new LeaseListJson([.. leases.Select(ToJson)]), LeaseJsonContext.Default.LeaseListJson);
                 return;
@@ -53,8 +50,6 @@ internal static partial class LeaseCliCommand
             HelpName = "ID",
             CustomParser = result => CliOptions.ParseInteger(result, "ID", 1, long.MaxValue) ?? 0,
         };
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "revoke",
             "Ends a lease. Its fencing tokens are rejected at once. Its locks are granted again only after its TTL, "
@@ -63,12 +58,10 @@ internal static partial class LeaseCliCommand
         )
         {
             id,
-            servers,
-            json,
         };
         command.SetAction(async parsed =>
         {
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             var leaseId = parsed.GetRequiredValue(id);
             try
             {
@@ -79,7 +72,7 @@ internal static partial class LeaseCliCommand
                 throw new CommandException($"There is no lease {leaseId}. Run 'ordo lease list' to see the leases.");
             }
 
-            Console.Out.WriteLine(parsed.GetValue(json) ? JsonOutput.Empty : $"revoked lease {leaseId}");
+            parsed.PrintResult($"revoked lease {leaseId}");
         });
         return command;
     }

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using Ordo.Cli.Clients;
 using Ordo.Cli.Locks;
 using Ordo.Client;
 using Ordo.CommandLine;
@@ -38,7 +37,6 @@ internal static class LockCliCommand
             HelpName = "TEXT",
             CustomParser = CliOptions.CreateValidatingParser(text => LockRules.ValidateValue(text!)),
         };
-        var servers = new ServerOption();
         var command = new CliCommand(
             "lock",
             "Runs a command while holding a lock, and returns the command's exit code. If the lock is lost, stops "
@@ -56,7 +54,6 @@ internal static class LockCliCommand
             noWait,
             limit,
             value,
-            servers,
         };
         command.SetAction(async parsed =>
         {
@@ -68,7 +65,7 @@ internal static class LockCliCommand
                 Limit = (int)(parsed.GetValue(limit) ?? defaults.Limit),
                 Value = parsed.GetValue(value) ?? $"{Environment.MachineName}:{Environment.ProcessId}",
             };
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             using var signals = new SignalForwarder();
             var ordoLock = client.Lock(parsed.GetRequiredValue(name), options);
             var runner = new LockedCommandRunner(ordoLock, options.Ttl, signals);

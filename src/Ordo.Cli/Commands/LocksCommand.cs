@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Ordo.Cli.Clients;
 using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.Primitives;
@@ -15,8 +14,6 @@ internal static partial class LocksCommand
     {
         var name = NameArgument.ForLock("The lock to show. If you omit it, all locks in use are listed.");
         name.Arity = ArgumentArity.ZeroOrOne;
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "locks",
             "Lists the locks that are in use, or shows the holders and waiters of one lock.",
@@ -25,19 +22,17 @@ internal static partial class LocksCommand
         )
         {
             name,
-            servers,
-            json,
         };
         command.SetAction(async parsed =>
         {
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             if (parsed.GetValue(name) is { } lockName)
             {
-                PrintLock(await client.Lock(lockName).GetAsync(), parsed.GetValue(json));
+                PrintLock(await client.Lock(lockName).GetAsync(), parsed.WantsJson);
             }
             else
             {
-                PrintList(await client.ListLocksAsync().ToListAsync(), parsed.GetValue(json));
+                PrintList(await client.ListLocksAsync().ToListAsync(), parsed.WantsJson);
             }
         });
         return command;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using System.Text.Json.Nodes;
 using Ordo.Cli.Clients;
 using Ordo.Client;
 using Ordo.CommandLine;
@@ -28,19 +29,18 @@ internal static class MembershipCommands
     public static IEnumerable<CliCommand> Create() =>
         [
             CreateAddCommand(),
-            CreateMemberCommand("promote", "Makes a learner a voter.", PromoteAsync),
-            CreateMemberCommand("remove", "Removes a member from the cluster permanently.", RemoveAsync),
+            CreateMemberCommand("promote", "Makes a learner a voter.", (admin, id) => admin.PromoteMemberAsync(id)),
+            CreateRemoveCommand(),
             CreateMemberCommand(
                 "replace",
                 "Lets a member rejoin after it has lost its data. Run this command, and then start the member with "
                     + "an empty data directory.",
-                ReplaceAsync
+                (admin, id) => admin.ReplaceMemberAsync(id)
             ),
         ];
 
     private static CliCommand CreateAddCommand()
     {
-        var servers = new ServerOption();
         var address = CliOptions.AddressArgument(
             "address",
             "The peer address of the new member, which the other members connect to. Start the member "
@@ -60,57 +60,90 @@ internal static class MembershipCommands
         {
             address,
             learner,
-            servers,
         };
         command.SetAction(async parsed =>
         {
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             var id = await client.Admin.AddMemberAsync($"{parsed.GetRequiredValue(address)}", parsed.GetValue(learner));
-            await WaitForNewRoleAsync(client, id);
+            await WaitForNewRoleAsync(parsed, client, id);
         });
         return command;
     }
 
-    private static CliCommand CreateMemberCommand(string name, string description, Func<OrdoClient, int, Task> change)
+    private static CliCommand CreateMemberCommand(string name, string description, Func<OrdoAdmin, int, Task> change)
     {
-        var servers = new ServerOption();
         var member = CliOptions.IntegerArgument("ID", "The ID of the member.", 1, ClusterFile.MaxMembers);
-        var command = new CliCommand(name, description, $"ordo cluster {name} 2") { member, servers };
+        var command = new CliCommand(name, description, $"ordo cluster {name} 2") { member };
         command.SetAction(async parsed =>
         {
-            using var client = await servers.ConnectAsync(parsed);
-            await change(client, (int)parsed.GetRequiredValue(member));
+            using var client = await parsed.ConnectAsync();
+            var id = parsed.GetRequiredValue(member);
+            await change(client.Admin, id);
+            await WaitForNewRoleAsync(parsed, client, id);
         });
         return command;
     }
 
-    private static async Task PromoteAsync(OrdoClient client, int id)
+    private static CliCommand CreateRemoveCommand()
     {
-        await client.Admin.PromoteMemberAsync(id);
-        await WaitForNewRoleAsync(client, id);
+        var member = CliOptions.IntegerArgument("ID", "The ID of the member.", 1, ClusterFile.MaxMembers);
+        var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation. Required in scripts." };
+        var command = new CliCommand(
+            "remove",
+            "Removes a member from the cluster permanently. It first shows the effect on fault tolerance.",
+            "ordo cluster remove 2",
+            "ordo cluster remove 2 --yes"
+        )
+        {
+            member,
+            yes,
+        };
+        command.SetAction(async parsed =>
+        {
+            var id = parsed.GetRequiredValue(member);
+            var connection = parsed.GetConnection();
+            if (!parsed.GetValue(yes))
+            {
+                ConfirmRemoval(await ClusterProbe.FetchStatusAsync(connection), id);
+            }
+
+            using var client = await ClientFactory.ConnectAsync(connection);
+            await client.Admin.RemoveMemberAsync(id);
+            parsed.PrintResult(
+                $"member {id} was removed. Its data directory was kept, but the cluster no longer needs it.",
+                new() { ["member"] = id }
+            );
+        });
+        return command;
     }
 
-    private static async Task RemoveAsync(OrdoClient client, int id)
+    private static void ConfirmRemoval(ClusterInfo cluster, int id)
     {
-        await client.Admin.RemoveMemberAsync(id);
-        Console.Out.WriteLine(
-            $"member {id} was removed. Its data directory was kept, but the cluster no longer needs that directory."
-        );
-    }
+        var removed = cluster.Members.FirstOrDefault(member => member.Id == id)
+            ?? throw new CommandException($"There is no member {id}. See 'ordo cluster status'.");
+        var remaining = cluster.Members.Where(member => member != removed);
+        var effect = removed.IsVoter
+            ? $"Now: {FaultTolerance.Of(cluster.Members)}. Without member {id}: {FaultTolerance.Of(remaining)}."
+            : $"Member {id} does not vote, so removing it does not change the fault tolerance.";
+        if (Console.IsInputRedirected)
+        {
+            throw new CommandException(
+                $"{effect} Nothing was removed. In a script, confirm with --yes.",
+                CommandException.UsageExitCode
+            );
+        }
 
-    private static async Task ReplaceAsync(OrdoClient client, int id)
-    {
-        await client.Admin.ReplaceMemberAsync(id);
-        await WaitForNewRoleAsync(client, id);
+        Console.Error.WriteLine(effect);
+        RemovalPrompt.Confirm($"member {id} ({removed.Address})", "ID", $"{id}");
     }
 
     /// <summary>Reports the progress of a member until it has reached its new role.</summary>
     /// <param name="client">
-    /// The client that made the change. It is still connected to the leader. Another member may not have applied the
-    /// change yet, and would report the old role.
+    /// The client that made the change. Its member has applied the change. Another member may not have done so yet,
+    /// and would report the old role.
     /// </param>
     /// <param name="id">The ID of the member.</param>
-    private static async Task WaitForNewRoleAsync(OrdoClient client, int id)
+    private static async Task WaitForNewRoleAsync(ParseResult parsed, OrdoClient client, int id)
     {
         var startedAt = Stopwatch.GetTimestamp();
         var (lastReportedAt, lastReachableAt) = (startedAt, startedAt);
@@ -122,13 +155,14 @@ internal static class MembershipCommands
                     $"Member {id} was removed while this command was waiting for it to become a voter or learner. "
                         + "Run 'ordo cluster status' to see the current members."
                 );
+            var result = new JsonObject { ["member"] = id, ["role"] = member.Role };
             switch (member.Role)
             {
                 case "awaited" when Stopwatch.GetElapsedTime(startedAt) > MaxWaitForMemberToConnect:
-                    Console.Out.WriteLine($"member {id} can now rejoin. Start it with an empty data directory.");
+                    parsed.PrintResult($"member {id} can now rejoin. Start it with an empty data directory.", result);
                     return;
                 case "learner":
-                    Console.Out.WriteLine($"member {id} is a learner");
+                    parsed.PrintResult($"member {id} is a learner", result);
                     return;
                 case "unreachable" when Stopwatch.GetElapsedTime(lastReachableAt) > UnreachableTimeout:
                     throw new CommandException(
@@ -136,7 +170,7 @@ internal static class MembershipCommands
                             + "The member catches up automatically once it is reachable."
                     );
                 case not ("awaited" or "joining" or "unreachable"):
-                    Console.Out.WriteLine($"member {id} is a voter");
+                    parsed.PrintResult($"member {id} is a voter", result);
                     return;
             }
 
@@ -148,8 +182,8 @@ internal static class MembershipCommands
             if (member.Role != "awaited" && Stopwatch.GetElapsedTime(lastReportedAt) > ProgressInterval)
             {
                 lastReportedAt = Stopwatch.GetTimestamp();
-                var lag = cluster.Members.Max(other => other.AppliedIndex) - member.AppliedIndex;
-                StandardError.WriteLine($"member {id} is {member.Role}: {lag} entries behind");
+
+                StandardError.WriteLine($"member {id} is {member.Role}: {member.Lag} entries behind");
             }
 
             await Task.Delay(PollInterval);

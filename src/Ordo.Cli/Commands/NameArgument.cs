@@ -4,7 +4,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary>The argument that names a sequence, a topic, a lock, a user, or a topic's consumer.</summary>
+/// <summary>The argument that names a sequence, a topic, a lock, a user, a context, or a topic's consumer.</summary>
 internal static class NameArgument
 {
     public static Argument<string> ForSequence(string description) => Create("name", "sequence", description);
@@ -14,6 +14,8 @@ internal static class NameArgument
     public static Argument<string> ForLock(string description) => Create("name", "lock", description);
 
     public static Argument<string> ForUser(string description) => Create("user", "user", description);
+
+    public static Argument<string> ForContext(string description) => Create("name", "context", description);
 
     public static Argument<string> ForConsumer(string description) => Create("consumer", "consumer", description);
 

@@ -14,7 +14,9 @@ internal static class NextIdsCliCommand
 {
     public static CliCommand Create()
     {
-        var name = NameArgument.ForSequence("The sequence. It is created if it does not exist.");
+        var name = NameArgument.ForSequence(
+            "The sequence. It is created if it does not exist, unless 'ordo cluster settings' has turned that off."
+        );
         var count = CliOptions.IntegerOption(
             "--count",
             "The number of IDs to request. A sequence that was created with --format allows at most 1000. Default: "
@@ -54,8 +56,6 @@ internal static class NextIdsCliCommand
             3600
         );
         var fence = new FenceOption();
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "next",
             "Requests the next IDs of a sequence. If a response is lost, the command retries automatically "
@@ -74,8 +74,6 @@ internal static class NextIdsCliCommand
             watch,
             interval,
             fence,
-            servers,
-            json,
         };
         command.Validators.Add(result =>
         {
@@ -99,28 +97,28 @@ internal static class NextIdsCliCommand
             if (parsed.GetValue(watch))
             {
                 var delay = parsed.GetValue(interval) ?? TimeSpan.FromSeconds(0.2);
-                var options = new IdRequestLoopOptions(sequence, idCount, delay, parsed.GetValue(json));
-                return WatchAsync(servers.GetServers(parsed), options, parsed.GetValue(fence));
+                var options = new IdRequestLoopOptions(sequence, idCount, delay, parsed.WantsJson);
+                return WatchAsync(parsed.GetConnection(), options, parsed.GetValue(fence));
             }
 
             DateOnly? day = parsed.GetValue(date) is { } text
                 ? DateOnly.ParseExact(text, "O", CultureInfo.InvariantCulture)
                 : null;
             return PrintNextAsync(
-                servers.GetServers(parsed),
+                parsed.GetConnection(),
                 sequence,
                 idCount,
                 parsed.GetValue(key),
                 day,
                 parsed.GetValue(fence),
-                parsed.GetValue(json)
+                parsed.WantsJson
             );
         });
         return command;
     }
 
     private static async Task PrintNextAsync(
-        IReadOnlyList<ApiServerAddress> servers,
+        ConnectionSettings connection,
         string name,
         int count,
         string? userKey,
@@ -133,7 +131,7 @@ internal static class NextIdsCliCommand
         // compilation at startup, which matters because scripts run this command in loops.
         AppContext.SetSwitch("System.Diagnostics.Metrics.Meter.IsSupported", false);
         AppContext.SetSwitch("System.Net.Http.EnableActivityPropagation", false);
-        var client = await ClientFactory.ConnectAsync(servers);
+        var client = await ClientFactory.ConnectAsync(connection);
 
         // On Windows, disposing of the client deletes the temporary key file of its certificate. On other systems, skip
         // the disposal, because the process is about to exit. Closing an HTTP/2 connection is slow, since .NET captures
@@ -141,6 +139,7 @@ internal static class NextIdsCliCommand
         using var disposal = OperatingSystem.IsWindows() ? client : null;
         var sequence = GetSequence(client, name, fence);
         var key = userKey ?? ClientErrors.NewIdempotencyKey();
+        var wasMissing = await sequence.GetAsync() is null;
         IdRange? ids = null;
         while (ids is null)
         {
@@ -160,6 +159,7 @@ internal static class NextIdsCliCommand
             }
         }
 
+        ReportIfCreated(name, wasMissing, ids.Value);
         var issued = new IssuedIds(name, ids.Value, key);
         Console.Out.WriteLine(json ? issued.ToJson() : issued.ToText());
         if (!json && issued.Ids.DocumentDate is { } documentDate && documentDate != date)
@@ -171,21 +171,26 @@ internal static class NextIdsCliCommand
         }
     }
 
+    /// <summary>Says that a request has created its sequence, so that the user notices a misspelled name.</summary>
+    private static void ReportIfCreated(string name, bool wasMissing, IdRange ids)
+    {
+        if (wasMissing && ids.First == 1)
+        {
+            StandardError.WriteLine($"created the sequence '{name}', which did not exist");
+        }
+    }
+
     private static ISequence GetSequence(OrdoClient client, string name, LockFence? fence) =>
         fence is null ? client.GetSequence(name) : client.GetSequence(name).WithFence(fence);
 
     private static bool IsInteractive() => !Console.IsInputRedirected && !Console.IsOutputRedirected;
 
-    private static async Task WatchAsync(
-        IReadOnlyList<ApiServerAddress> servers,
-        IdRequestLoopOptions options,
-        LockFence? fence
-    )
+    private static async Task WatchAsync(ConnectionSettings connection, IdRequestLoopOptions options, LockFence? fence)
     {
         using var stop = new ShutdownSignals();
         using var connections = new ConnectionMonitor();
         var statistics = new IdRequestStatistics(TimeProvider.System);
-        await using var client = ClientFactory.CreateWithSessions(servers);
+        await using var client = ClientFactory.CreateWithSessions(connection);
         var sequence = GetSequence(client, options.SequenceName, fence);
         var loop = new IdRequestLoop(
             options,
@@ -200,12 +205,16 @@ internal static class NextIdsCliCommand
 
         async Task<IdRange> RequestIdsAsync(CancellationToken cancellation)
         {
+            var wasMissing = false;
             if (statistics.IdCount == 0)
             {
-                await ClientFactory.ConnectAsync(client, servers, cancellation);
+                await ClientFactory.ConnectAsync(client, connection, cancellation);
+                wasMissing = await sequence.GetAsync(cancellationToken: cancellation) is null;
             }
 
-            return await sequence.NextAsync(options.IdsPerRequest, cancellation);
+            var ids = await sequence.NextAsync(options.IdsPerRequest, cancellation);
+            ReportIfCreated(sequence.Name, wasMissing, ids);
+            return ids;
         }
     }
 }

@@ -40,8 +40,6 @@ internal static partial class NumberRegisterCommands
                 + "'ordo cluster quotas' shows how full the registers are.",
             HelpName = "FILE",
         };
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "register",
             "Lists the numbers that a sequence with a format has issued, except archived ones. Shows each "
@@ -59,20 +57,18 @@ internal static partial class NumberRegisterCommands
             number,
             csv,
             archive,
-            servers,
-            json,
         };
         command.Validators.Add(result =>
         {
-            Option[] incompatible = [from, to, number, csv, json];
+            Option[] incompatible = [from, to, number, csv];
             if (
                 result.GetResult(archive) is not null
                 && incompatible.Any(option => result.GetResult(option) is { Implicit: false })
             )
             {
-                result.AddError("--archive cannot be combined with --from, --to, --number, --csv or --json");
+                result.AddError("--archive cannot be combined with --from, --to, --number or --csv");
             }
-            else if (result.GetValue(csv) && result.GetValue(json))
+            else if (result.GetValue(csv) && result.GetValue(GlobalOptions.Json))
             {
                 result.AddError("give --csv or --json, not both");
             }
@@ -90,11 +86,12 @@ internal static partial class NumberRegisterCommands
                 ToDate = toDate,
                 Number = parsed.GetValue(number),
             };
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             var sequence = client.GetSequence(parsed.GetRequiredValue(name));
             if (parsed.GetValue(archive) is { } file)
             {
-                Console.Out.WriteLine(await RegisterArchiver.ArchiveAsync(sequence, filter.Period, file));
+                var (removed, summary) = await RegisterArchiver.ArchiveAsync(sequence, filter.Period, file);
+                parsed.PrintResult(summary, new() { ["removed"] = removed, ["file"] = file });
                 return;
             }
 
@@ -104,7 +101,7 @@ internal static partial class NumberRegisterCommands
             {
                 await RegisterCsvFile.WriteAsync(pages, output);
             }
-            else if (parsed.GetValue(json))
+            else if (parsed.WantsJson)
             {
                 await PrintJsonAsync(pages, output);
             }
@@ -132,8 +129,6 @@ internal static partial class NumberRegisterCommands
             HelpName = "TEXT",
             Required = true,
         };
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "void",
             "Marks a number as void because no document uses it. The number is never issued again. "
@@ -145,19 +140,17 @@ internal static partial class NumberRegisterCommands
             name,
             number,
             reason,
-            servers,
-            json,
         };
         command.SetAction(async parsed =>
         {
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             var sequence = client.GetSequence(parsed.GetRequiredValue(name));
             var voided = await sequence.VoidNumberAsync(
                 parsed.GetRequiredValue(number),
                 parsed.GetRequiredValue(reason)
             );
             Console.Out.WriteLine(
-                parsed.GetValue(json)
+                parsed.WantsJson
                     ? JsonOutput.Format(
                         new VoidJson(sequence.Name, voided.Number, voided.Id),
                         RegisterJsonContext.Default.VoidJson
@@ -180,8 +173,6 @@ internal static partial class NumberRegisterCommands
         {
             Description = "Reopen the closed period, so that the sequence can issue numbers for it again.",
         };
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "close",
             "Closes a period (a year, month or day), so that the sequence issues no more numbers for that period.",
@@ -192,19 +183,15 @@ internal static partial class NumberRegisterCommands
             name,
             period,
             reopen,
-            servers,
-            json,
         };
         command.SetAction(async parsed =>
         {
             var periodName = parsed.GetRequiredValue(period);
             var isOpen = parsed.GetValue(reopen);
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             var sequence = client.GetSequence(parsed.GetRequiredValue(name));
             await (isOpen ? sequence.ReopenPeriodAsync(periodName) : sequence.ClosePeriodAsync(periodName));
-            Console.Out.WriteLine(
-                parsed.GetValue(json) ? JsonOutput.Empty : $"{periodName} is {(isOpen ? "open" : "closed")}"
-            );
+            parsed.PrintResult($"{periodName} is {(isOpen ? "open" : "closed")}");
         });
         return command;
     }
@@ -232,8 +219,6 @@ internal static partial class NumberRegisterCommands
         var period = CreatePeriodOption(
             "Compare only the numbers of one period (a year, month or day), such as " + "2026."
         );
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "check",
             "Compares the numbers that a sequence issued with the numbers on your documents. Lists the differences, "
@@ -247,8 +232,6 @@ internal static partial class NumberRegisterCommands
             issued,
             archives,
             period,
-            servers,
-            json,
         };
         command.SetAction(async parsed =>
         {
@@ -256,7 +239,7 @@ internal static partial class NumberRegisterCommands
             var reconciliation = new RegisterReconciliation();
             reconciliation.LoadUserDocumentNumbers(parsed.GetRequiredValue(issued));
 
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             var sequence = client.GetSequence(parsed.GetRequiredValue(name));
             var pages = sequence.ReadRegisterAsync(new RegisterFilter { Period = periodFilter });
             await foreach (var entry in pages.SelectMany(page => page.Entries))
@@ -273,7 +256,7 @@ internal static partial class NumberRegisterCommands
             var register = (await sequence.GetAsync())?.Register
                 ?? throw ClientErrors.NotFound("sequence", sequence.Name);
             reconciliation.ClassifyUnmatchedNumbers(register, periodFilter);
-            PrintReconciliation(reconciliation, parsed.GetValue(json));
+            PrintReconciliation(reconciliation, parsed.WantsJson);
             return reconciliation.Differences.Count == 0 ? 0 : CommandException.FailureExitCode;
         });
         return command;

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Ordo.Cli.Clients;
 using Ordo.Client;
 using Ordo.CommandLine;
 
@@ -12,23 +11,17 @@ internal static partial class QuotasCommand
 {
     public static CliCommand Create()
     {
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "quotas",
             "Shows the quotas, which limit what the cluster stores. Lists the total usage and the usage of each "
                 + "user.",
             "ordo cluster quotas"
-        )
-        {
-            servers,
-            json,
-        };
+        );
         command.SetAction(async parsed =>
         {
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             var quotas = await client.Admin.ListQuotasAsync();
-            if (parsed.GetValue(json))
+            if (parsed.WantsJson)
             {
                 JsonOutput.Print(new QuotaListJson(quotas), QuotasJsonContext.Default.QuotaListJson);
                 return;
@@ -47,13 +40,16 @@ internal static partial class QuotasCommand
 
     private static string[] FormatRow(QuotaInfo quota)
     {
-        var hasCount = quota.Resource != "messages";
+        var hasCount = quota.MaxCount > 0;
+
+        // Only memory limits keys and registers. Their maximum count is a technical bound that is never reached.
+        var isLimitedByCount = hasCount && quota.Resource is not ("keys" or "registers");
         return
         [
             quota.User ?? "(cluster)",
             quota.Resource,
             hasCount ? $"{quota.Count}" : "-",
-            hasCount ? $"{quota.MaxCount}" : "-",
+            isLimitedByCount ? $"{quota.MaxCount}" : "-",
             FormatMebibytes(quota.Bytes),
             FormatMebibytes(quota.MaxBytes),
         ];

@@ -25,9 +25,7 @@ internal static class RemoveSequenceOrTopicCommand
     )
     {
         var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation. Required in scripts." };
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
-        var command = new CliCommand("rm", description, example, $"{example} --yes") { name, yes, servers, json };
+        var command = new CliCommand("rm", description, example, $"{example} --yes") { name, yes };
         command.Validators.Add(result =>
         {
             if (Console.IsInputRedirected && !result.GetValue(yes))
@@ -43,13 +41,13 @@ internal static class RemoveSequenceOrTopicCommand
                 RemovalPrompt.Confirm($"the {kind} '{target}' and {contents}", "name", target);
             }
 
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             if (!await remove(client, target))
             {
                 throw ClientErrors.NotFound(kind, target);
             }
 
-            Console.Out.WriteLine(parsed.GetValue(json) ? JsonOutput.Empty : $"removed {target}");
+            parsed.PrintResult($"removed {target}");
         });
         return command;
     }

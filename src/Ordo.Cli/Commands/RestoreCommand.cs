@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
 using Ordo.CommandLine;
 using Ordo.Primitives;
 using Ordo.Replication;
@@ -131,7 +132,8 @@ internal static class RestoreCommand
                 () => read(parsed.GetRequiredValue(source)),
                 CreateTarget,
                 releaseCommands,
-                users.Parse(parsed)
+                users.Parse(parsed),
+                parsed.WantsJson
             );
 
             RestoreTarget CreateTarget() =>
@@ -150,9 +152,12 @@ internal static class RestoreCommand
         Func<(Guid Cluster, OrdoState State)> read,
         Func<RestoreTarget> createTarget,
         IReadOnlyList<ReleaseFenceCommand> releases,
-        RestoreDropUserOptions.UserChanges users
+        RestoreDropUserOptions.UserChanges users,
+        bool json
     )
     {
+        // The report contains warnings, so it is also printed with --json.
+        var report = json ? Console.Error : Console.Out;
         try
         {
             var target = createTarget();
@@ -188,15 +193,15 @@ internal static class RestoreCommand
                 );
             });
             var backupTime = DateTimeOffset.FromUnixTimeMilliseconds(state.ClusterTimeMs);
-            Console.Out.WriteLine(
+            report.WriteLine(
                 $"restored the state that cluster {sourceClusterId} had at {backupTime:yyyy-MM-dd HH:mm:ss} "
                     + $"UTC; the new cluster has the ID {configuration.ClusterId}"
             );
-            Console.Out.WriteLine($"run it: {target.StartInstructions}");
+            report.WriteLine($"run it: {target.StartInstructions}");
             foreach (var release in releases)
             {
                 var exists = state.Sequences.TryGet(release.SequenceName, out var sequence);
-                Console.Out.WriteLine(
+                report.WriteLine(
                     RestoreFenceReleaseOptions.FormatReleaseResult(
                         release,
                         !missingNames.Contains(release.SequenceName),
@@ -217,14 +222,31 @@ internal static class RestoreCommand
 
             foreach (var name in unknownUsers)
             {
-                Console.Out.WriteLine(
+                report.WriteLine(
                     $"The backup has no user '{name}'. If that user was created after the backup, no action is "
                         + "needed: --drop-user has revoked the user's certificates. If you misspelled the name, "
                         + "run the restore again with the correct name and an empty --data directory."
                 );
             }
 
-            RestoreReport.Write(Console.Out, state, users.NewAdminToken);
+            RestoreReport.Write(
+                report,
+                state,
+                json && users.NewAdminToken is not null ? "see adminToken in the JSON output" : users.NewAdminToken
+            );
+            if (json)
+            {
+                JsonOutput.Print(
+                    new JsonObject
+                    {
+                        ["clusterId"] = $"{configuration.ClusterId}",
+                        ["sourceClusterId"] = $"{sourceClusterId}",
+                        ["backupTime"] = JsonOutput.FormatTime(backupTime),
+                        ["fences"] = state.Sequences.ListActiveRestoreFences().Count,
+                        ["adminToken"] = users.NewAdminToken,
+                    }
+                );
+            }
         }
         catch (RestoreCommandRejectedException rejection) when (rejection.Command is ReleaseFenceCommand release)
         {

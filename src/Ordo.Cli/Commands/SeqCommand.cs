@@ -30,18 +30,12 @@ internal static partial class SeqCommand
 
     private static CliCommand CreateListCommand()
     {
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
-        var command = new CliCommand("ls", "Lists all sequences.", "ordo seq ls", "ordo seq ls --json")
-        {
-            servers,
-            json,
-        };
+        var command = new CliCommand("ls", "Lists all sequences.", "ordo seq ls", "ordo seq ls --json");
         command.SetAction(async parsed =>
         {
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             var sequences = await client.ListSequencesAsync().ToListAsync();
-            if (parsed.GetValue(json))
+            if (parsed.WantsJson)
             {
                 JsonOutput.Print(
                     new SequenceListJson([.. sequences.Select(ToJson)]),
@@ -53,7 +47,7 @@ internal static partial class SeqCommand
             var table = new TextTable("name", "last", "step");
             foreach (var sequence in sequences)
             {
-                table.AddRow(sequence.Name, $"{sequence.LastId}", $"{sequence.Step}");
+                table.AddRow(sequence.Name, sequence.LastNumber ?? $"{sequence.LastId}", $"{sequence.Step}");
             }
 
             table.WriteToConsole();
@@ -108,8 +102,6 @@ internal static partial class SeqCommand
                 "Keep document dates in order. For example, if the last number is dated May 5, a request for May 3 "
                 + "gets a number dated May 5.",
         };
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "create",
             "Creates a sequence. It also succeeds if the sequence exists with the same settings.",
@@ -126,8 +118,6 @@ internal static partial class SeqCommand
             period,
             yearBegins,
             chronological,
-            servers,
-            json,
         };
         command.SetAction(async parsed =>
         {
@@ -167,12 +157,12 @@ internal static partial class SeqCommand
                 );
             }
 
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             var sequence = client.GetSequence(parsed.GetRequiredValue(name));
             var created = numberFormat is null
                 ? await sequence.CreateAsync(firstId, stepSize, keyRetention)
                 : await sequence.CreateAsync(numberFormat);
-            Console.Out.WriteLine(parsed.GetValue(json) ? FormatJson(created) : DescribeCreation(created));
+            Console.Out.WriteLine(parsed.WantsJson ? FormatJson(created) : DescribeCreation(created));
         });
         return command;
     }
@@ -184,8 +174,6 @@ internal static partial class SeqCommand
         {
             Description = "Read the sequence from one member's copy, which may be stale. This needs no quorum.",
         };
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "show",
             "Shows a sequence's last issued ID and its definition, such as its step and format.",
@@ -194,17 +182,15 @@ internal static partial class SeqCommand
         {
             name,
             local,
-            servers,
-            json,
         };
         command.SetAction(async parsed =>
         {
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             var sequence = client.GetSequence(parsed.GetRequiredValue(name));
             var level = parsed.GetValue(local) ? ReadLevel.Local : ReadLevel.Linearizable;
             var info = await sequence.GetAsync(level) ?? throw ClientErrors.NotFound("sequence", sequence.Name);
             Console.Out.WriteLine(
-                parsed.GetValue(json) ? FormatJson(info) : string.Join(Environment.NewLine, Describe(info))
+                parsed.WantsJson ? FormatJson(info) : string.Join(Environment.NewLine, Describe(info))
             );
         });
         return command;
@@ -221,8 +207,6 @@ internal static partial class SeqCommand
             "The new number format. It takes effect when numbering restarts in the next period (year, month or "
                 + "day). Numbers that were already issued keep their format."
         );
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "set",
             "Changes how long a sequence keeps idempotency keys, or how its numbers are formatted.",
@@ -233,8 +217,6 @@ internal static partial class SeqCommand
             name,
             retention,
             format,
-            servers,
-            json,
         };
         command.Validators.Add(result =>
         {
@@ -245,7 +227,7 @@ internal static partial class SeqCommand
         });
         command.SetAction(async parsed =>
         {
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             var sequence = client.GetSequence(parsed.GetRequiredValue(name));
             SequenceInfo changed;
             string summary;
@@ -260,7 +242,7 @@ internal static partial class SeqCommand
                 summary = $"prints {DescribeFormat(changed.Register!.Formats[^1])}";
             }
 
-            Console.Out.WriteLine(parsed.GetValue(json) ? FormatJson(changed) : $"{sequence.Name} {summary}");
+            Console.Out.WriteLine(parsed.WantsJson ? FormatJson(changed) : $"{sequence.Name} {summary}");
         });
         return command;
     }
@@ -268,7 +250,6 @@ internal static partial class SeqCommand
     private static CliCommand CreateReleaseCommand()
     {
         var options = new RestoreFenceReleaseOptions();
-        var servers = new ServerOption();
         var command = new CliCommand(
             "release",
             "Lets sequences issue IDs again after a restore. To prevent duplicates, a restore blocks each sequence "
@@ -278,10 +259,7 @@ internal static partial class SeqCommand
             "ordo seq release --above last-ids.txt",
             "ordo seq release --advance 10000",
             "ordo seq release --allow-new-periods invoices --allow-new-names"
-        )
-        {
-            servers,
-        };
+        );
         options.AddTo(command);
         command.SetAction(async parsed =>
         {
@@ -297,10 +275,12 @@ internal static partial class SeqCommand
                 );
             }
 
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             foreach (var release in releases)
             {
-                await ReleaseAsync(client, release);
+                var result = await ReleaseAsync(client, release);
+                var sequence = release.SequenceName.Length == 0 ? null : release.SequenceName;
+                parsed.PrintResult(result, new() { ["sequence"] = sequence, ["detail"] = result });
             }
         });
         return command;
@@ -316,7 +296,8 @@ internal static partial class SeqCommand
             (client, name) => client.GetSequence(name).RemoveAsync()
         );
 
-    private static async Task ReleaseAsync(OrdoClient client, ReleaseFenceCommand release)
+    /// <summary>Releases a fence, and returns a line that describes the result.</summary>
+    private static async Task<string> ReleaseAsync(OrdoClient client, ReleaseFenceCommand release)
     {
         var statement = release switch
         {
@@ -330,10 +311,7 @@ internal static partial class SeqCommand
         if (release.SequenceName.Length == 0)
         {
             await client.Admin.ReleaseAllFencesAsync(statement);
-            Console.Out.WriteLine(
-                RestoreFenceReleaseOptions.FormatReleaseResult(release, existed: false, exists: false)
-            );
-            return;
+            return RestoreFenceReleaseOptions.FormatReleaseResult(release, existed: false, exists: false);
         }
 
         var sequence = client.GetSequence(release.SequenceName);
@@ -341,9 +319,7 @@ internal static partial class SeqCommand
         await client.Admin.ReleaseFenceAsync(sequence.Name, statement);
         var statesLastNumber = release.LastUsedId > 0 || release.LastUsedNumbers.Count > 0;
         var released = statesLastNumber ? await sequence.GetAsync() : null;
-        Console.Out.WriteLine(
-            RestoreFenceReleaseOptions.FormatReleaseResult(release, existed, exists: released is not null)
-        );
+
         if (released is not null)
         {
             var lastNumbers = released.Register?.Periods.Select(period => period.LastNumber) ?? [];
@@ -354,6 +330,8 @@ internal static partial class SeqCommand
                 lastNumbers
             );
         }
+
+        return RestoreFenceReleaseOptions.FormatReleaseResult(release, existed, exists: released is not null);
     }
 
     private static string DescribeCreation(SequenceInfo sequence) =>
@@ -463,6 +441,9 @@ internal static partial class SeqCommand
             sequence.LastId,
             sequence.Step,
             (long)sequence.KeyRetention.TotalMilliseconds,
+            sequence.Start,
+            sequence.Format,
+            sequence.LastNumber,
             sequence.RemovedSequenceNextId
         );
 
@@ -472,7 +453,9 @@ internal static partial class SeqCommand
             sequence.LastId,
             sequence.Step,
             (long)sequence.KeyRetention.TotalMilliseconds,
+            sequence.Start,
             register.Formats[^1].Format,
+            sequence.LastNumber,
             NumberRegisterCommands.FormatPeriod(register.Period),
             register.YearStart,
             register.IsChronological,
@@ -499,6 +482,9 @@ internal static partial class SeqCommand
         long Last,
         long Step,
         long KeyRetentionMs,
+        long Start,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Format,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? LastText,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? RemovedNext
     );
 
@@ -507,7 +493,9 @@ internal static partial class SeqCommand
         long Last,
         long Step,
         long KeyRetentionMs,
+        long Start,
         string Format,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? LastText,
         string? Period,
         string YearBegins,
         bool Chronological,

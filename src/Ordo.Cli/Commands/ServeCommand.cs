@@ -51,7 +51,6 @@ internal static class ServeCommand
             HelpName = "KEY=VALUE",
             CustomParser = ParseKeyValuePairs,
         };
-        var json = CliOptions.JsonOption();
         var withParent = ParentWatcher.CreateExitOnStdinCloseOption();
         var command = new CliCommand(
             "serve",
@@ -70,7 +69,6 @@ internal static class ServeCommand
             superUser,
             print,
             set,
-            json,
             withParent,
         };
         command.SetAction(
@@ -93,7 +91,7 @@ internal static class ServeCommand
                     parsed.GetValue(config),
                     values,
                     parsed.GetValue(print),
-                    parsed.GetValue(json),
+                    parsed.WantsJson,
                     parsed.GetValue(withParent)
                 );
 

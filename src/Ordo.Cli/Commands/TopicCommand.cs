@@ -33,18 +33,12 @@ internal static partial class TopicCommand
 
     private static CliCommand CreateListCommand()
     {
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
-        var command = new CliCommand("ls", "Lists all topics.", "ordo topic ls", "ordo topic ls --json")
-        {
-            servers,
-            json,
-        };
+        var command = new CliCommand("ls", "Lists all topics.", "ordo topic ls", "ordo topic ls --json");
         command.SetAction(async parsed =>
         {
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             var topics = await client.ListTopicsAsync().ToListAsync();
-            if (parsed.GetValue(json))
+            if (parsed.WantsJson)
             {
                 JsonOutput.Print(new TopicListJson([.. topics.Select(ToJson)]), TopicJsonContext.Default.TopicListJson);
                 return;
@@ -65,8 +59,6 @@ internal static partial class TopicCommand
     {
         var name = CreateNameArgument();
         var retention = new RetentionOptions();
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "create",
             "Creates a topic. If the topic already exists with the same retention limits, the command "
@@ -80,13 +72,11 @@ internal static partial class TopicCommand
             retention.MaxBytes,
             retention.MaxAge,
             retention.RequireCheckpoint,
-            servers,
-            json,
         };
         command.SetAction(async parsed =>
         {
             var limits = retention.Parse(parsed);
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             var topic = await client
                 .GetTopic(parsed.GetRequiredValue(name))
                 .CreateAsync(
@@ -98,7 +88,7 @@ internal static partial class TopicCommand
                     )
                 );
             var summary = $"{(topic.AlreadyExisted ? "exists" : "created")} {topic.Name}";
-            Console.Out.WriteLine(parsed.GetValue(json) ? FormatJson(topic) : summary);
+            Console.Out.WriteLine(parsed.WantsJson ? FormatJson(topic) : summary);
         });
         return command;
     }
@@ -107,8 +97,6 @@ internal static partial class TopicCommand
     {
         var name = CreateNameArgument();
         var retention = new RetentionOptions();
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "set",
             "Changes the retention limits of a topic. Limits that you omit stay the same. If you lower a "
@@ -122,16 +110,14 @@ internal static partial class TopicCommand
             retention.MaxBytes,
             retention.MaxAge,
             retention.RequireCheckpoint,
-            servers,
-            json,
         };
         command.SetAction(async parsed =>
         {
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             var topic = await client
                 .GetTopic(parsed.GetRequiredValue(name))
                 .UpdateRetentionAsync(retention.Parse(parsed));
-            PrintTopic(topic, parsed.GetValue(json));
+            PrintTopic(topic, parsed.WantsJson);
         });
         return command;
     }
@@ -139,8 +125,6 @@ internal static partial class TopicCommand
     private static CliCommand CreateShowCommand()
     {
         var name = CreateNameArgument();
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "show",
             "Shows a topic, its retention limits and its consumers.",
@@ -148,17 +132,12 @@ internal static partial class TopicCommand
         )
         {
             name,
-            servers,
-            json,
         };
         command.SetAction(async parsed =>
         {
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             var topic = client.GetTopic(parsed.GetRequiredValue(name));
-            PrintTopic(
-                await topic.GetAsync() ?? throw ClientErrors.NotFound("topic", topic.Name),
-                parsed.GetValue(json)
-            );
+            PrintTopic(await topic.GetAsync() ?? throw ClientErrors.NotFound("topic", topic.Name), parsed.WantsJson);
         });
         return command;
     }
@@ -173,8 +152,6 @@ internal static partial class TopicCommand
             "The offset that the consumer reads next. Pass 0 to remove the consumer.",
             min: 0
         );
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "move",
             "Sets the offset that a consumer reads next.",
@@ -185,19 +162,17 @@ internal static partial class TopicCommand
             name,
             consumer,
             offset,
-            servers,
-            json,
         };
         command.SetAction(async parsed =>
         {
             var consumerName = parsed.GetRequiredValue(consumer);
             var next = parsed.GetValue(offset);
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             await client
                 .GetTopic(parsed.GetRequiredValue(name))
                 .SetConsumerOffsetAsync(consumerName, next, allowRewind: next > 0);
             var summary = next == 0 ? $"removed consumer {consumerName}" : $"{consumerName} continues at offset {next}";
-            Console.Out.WriteLine(parsed.GetValue(json) ? JsonOutput.Empty : summary);
+            parsed.PrintResult(summary);
         });
         return command;
     }
@@ -206,8 +181,6 @@ internal static partial class TopicCommand
     {
         var name = CreateNameArgument();
         var offset = CreateOffsetArgument("The offset of the message to skip.", min: 1);
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "skip",
             "Makes replicas skip a message that they cannot apply. A replica is application state that is built "
@@ -217,15 +190,13 @@ internal static partial class TopicCommand
         {
             name,
             offset,
-            servers,
-            json,
         };
         command.SetAction(async parsed =>
         {
             var skipped = parsed.GetValue(offset);
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             await client.GetTopic(parsed.GetRequiredValue(name)).SkipAsync(skipped);
-            Console.Out.WriteLine(parsed.GetValue(json) ? JsonOutput.Empty : $"replicas skip offset {skipped}");
+            parsed.PrintResult($"replicas skip offset {skipped}");
         });
         return command;
     }
@@ -236,8 +207,6 @@ internal static partial class TopicCommand
         var before = CliOptions.IntegerOption("--before", "The offset of the first message to keep.", 1, long.MaxValue);
         before.HelpName = "OFFSET";
         before.Required = true;
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "trim",
             "Permanently removes the messages before an offset, even if consumers have not read them. However, the "
@@ -247,16 +216,14 @@ internal static partial class TopicCommand
         {
             name,
             before,
-            servers,
-            json,
         };
         command.SetAction(async parsed =>
         {
             var offset = parsed.GetRequiredValue(before).GetValueOrDefault();
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             var topic = await client.GetTopic(parsed.GetRequiredValue(name)).TrimAsync(offset);
             var summary = $"{topic.Name} starts at offset {topic.FirstOffset}";
-            Console.Out.WriteLine(parsed.GetValue(json) ? FormatJson(topic) : summary);
+            Console.Out.WriteLine(parsed.WantsJson ? FormatJson(topic) : summary);
             if (topic.FirstOffset < offset)
             {
                 throw new CommandException(

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text;
+using System.Text.Json.Nodes;
 using Ordo.Cli.Clients;
 using Ordo.Cli.Topics;
 using Ordo.Client;
@@ -48,7 +49,6 @@ internal static class TopicPublishCommand
             long.MaxValue
         );
         var fence = new FenceOption();
-        var servers = new ServerOption();
         var command = new CliCommand(
             "publish",
             "Publishes the given message, or each line of standard input as a separate message, and prints "
@@ -66,21 +66,21 @@ internal static class TopicPublishCommand
             contentType,
             expectOffset,
             fence,
-            servers,
         };
         command.SetAction(async parsed =>
         {
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             var topic = client.GetTopic(parsed.GetRequiredValue(name));
             var publisher = new Publisher(
                 parsed.GetValue(fence) is { } condition ? topic.WithFence(condition) : topic,
                 parsed.GetValue(contentType) ?? "",
-                parsed.GetValue(expectOffset)
+                parsed.GetValue(expectOffset),
+                parsed.WantsJson
             );
             if (parsed.GetValue(text) is { } message)
             {
                 var offsets = await publisher.PublishAsync([Encoding.UTF8.GetBytes(message)], parsed.GetValue(key));
-                Console.Out.WriteLine(offsets.First);
+                Console.Out.WriteLine(publisher.Format(offsets.First));
             }
             else
             {
@@ -90,10 +90,13 @@ internal static class TopicPublishCommand
         return command;
     }
 
-    private sealed class Publisher(ITopic topic, string contentType, long? firstExpectedOffset)
+    private sealed class Publisher(ITopic topic, string contentType, long? firstExpectedOffset, bool json)
     {
         private long? _expectedOffset = firstExpectedOffset;
         private bool _isOutputClosed;
+
+        public string Format(long offset) =>
+            json ? new JsonObject { ["name"] = topic.Name, ["offset"] = offset }.ToJsonString() : $"{offset}";
 
         public async Task<IdRange> PublishAsync(IEnumerable<ReadOnlyMemory<byte>> messages, string? userKey)
         {
@@ -164,7 +167,7 @@ internal static class TopicPublishCommand
             {
                 foreach (var offset in offsets)
                 {
-                    output.WriteLine(offset);
+                    output.WriteLine(Format(offset));
                 }
 
                 output.Flush();

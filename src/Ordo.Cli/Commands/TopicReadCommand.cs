@@ -55,8 +55,6 @@ internal static partial class TopicReadCommand
             HelpName = "NAME",
             CustomParser = CliOptions.CreateValidatingParser(NameArgument.ValidateConsumerName),
         };
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "read",
             "Prints one line per message: its offset, a tab and its text. Binary data is printed in base64. With "
@@ -71,8 +69,6 @@ internal static partial class TopicReadCommand
             from,
             follow,
             consumer,
-            servers,
-            json,
         };
         command.SetAction(async parsed =>
         {
@@ -80,9 +76,9 @@ internal static partial class TopicReadCommand
                 ParseCursor(parsed.GetValue(from)) ?? default,
                 parsed.GetValue(follow),
                 parsed.GetValue(consumer),
-                parsed.GetValue(json)
+                parsed.WantsJson
             );
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             await PrintMessagesAsync(client.GetTopic(parsed.GetRequiredValue(name)), options);
         });
         return command;

@@ -15,8 +15,6 @@ internal static class TreeReadCommands
         var path = TreeCommand.CreatePathArgument("The parent node.");
         path.DefaultValueFactory = _ => StateMachine.TreePath.Root;
         var recursive = TreeCommand.CreateRecursiveOption("Print the full paths of all descendants instead.");
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "ls",
             "Prints the names of a node's children, one per line.",
@@ -26,19 +24,17 @@ internal static class TreeReadCommands
         {
             path,
             recursive,
-            servers,
-            json,
         };
         command.SetAction(async parsed =>
         {
             var parent = parsed.GetRequiredValue(path);
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             var children = await client.Tree.GetChildrenAsync(parent);
             var deniedPaths = new List<string>();
             var entries = parsed.GetValue(recursive)
                 ? ListDescendantsAsync(client.Tree, parent, children.Names, deniedPaths)
                 : children.Names.ToAsyncEnumerable();
-            await PrintListAsync(entries, children.Position, parsed.GetValue(json));
+            await PrintListAsync(entries, children.Position, parsed.WantsJson);
             foreach (var denied in deniedPaths)
             {
                 StandardError.WriteLine($"The children of '{denied}' are not listed, because access is denied.");
@@ -53,8 +49,6 @@ internal static class TreeReadCommands
     {
         var path = TreeCommand.CreatePathArgument("The node.");
         var stat = new Option<bool>("--stat") { Description = "Print only the metadata, such as the version." };
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "get",
             "Prints the data of a node. A file or a pipe receives the exact bytes. With --json, the output has the "
@@ -65,26 +59,22 @@ internal static class TreeReadCommands
         {
             path,
             stat,
-            servers,
-            json,
         };
         command.SetAction(async parsed =>
         {
             var target = parsed.GetRequiredValue(path);
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             if (parsed.GetValue(stat))
             {
                 var metadata = await client.Tree.GetMetadataAsync(target)
                     ?? throw ClientErrors.NotFound("node", target);
                 var fields = NodeStatJson.From(metadata);
-                Console.Out.WriteLine(
-                    parsed.GetValue(json) ? new NodeJson(target, fields).Format() : FormatStat(fields)
-                );
+                Console.Out.WriteLine(parsed.WantsJson ? new NodeJson(target, fields).Format() : FormatStat(fields));
                 return;
             }
 
             var node = await client.Tree.GetAsync(target) ?? throw ClientErrors.NotFound("node", target);
-            PrintNode(node, parsed.GetValue(json));
+            PrintNode(node, parsed.WantsJson);
         });
         return command;
     }
@@ -99,8 +89,6 @@ internal static class TreeReadCommands
             0,
             long.MaxValue
         );
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "watch",
             "Prints one line per change until Ctrl-C. A line has the position, the kind (created, changed or "
@@ -112,20 +100,18 @@ internal static class TreeReadCommands
             path,
             recursive,
             after,
-            servers,
-            json,
         };
         command.SetAction(async parsed =>
         {
             var target = parsed.GetRequiredValue(path);
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
 
             // The first item of a watch without a position has the current position.
             var start = parsed.GetValue(after) ?? (await client.Tree.WatchAsync(target).FirstAsync()).Position;
             StandardError.WriteLine($"Watching '{target}' after position {start}. Press Ctrl-C to stop.");
             await foreach (var changeSet in client.Tree.WatchAsync(target, parsed.GetValue(recursive), start))
             {
-                PrintChanges(changeSet, target, parsed.GetValue(json));
+                PrintChanges(changeSet, target, parsed.WantsJson);
             }
         });
         return command;

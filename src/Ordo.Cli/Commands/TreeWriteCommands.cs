@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Ordo.Cli.Clients;
 using Ordo.Client;
 using Ordo.CommandLine;
 
@@ -25,8 +24,6 @@ internal static class TreeWriteCommands
             "Let the cluster remove the node once it has no children and its data has not been set for this long."
         );
         var fence = new FenceOption();
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "create",
             "Creates a node, and prints its path. The command fails if the node exists.",
@@ -42,8 +39,6 @@ internal static class TreeWriteCommands
             container,
             ttl,
             fence,
-            servers,
-            json,
         };
         RejectCombination(command, container, ttl);
         command.SetAction(async parsed =>
@@ -56,10 +51,10 @@ internal static class TreeWriteCommands
                 IsContainer = parsed.GetValue(container),
                 Ttl = DurationOption.ToTimeSpan(parsed.GetValue(ttl)),
             };
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             var tree = GetTree(client, parsed.GetValue(fence));
             var created = await tree.CreateAsync(parsed.GetRequiredValue(path), bytes, options);
-            Console.Out.WriteLine(parsed.GetValue(json) ? new NodeJson(created).Format() : created);
+            Console.Out.WriteLine(parsed.WantsJson ? new NodeJson(created).Format() : created);
         });
         return command;
     }
@@ -70,8 +65,6 @@ internal static class TreeWriteCommands
         var data = new NodeDataOptions(defaultsToStandardInput: true);
         var version = CreateVersionOption();
         var fence = new FenceOption();
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "set",
             "Replaces the data of a node, and prints its new version.",
@@ -84,17 +77,15 @@ internal static class TreeWriteCommands
             data.FileOption,
             version,
             fence,
-            servers,
-            json,
         };
         command.SetAction(async parsed =>
         {
             var target = parsed.GetRequiredValue(path);
             var bytes = data.Read(parsed);
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             var tree = GetTree(client, parsed.GetValue(fence));
             var stat = NodeStatJson.From(await tree.SetAsync(target, bytes, (int?)parsed.GetValue(version)));
-            Console.Out.WriteLine(parsed.GetValue(json) ? new NodeJson(target, stat).Format() : $"{stat.Version}");
+            Console.Out.WriteLine(parsed.WantsJson ? new NodeJson(target, stat).Format() : $"{stat.Version}");
         });
         return command;
     }
@@ -111,8 +102,6 @@ internal static class TreeWriteCommands
         };
         var version = CreateVersionOption();
         var fence = new FenceOption();
-        var servers = new ServerOption();
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "rm",
             "Removes a node that has no children, or a whole subtree.",
@@ -125,8 +114,6 @@ internal static class TreeWriteCommands
             yes,
             version,
             fence,
-            servers,
-            json,
         };
         RejectCombination(command, recursive, version);
         command.Validators.Add(result =>
@@ -144,13 +131,13 @@ internal static class TreeWriteCommands
                 RemovalPrompt.Confirm($"the node '{target}' and its descendants", "path", target);
             }
 
-            using var client = await servers.ConnectAsync(parsed);
+            using var client = await parsed.ConnectAsync();
             var tree = GetTree(client, parsed.GetValue(fence));
             var removal = parsed.GetValue(recursive)
                 ? tree.DeleteRecursiveAsync(target)
                 : tree.DeleteAsync(target, (int?)parsed.GetValue(version));
             await removal;
-            Console.Out.WriteLine(parsed.GetValue(json) ? JsonOutput.Empty : $"removed {target}");
+            parsed.PrintResult($"removed {target}");
         });
         return command;
     }

@@ -63,7 +63,6 @@ internal static class UpCommand
         var superUser = ZooKeeperSuperUserOption.Create();
         var processes = new Option<bool>("--processes") { Description = "Run each member in a process of its own." };
         var restart = new Option<bool>("--restart") { Description = "Restart a member automatically if it exits." };
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "up",
             "Runs a whole cluster on this machine.",
@@ -84,7 +83,6 @@ internal static class UpCommand
             superUser,
             processes,
             restart,
-            json,
         };
         command.SetAction(async parsed =>
         {
@@ -124,7 +122,7 @@ internal static class UpCommand
                 parsed.GetValue(etcdPrefix)
             );
             var directory = Path.GetDirectoryName(folder.ConfigPath)!;
-            IClusterEventReporter reporter = parsed.GetValue(json)
+            IClusterEventReporter reporter = parsed.WantsJson
                 ? new JsonClusterEventReporter(directory)
                 : new TextClusterEventReporter(directory);
             await RunAsync(

@@ -20,7 +20,6 @@ internal static class WalCommand
             HelpName = "PATH",
         };
         var limit = CliOptions.IntegerOption("--limit", "Stop after this many log records.", 1, long.MaxValue);
-        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "wal",
             "Prints the write-ahead log of a member without changing it.",
@@ -30,10 +29,9 @@ internal static class WalCommand
         {
             path,
             limit,
-            json,
         };
         command.SetAction(parsed =>
-            PrintLog(parsed.GetRequiredValue(path), parsed.GetValue(limit) ?? long.MaxValue, parsed.GetValue(json))
+            PrintLog(parsed.GetRequiredValue(path), parsed.GetValue(limit) ?? long.MaxValue, parsed.WantsJson)
         );
         return command;
     }

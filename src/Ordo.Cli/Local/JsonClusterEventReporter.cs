@@ -28,7 +28,12 @@ internal sealed class JsonClusterEventReporter(string dataDirectory) : IClusterE
 
     public void OnQuorumReady(IReadOnlyList<ClusterFileMember> ready, IReadOnlyList<ClusterFileMember> late) =>
         WriteEvent(
-            new JsonObject { ["event"] = "ready", ["members"] = new JsonArray([.. ready.Select(member => member.Id)]) }
+            new JsonObject
+            {
+                ["event"] = "ready",
+                ["members"] = new JsonArray([.. ready.Select(member => member.Id)]),
+                ["console"] = $"http://{ready[0].Address}:{ready[0].ApiPort}/",
+            }
         );
 
     public void OnLateMemberReady(ClusterFileMember member) =>

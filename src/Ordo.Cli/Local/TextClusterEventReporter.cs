@@ -1,3 +1,4 @@
+using Ordo.Cli.Clients;
 using Ordo.CommandLine;
 using Ordo.Server.Options;
 
@@ -34,13 +35,16 @@ internal sealed class TextClusterEventReporter(string dataDirectory) : IClusterE
     public void OnQuorumReady(IReadOnlyList<ClusterFileMember> ready, IReadOnlyList<ClusterFileMember> late)
     {
         var first = ready[0];
-        var isDefault = _members[0].ApiPort == ClusterFile.DefaultBasePort + 10;
+
+        // If the user has saved contexts, a command without --server could go to another cluster.
+        var isDefault = _members[0].ApiPort == ClusterFile.DefaultBasePort + 10 && !File.Exists(ContextFile.FilePath);
         var server = isDefault
             ? ""
             : $" --server {first.Address}:{string.Join(',', _members.Select(member => member.ApiPort))}";
         var lateSuffix =
             late.Count == 0 ? "" : $" (without member {string.Join(", ", late.Select(member => member.Id))})";
         WriteLine($"ready{lateSuffix}: http://{first.Address}:{first.ApiPort}/");
+        WriteLine($"web console: http://{first.Address}:{first.ApiPort}/");
         WriteLine("try these commands in another terminal:");
         WriteLine($"  {ProgramName.AsInvoked} next tickets --count 3{server}");
         WriteLine($"  curl -d '' http://{first.Address}:{first.ApiPort}/v1/sequences/tickets/next");

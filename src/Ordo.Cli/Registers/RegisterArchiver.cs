@@ -12,12 +12,16 @@ internal static class RegisterArchiver
 {
     private const int MaxAttempts = 3;
 
-    /// <summary>Archives all entries, or those of one period, and returns a line that describes the result.</summary>
+    /// <summary>Archives all entries, or those of one period.</summary>
     /// <remarks>
     /// Another client may void a number that is already in the file. The file is then outdated, so the cluster refuses
     /// to remove the entries. In that case, this method writes the file again.
     /// </remarks>
-    public static async Task<string> ArchiveAsync(ISequence sequence, string? period, string file)
+    public static async Task<(long Removed, string Summary)> ArchiveAsync(
+        ISequence sequence,
+        string? period,
+        string file
+    )
     {
         EnsureValidDestination(file);
 
@@ -33,7 +37,7 @@ internal static class RegisterArchiver
                     removed < written
                         ? $"; the file also contains {written - removed} more that another client had already archived"
                         : "";
-                return $"archived {RegisterCsvFile.FormatNumberCount(removed)} in {file}{overlap}";
+                return (removed, $"archived {RegisterCsvFile.FormatNumberCount(removed)} in {file}{overlap}");
             }
             catch (OrdoRejectedException rejection)
             {

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 
 namespace Ordo.CommandLine;
@@ -13,7 +12,7 @@ public sealed class CliCommand(string name, string description, params string[] 
 }
 
 /// <summary>Prints the standard help text, followed by the command's examples.</summary>
-public sealed class HelpWithExamplesAction(HelpAction help) : SynchronousCommandLineAction
+public sealed class HelpWithExamplesAction(SynchronousCommandLineAction help) : SynchronousCommandLineAction
 {
     public override bool ClearsParseErrors => true;
 

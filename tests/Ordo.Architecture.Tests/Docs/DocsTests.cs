@@ -126,7 +126,7 @@ public sealed class DocsTests
             Options:
               --version  Shows the version
 
-            Commands:
+            Data:
               up           Runs a cluster
               next <NAME>  Takes ids
               seq          Sequences

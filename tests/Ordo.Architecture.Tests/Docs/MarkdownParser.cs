@@ -23,8 +23,9 @@ internal static partial class MarkdownParser
     /// <summary>Returns the command names that the CLI's help lists.</summary>
     public static IReadOnlyList<string> GetCommandNamesFromHelp(string help)
     {
-        var section = HelpCommandsSectionRegex().Match(help.ReplaceLineEndings("\n")).Groups["body"].Value;
-        return [.. HelpCommandEntryRegex().Matches(section).Select(entry => entry.Groups["command"].Value)];
+        var sections = HelpCommandsSectionRegex().Matches(help.ReplaceLineEndings("\n"));
+        var entries = string.Concat(sections.Select(section => section.Groups["body"].Value));
+        return [.. HelpCommandEntryRegex().Matches(entries).Select(entry => entry.Groups["command"].Value)];
     }
 
     /// <summary>Returns the targets of a page's relative links, without their URL fragments.</summary>
@@ -48,7 +49,7 @@ internal static partial class MarkdownParser
     private static partial Regex OrdoCommandRegex();
 
     [GeneratedRegex(
-        @"^Commands:\n(?<body>( .*\n?)*)",
+        @"^(Data|Operations|Tools|Reference systems):\n(?<body>( .*\n?)*)",
         RegexOptions.Multiline | RegexOptions.ExplicitCapture,
         RegexDefaults.TimeoutMs
     )]

@@ -1,3 +1,4 @@
+using Ordo.Cli.Clients;
 using Ordo.Cli.Commands;
 using Ordo.Client;
 
@@ -34,7 +35,7 @@ public sealed class ClusterCommandTests
 
     [Fact]
     public async Task Status_reports_no_leader_after_the_timeout() =>
-        Assert.Same(NoLeader, await ClusterCommand.FetchMostCompleteStatusAsync([Member(NoLeader)], TimeSpan.Zero));
+        Assert.Same(NoLeader, await ClusterProbe.FetchMostCompleteStatusAsync([Member(NoLeader)], TimeSpan.Zero));
 
     [Fact]
     public async Task Status_fails_only_if_no_member_answers()
@@ -42,11 +43,19 @@ public sealed class ClusterCommandTests
         Assert.Same(Healthy, await FetchAsync(Down, Member(Healthy)));
         await Assert.ThrowsAsync<OrdoUnavailableException>(() => FetchAsync(Down, Down));
 
-        static Task<ClusterInfo> Down() => throw new OrdoUnavailableException("No member is reachable.");
+        static Task<ClusterInfo> Down() =>
+            Task.FromException<ClusterInfo>(new OrdoUnavailableException("No member is reachable."));
     }
 
+    [Fact]
+    public async Task Status_does_not_wait_for_a_frozen_member() =>
+        Assert.Same(
+            UnreachableLeader,
+            await FetchAsync(() => new TaskCompletionSource<ClusterInfo>().Task, Member(UnreachableLeader))
+        );
+
     private static Task<ClusterInfo> FetchAsync(params Func<Task<ClusterInfo>>[] members) =>
-        ClusterCommand.FetchMostCompleteStatusAsync(members, TimeSpan.FromMinutes(1));
+        ClusterProbe.FetchMostCompleteStatusAsync(members, TimeSpan.FromMinutes(1)).WaitAsync(TimeSpan.FromMinutes(2));
 
     /// <summary>Creates a member that returns the given responses in order and throws on any further call.</summary>
     private static Func<Task<ClusterInfo>> Member(params ClusterInfo[] answers)

@@ -48,7 +48,7 @@ internal sealed record LockCluster(TemporaryCluster Processes, string Directory,
 
     /// <summary>Creates a client that knows all members.</summary>
     public OrdoClient CreateClient() =>
-        ClientFactory.CreateWithSessions([.. Members.Select(member => member.ApiAddress)]);
+        ClientFactory.CreateWithSessions(new([.. Members.Select(member => member.ApiAddress)]));
 
     /// <summary>Returns the index of the leader, or null for the etcd backend, where no member leads.</summary>
     public async Task<int?> FindLeaderIndexAsync(CancellationToken stop)

@@ -9,7 +9,7 @@ internal sealed class OrdoLockService(IReadOnlyList<BenchMember> members) : ILoc
 {
     private readonly OrdoClient[] _clients =
     [
-        .. members.Select(member => ClientFactory.CreateWithSessions([member.ApiAddress])),
+        .. members.Select(member => ClientFactory.CreateWithSessions(member.Connection)),
     ];
 
     public string Name => "ordo";

@@ -1,0 +1,127 @@
+using System.Diagnostics;
+using Ordo.Client;
+
+namespace Ordo.Cli.Clients;
+
+/// <summary>Asks the members of a cluster individually about its state, because their views can differ.</summary>
+internal static class ClusterProbe
+{
+    /// <summary>
+    /// How long to wait before reporting that there is no leader. Several elections fit in this time.
+    /// </summary>
+    private static readonly TimeSpan LeaderWaitTimeout = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan LeaderPollInterval = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>How long a silent member delays the request to the next one.</summary>
+    private static readonly TimeSpan NextMemberDelay = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>How long to wait for one member, unless the user has set a timeout.</summary>
+    private static readonly TimeSpan MemberTimeout = TimeSpan.FromSeconds(5);
+
+    /// <inheritdoc cref="FetchMostCompleteStatusAsync"/>
+    public static async Task<ClusterInfo> FetchStatusAsync(ConnectionSettings connection, TimeSpan? timeout = null)
+    {
+        // If no server is listening, this call reports a single error that lists all of them.
+        (await ClientFactory.ConnectAsync(connection)).Dispose();
+        var members = connection.Servers.Select<ApiServerAddress, Func<Task<ClusterInfo>>>(server =>
+            () => CallAsync(connection, server, async client =>
+                {
+                    await client.ConnectAsync(retryFor: TimeSpan.Zero);
+                    return await client.DescribeClusterAsync();
+                })
+        );
+        return await FetchMostCompleteStatusAsync([.. members], timeout ?? connection.Timeout ?? LeaderWaitTimeout);
+    }
+
+    /// <summary>
+    /// Returns whether any server completes a linearizable read, which proves that there is a quorum.
+    /// </summary>
+    public static async Task<bool> ConfirmQuorumAsync(ConnectionSettings connection)
+    {
+        // Fail at once if no server is listening, or if the credentials are invalid.
+        (await ClientFactory.ConnectAsync(connection)).Dispose();
+        var reads = connection.Servers.Select(server =>
+            CallAsync(connection, server, client => client.Admin.GetSettingsAsync())
+        );
+        return await Task.WhenEach(reads).AnyAsync(read => read.IsCompletedSuccessfully);
+    }
+
+    /// <summary>
+    /// Returns the most complete cluster status that any member reports. If no member can reach a quorum, this method
+    /// retries until the timeout, because an election may be in progress.
+    /// </summary>
+    /// <exception cref="OrdoUnavailableException">No member answered.</exception>
+    internal static async Task<ClusterInfo> FetchMostCompleteStatusAsync(
+        IReadOnlyList<Func<Task<ClusterInfo>>> members,
+        TimeSpan timeout
+    )
+    {
+        var startedAt = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            var best = await AskInTurnAsync(members);
+            if (ReachesQuorum(best) || Stopwatch.GetElapsedTime(startedAt) >= timeout)
+            {
+                return best;
+            }
+
+            await Task.Delay(LeaderPollInterval);
+        }
+    }
+
+    /// <remarks>
+    /// A member that has just started or has just lost its leader may report healthy members as unreachable. This
+    /// method therefore continues until a status shows a quorum and no unreachable or joining member.
+    /// </remarks>
+    private static async Task<ClusterInfo> AskInTurnAsync(IReadOnlyList<Func<Task<ClusterInfo>>> members)
+    {
+        var requests = new List<Task<ClusterInfo>>();
+        foreach (var describe in members)
+        {
+            requests.Add(describe());
+            await Task.WhenAny(requests[^1], Task.Delay(NextMemberDelay));
+            if (await GetBestAsync() is { } status && CountUnknowns(status) == 0)
+            {
+                return status;
+            }
+        }
+
+        // Wait for one answer. If all requests have failed, awaiting the last one throws its error.
+        await Task.WhenEach(requests).AnyAsync(request => request.IsCompletedSuccessfully);
+        return await GetBestAsync() ?? await requests[^1];
+
+        async Task<ClusterInfo?> GetBestAsync() =>
+            (await Task.WhenAll(requests.Where(request => request.IsCompletedSuccessfully))).MinBy(CountUnknowns);
+    }
+
+    private static async Task<T> CallAsync<T>(
+        ConnectionSettings connection,
+        ApiServerAddress server,
+        Func<OrdoClient, Task<T>> call
+    )
+    {
+        using var client = ClientFactory.CreateForCommand(
+            connection with
+            {
+                Servers = [server],
+                Timeout = connection.Timeout ?? MemberTimeout,
+            }
+        );
+
+        return await call(client);
+    }
+
+    private static bool ReachesQuorum(ClusterInfo cluster) =>
+        cluster.LeaderId is not null || cluster.Backend is { IsHealthy: true };
+
+    /// <summary>
+    /// Scores how incomplete a cluster status is. Lower is better. Each unreachable or joining member adds 1, and so
+    /// does a responder that accepts no commands. A status without a quorum gets a penalty, so it always scores worse
+    /// than a status with a quorum.
+    /// </summary>
+    private static int CountUnknowns(ClusterInfo cluster) =>
+        cluster.Members.Count(member => member.Role is "unreachable" or "joining")
+        + (cluster.Backend is { IsHealthy: false } ? 1 : 0)
+        + (ReachesQuorum(cluster) ? 0 : 2 + cluster.Members.Count);
+}

@@ -1,0 +1,94 @@
+using Ordo.Cli.Commands;
+using Ordo.CommandLine;
+
+namespace Ordo.Cli.Clients;
+
+/// <summary>Decides which cluster a command uses, and with which credentials.</summary>
+internal static class ConnectionResolver
+{
+    public const string DefaultServers = "127.0.0.1:7410,7420,7430";
+    public const string ContextVariable = "ORDO_CONTEXT";
+    public const string ServerVariable = "ORDO_SERVER";
+    public const string TokenVariable = "ORDO_TOKEN";
+    public const string CaVariable = "ORDO_CA";
+    public const string CertificateVariable = "ORDO_CERTIFICATE";
+    public const string CertificateKeyVariable = "ORDO_CERTIFICATE_KEY";
+
+    /// <summary>Takes each setting from the options, then from the environment, and then from the context.</summary>
+    /// <remarks>
+    /// Two rules keep credentials from reaching the wrong cluster. If the user names a context, the other environment
+    /// variables are ignored. And a context is never used for an address that it does not list.
+    /// </remarks>
+    /// <param name="contextOption">The value of <c>--context</c>, or null.</param>
+    public static ConnectionSettings Resolve(
+        CliContext options,
+        string? contextOption,
+        Func<string, string?> getVariable,
+        ContextFile file
+    )
+    {
+        var namedContext = contextOption ?? NullIfEmpty(getVariable(ContextVariable));
+        var name = namedContext ?? file.Current;
+        var context = name is null ? null : file.Get(name);
+        var servers = ParseServers(options.Server, "--server")
+            ?? ParseServers(Variable(ServerVariable), ServerVariable);
+        var contextServers = ParseServers(context?.Server ?? DefaultServers, $"The server of the context '{name}'")!;
+        if (servers?.Except(contextServers).FirstOrDefault() is { } unlisted)
+        {
+            if (namedContext is not null)
+            {
+                throw new CommandException(
+                    $"The context '{name}' does not list {unlisted.Url}. Omit --server, or update the context.",
+                    CommandException.UsageExitCode
+                );
+            }
+
+            (name, context) = (null, null);
+        }
+
+        var token = options.Token ?? Variable(TokenVariable)?.Trim() ?? context?.Token;
+        ValidateToken(token);
+        var certificate = Variable(CertificateVariable);
+        return new ConnectionSettings(servers ?? contextServers)
+        {
+            Token = token,
+            CaPath = options.Ca ?? Variable(CaVariable) ?? context?.Ca,
+            CertificatePath = certificate ?? context?.Certificate,
+            CertificateKeyPath = certificate is null ? context?.CertificateKey : Variable(CertificateKeyVariable),
+            Timeout = DurationOption.ToTimeSpan(options.TimeoutMs ?? context?.TimeoutMs),
+            ContextName = name,
+            IgnoredContextName = name is null ? file.Current : null,
+        };
+
+        string? Variable(string variable) => namedContext is null ? NullIfEmpty(getVariable(variable)) : null;
+    }
+
+    private static string? NullIfEmpty(string? text) => text is "" ? null : text;
+
+    private static IReadOnlyList<ApiServerAddress>? ParseServers(string? text, string source)
+    {
+        if (text is null)
+        {
+            return null;
+        }
+
+        return ApiServerAddress.TryParseList(text, out var servers)
+            ? servers
+            : throw new CommandException(
+                $"{source} must be host:port or a comma-separated list, such as host1:7410,host2:7410 or "
+                    + $"localhost:7410,7420, not '{text}'.",
+                CommandException.UsageExitCode
+            );
+    }
+
+    private static void ValidateToken(string? token)
+    {
+        if (token.AsSpan().ContainsAnyExceptInRange(' ', '~'))
+        {
+            throw new CommandException(
+                "The token must be one line of ASCII characters, as printed by 'ordo access grant'.",
+                CommandException.UsageExitCode
+            );
+        }
+    }
+}

@@ -1,0 +1,22 @@
+namespace Ordo.Cli.Clients;
+
+/// <summary>The members that a command connects to, and its credentials.</summary>
+internal sealed record ConnectionSettings(IReadOnlyList<ApiServerAddress> Servers)
+{
+    public string? Token { get; init; }
+
+    public string? CaPath { get; init; }
+
+    public string? CertificatePath { get; init; }
+
+    public string? CertificateKeyPath { get; init; }
+
+    /// <summary>The time limit of each request, or null for the command's default.</summary>
+    public TimeSpan? Timeout { get; init; }
+
+    /// <summary>The context from which the settings come, or null.</summary>
+    public string? ContextName { get; init; }
+
+    /// <summary>The current context, if it was not used because it does not list the servers.</summary>
+    public string? IgnoredContextName { get; init; }
+}

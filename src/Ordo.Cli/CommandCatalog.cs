@@ -1,0 +1,56 @@
+using System.CommandLine;
+using Ordo.Cli.Commands;
+using Ordo.CommandLine;
+
+namespace Ordo.Cli;
+
+/// <summary>A top-level command.</summary>
+/// <param name="Group">The heading under which the help lists the command.</param>
+/// <param name="GlobalOptions">The global options that the command accepts.</param>
+internal sealed record CatalogEntry(
+    string Group,
+    string Name,
+    Func<CliCommand> Create,
+    IReadOnlyList<Option> GlobalOptions
+);
+
+/// <summary>Lists the top-level commands, in the order of the help text.</summary>
+internal static class CommandCatalog
+{
+    public const string ReferenceSystems = "Reference systems";
+    private const string Data = "Data";
+    private const string Operations = "Operations";
+    private const string Tools = "Tools";
+
+    public static List<CatalogEntry> Create(IEnumerable<(string Name, Func<CliCommand> Create)> extraTools)
+    {
+        var client = GlobalOptions.ForClients;
+        Option[] local = [GlobalOptions.Json];
+        return
+        [
+            new(Data, "next", NextIdsCliCommand.Create, client),
+            new(Data, "seq", SeqCommand.Create, client),
+            new(Data, "topic", TopicCommand.Create, client),
+            new(Data, "lock", LockCliCommand.Create, client),
+            new(Data, "locks", LocksCommand.Create, client),
+            new(Data, "lease", LeaseCliCommand.Create, client),
+            new(Data, "tree", TreeCommand.Create, client),
+            new(Data, "client", InteractiveClientCommand.Create, client),
+            new(Operations, "up", UpCommand.Create, local),
+            new(Operations, "serve", ServeCommand.Create, local),
+            new(Operations, "cluster", ClusterCommand.Create, client),
+            new(Operations, "access", AccessCommand.Create, client),
+            new(Operations, "certs", CertsCommand.Create, local),
+            new(Operations, "backup", BackupCommand.Create, client),
+            new(Operations, "restore", RestoreCommand.Create, local),
+            new(Tools, "context", ContextCommand.Create, client),
+            new(Tools, "wal", WalCommand.Create, local),
+            new(Tools, "bench", BenchCommand.Create, client),
+            new(Tools, "demo", DemoCommand.Create, local),
+            new(Tools, "lab", BrowserLabCommand.Create, []),
+            new(Tools, "completion", ShellCompletionCommand.Create, []),
+            .. extraTools.Select(tool => new CatalogEntry(Tools, tool.Name, tool.Create, local)),
+            .. SystemCommands.All.Select(system => new CatalogEntry(ReferenceSystems, system.Name, system.Create, [])),
+        ];
+    }
+}

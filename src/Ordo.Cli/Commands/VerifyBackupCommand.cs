@@ -1,0 +1,139 @@
+using System.CommandLine;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Ordo.CommandLine;
+using Ordo.Replication;
+using Ordo.StateMachine;
+
+namespace Ordo.Cli.Commands;
+
+/// <summary><c>ordo backup verify FILE</c>: loads a backup as a restore would, and lists its contents.</summary>
+internal static partial class VerifyBackupCommand
+{
+    /// <summary>The most sequences, topics or users that the text output lists. The JSON output lists all.</summary>
+    private const int MaxListedItems = 50;
+
+    public static CliCommand Create()
+    {
+        var file = new Argument<FileInfo>("file")
+        {
+            Description = "A file written by 'ordo backup'.",
+            HelpName = "FILE",
+        };
+        var command = new CliCommand(
+            "verify",
+            "Checks that a backup can be loaded, and lists its contents. It needs no cluster and changes nothing.",
+            "ordo backup verify ordo.backup"
+        )
+        {
+            file,
+        };
+        command.SetAction(parsed =>
+        {
+            var contents = Read(parsed.GetRequiredValue(file));
+            if (parsed.WantsJson)
+            {
+                JsonOutput.Print(contents, BackupJsonContext.Default.BackupContents);
+            }
+            else
+            {
+                Print(contents);
+            }
+        });
+        return command;
+    }
+
+    private static BackupContents Read(FileInfo file)
+    {
+        if (!file.Exists)
+        {
+            throw new CommandException($"There is no file '{file}'.");
+        }
+
+        using var progress = new ProgressLine();
+        progress.Show($"checking {file.Length / 1_000_000} MB");
+        try
+        {
+            using var input = file.OpenRead();
+            var (clusterId, state) = BackupFile.Read(input);
+            var sequences = state
+                .Sequences.List("", int.MaxValue)
+                .Select(sequence => new SequenceSummary(
+                    sequence.Name,
+                    sequence.LastId,
+                    state.Registers.Summarize(sequence.Name)?.LastNumber
+                ));
+            var topics = state
+                .Topics.List("", int.MaxValue)
+                .Select(topic => new TopicSummary(
+                    topic.Name,
+                    topic.LastOffset - topic.FirstRetainedOffset + 1,
+                    topic.LastOffset
+                ));
+            return new BackupContents(
+                clusterId,
+                JsonOutput.FormatTime(DateTimeOffset.FromUnixTimeMilliseconds(state.ClusterTimeMs)),
+                input.Length,
+                [.. sequences],
+                [.. topics],
+                [.. state.AccessControl.Users.Select(user => user.Name)],
+                state.Registers.RetainedNumberCount,
+                state.IdempotencyKeyCount,
+                state.Tree.NodeCount
+            );
+        }
+        catch (Exception failure)
+            when (failure is InvalidDataException or StateCorruptException or SnapshotFormatException)
+        {
+            throw new CommandException($"'{file}' cannot be restored. {failure.Message}");
+        }
+    }
+
+    private static void Print(BackupContents backup)
+    {
+        var output = Console.Out;
+        output.WriteLine($"the backup is valid: {backup.Bytes} bytes");
+        output.WriteLine($"cluster: {backup.ClusterId}");
+        output.WriteLine($"last change: {backup.Time}");
+        PrintList("sequences", backup.Sequences, item => $"{item.Name}: last {item.LastText ?? $"{item.Last}"}");
+        PrintList("topics", backup.Topics, item => $"{item.Name}: last offset {item.Last}, {item.Messages} retained");
+        PrintList("users", backup.Users, name => name);
+        output.WriteLine($"numbers in registers: {backup.RegisterNumbers}");
+        output.WriteLine($"idempotency keys: {backup.IdempotencyKeys}");
+        output.WriteLine($"tree nodes, including built-in ones: {backup.TreeNodes}");
+    }
+
+    private static void PrintList<T>(string title, IReadOnlyList<T> items, Func<T, string> format)
+    {
+        Console.Out.WriteLine($"{title}: {items.Count}");
+        foreach (var item in items.Take(MaxListedItems))
+        {
+            Console.Out.WriteLine($"  {format(item)}");
+        }
+
+        if (items.Count > MaxListedItems)
+        {
+            Console.Out.WriteLine($"  and {items.Count - MaxListedItems} more, which --json lists");
+        }
+    }
+
+    private sealed record BackupContents(
+        Guid ClusterId,
+        string? Time,
+        long Bytes,
+        IReadOnlyList<SequenceSummary> Sequences,
+        IReadOnlyList<TopicSummary> Topics,
+        IReadOnlyList<string> Users,
+        int RegisterNumbers,
+        int IdempotencyKeys,
+        int TreeNodes
+    );
+
+    private sealed record SequenceSummary(string Name, long Last, string? LastText);
+
+    private sealed record TopicSummary(string Name, long Messages, long Last);
+
+    [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
+    [JsonSerializable(typeof(BackupContents))]
+    private sealed partial class BackupJsonContext : JsonSerializerContext;
+}

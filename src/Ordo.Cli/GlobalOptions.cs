@@ -1,0 +1,104 @@
+using System.CommandLine;
+using Ordo.Cli.Clients;
+using Ordo.Cli.Commands;
+using Ordo.Client;
+using Ordo.CommandLine;
+
+namespace Ordo.Cli;
+
+/// <summary>The options that all commands share. They may appear before or after the name of the command.</summary>
+internal static class GlobalOptions
+{
+    public static Option<bool> Json { get; } =
+        new("--json")
+        {
+            Description = "Print JSON, and nothing else, on standard output.",
+            Arity = ArgumentArity.Zero,
+            Recursive = true,
+        };
+
+    public static Option<string> Context { get; } =
+        Create(
+            "--context",
+            "NAME",
+            $"Use this saved context instead of the current one. [{ConnectionResolver.ContextVariable}]"
+        );
+
+    public static Option<string> Server { get; } =
+        Create(
+            "--server",
+            "host:port,…",
+            "The API addresses of one or more members, separated by commas. Put https:// before them for TLS. "
+                + $"[{ConnectionResolver.ServerVariable}, default: {ConnectionResolver.DefaultServers}]"
+        );
+
+    public static Option<string> TokenFile { get; } =
+        Create(
+            "--token-file",
+            "FILE",
+            $"Read the token from this file. [{ConnectionResolver.TokenVariable} holds the token itself]"
+        );
+
+    public static Option<string> Ca { get; } =
+        Create("--ca", "FILE", $"Trust only the CA certificates in this PEM file. [{ConnectionResolver.CaVariable}]");
+
+    public static Option<long?> Timeout { get; } =
+        DurationOption.ForTimeout("How long each request may take, including retries. Default: 12s.");
+
+    /// <summary>The options of the commands that connect to a cluster.</summary>
+    public static IReadOnlyList<Option> ForClients { get; } = [Context, Server, TokenFile, Ca, Timeout, Json];
+
+    extension(ParseResult parsed)
+    {
+        public bool WantsJson => parsed.GetValue(Json);
+
+        /// <summary>Returns the connection settings that are given on the command line.</summary>
+        public CliContext GetConnectionOptions() =>
+            new()
+            {
+                Server = parsed.GetValue(Server),
+                Token = parsed.GetValue(TokenFile) is { } path ? ReadToken(path) : null,
+                Ca = parsed.GetValue(Ca) is { } ca ? Path.GetFullPath(ca) : null,
+                TimeoutMs = parsed.GetValue(Timeout),
+            };
+
+        /// <summary>Combines the options with the environment and the selected context.</summary>
+        public ConnectionSettings GetConnection() =>
+            ConnectionResolver.Resolve(
+                parsed.GetConnectionOptions(),
+                parsed.GetValue(Context),
+                Environment.GetEnvironmentVariable,
+                ContextFile.Load()
+            );
+
+        /// <inheritdoc cref="ClientFactory.ConnectAsync(ConnectionSettings)"/>
+        public Task<OrdoClient> ConnectAsync() => ClientFactory.ConnectAsync(parsed.GetConnection());
+    }
+
+    /// <remarks>An empty value is rejected, so that an unset shell variable cannot select another cluster.</remarks>
+    private static Option<string> Create(string name, string helpName, string description) =>
+        new(name)
+        {
+            Description = description,
+            HelpName = helpName,
+            Recursive = true,
+            CustomParser = CliOptions.CreateValidatingParser(text => text is "" ? $"{name} is empty" : null),
+        };
+
+    private static string ReadToken(string path)
+    {
+        try
+        {
+            return File.ReadAllText(path).Trim() is { Length: > 0 } token
+                ? token
+                : throw new CommandException($"The token file '{path}' is empty.", CommandException.UsageExitCode);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new CommandException(
+                $"--token-file cannot be read. {failure.Message}",
+                CommandException.UsageExitCode
+            );
+        }
+    }
+}

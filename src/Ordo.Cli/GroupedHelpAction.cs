@@ -1,0 +1,53 @@
+using System.CommandLine;
+using System.CommandLine.Help;
+using System.CommandLine.Invocation;
+
+namespace Ordo.Cli;
+
+/// <summary>
+/// Prints the help of <c>ordo</c> itself with the commands in groups, and the standard help otherwise.
+/// </summary>
+internal sealed class GroupedHelpAction(HelpAction standardHelp, IReadOnlyList<CatalogEntry> catalog)
+    : SynchronousCommandLineAction
+{
+    public override int Invoke(ParseResult parseResult)
+    {
+        if (parseResult.CommandResult.Command is not RootCommand root)
+        {
+            return standardHelp.Invoke(parseResult);
+        }
+
+        var output = parseResult.InvocationConfiguration.Output;
+        output.WriteLine(root.Description);
+        output.WriteLine();
+        output.WriteLine("Usage:");
+        output.WriteLine($"  {root.Name} [options] COMMAND");
+        foreach (var group in catalog.GroupBy(entry => entry.Group))
+        {
+            WriteSection(output, group.Key, [.. group.Select(entry => (entry.Name, entry.Create().Description))]);
+        }
+
+        WriteSection(
+            output,
+            "Global options",
+            [.. root.Options.Select(option => ($"{option.Name} {option.HelpName}", option.Description))]
+        );
+        output.WriteLine();
+        output.WriteLine(
+            $"Run '{root.Name} help COMMAND' for details and examples, or '{root.Name} up' to start a cluster."
+        );
+        return 0;
+    }
+
+    private static void WriteSection(TextWriter output, string title, List<(string Name, string? Description)> rows)
+    {
+        var width = Math.Max(10, rows.Max(row => row.Name.Length));
+        output.WriteLine();
+        output.WriteLine($"{title}:");
+        foreach (var (name, description) in rows)
+        {
+            var firstSentence = description?.Split(". ")[0].TrimEnd('.');
+            output.WriteLine($"  {name.PadRight(width)}  {firstSentence}.");
+        }
+    }
+}

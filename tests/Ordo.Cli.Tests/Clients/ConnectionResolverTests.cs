@@ -1,0 +1,50 @@
+using Ordo.Cli.Clients;
+using Ordo.CommandLine;
+
+namespace Ordo.Cli.Tests.Clients;
+
+public sealed class ConnectionResolverTests
+{
+    private static readonly ContextFile Contexts = new(
+        new() { ["prod"] = new("https://prod:1,2", "prod-token"), ["test"] = new("test:1") },
+        Current: "prod"
+    );
+
+    [Fact]
+    public void Named_context_rejects_an_address_that_it_does_not_list() =>
+        Assert.Throws<CommandException>(() =>
+            ConnectionResolver.Resolve(new CliContext("http://prod:1"), "prod", _ => null, Contexts)
+        );
+
+    [Theory]
+    [InlineData(null, null, "", "https://prod:1 prod-token")]
+    [InlineData("https://prod:2", null, "", "https://prod:2 prod-token")]
+    [InlineData("prod:2", null, "", "http://prod:2 ")] // The saved token must not be sent without TLS.
+    [InlineData("https://prod:1,other:1", null, "", "https://prod:1 ")]
+    [InlineData(null, null, "ORDO_SERVER=other:1", "http://other:1 ")]
+    [InlineData("option:1", null, "ORDO_SERVER=other:1 ORDO_TOKEN=mine", "http://option:1 mine")]
+    [InlineData(null, null, "ORDO_TOKEN=mine", "https://prod:1 mine")]
+    [InlineData(null, null, "ORDO_CONTEXT=test ORDO_SERVER=other:1 ORDO_TOKEN=mine", "http://test:1 ")]
+    [InlineData(null, "test", "ORDO_SERVER=other:1 ORDO_TOKEN=mine", "http://test:1 ")]
+    public void Server_and_token_follow_the_documented_precedence(
+        string? server,
+        string? context,
+        string environment,
+        string expected
+    )
+    {
+        var variables = environment
+            .Split(' ')
+            .Select(entry => entry.Split('='))
+            .ToDictionary(pair => pair[0], pair => pair[^1]);
+
+        var connection = ConnectionResolver.Resolve(
+            new CliContext(server),
+            context,
+            variables.GetValueOrDefault,
+            Contexts
+        );
+
+        Assert.Equal(expected, $"{connection.Servers[0].Url} {connection.Token}");
+    }
+}
