@@ -20,6 +20,7 @@ public sealed partial class DocumentedCommandsTests
         [
             "README.md docs/getting-started/command-line.md docs/guides/document-numbers.md",
             "CONTRIBUTING.md",
+            "docs/reference/cli.md",
             .. Directory
                 .GetFiles(Path.Combine(Repository.Root, "docs", "guides", "migration"), "*.md")
                 .Select(page => Path.GetRelativePath(Repository.Root, page)),

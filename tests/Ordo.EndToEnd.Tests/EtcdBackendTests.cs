@@ -486,6 +486,7 @@ public sealed class EtcdBackendTests
             cluster.WorkingDirectory,
             "cluster",
             "remove",
+            "--yes",
             "2",
             "--server",
             server

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Ordo.EndToEnd.Tests.Clusters;
 using Ordo.EndToEnd.Tests.Locks;
 
@@ -25,6 +26,8 @@ public sealed class JsonOutputTests
         await AssertSameAsync("v1/sequences", "seq", "ls");
         await AssertSameAsync("v1/sequences/a", "seq", "show", "a");
         await AssertSameAsync("v1/sequences/a/register", "seq", "register", "a");
+        await AssertSameAsync("v1/cluster/settings", "cluster", "settings");
+        await AssertSameAsync("v1/whoami", "access", "whoami");
         await AssertSameAsync("v1/topics", "topic", "ls");
         await AssertSameAsync("v1/locks", "locks");
         await AssertSameAsync("v1/locks/job", "locks", "job");
@@ -35,7 +38,13 @@ public sealed class JsonOutputTests
         async Task AssertSameAsync(string path, params string[] command)
         {
             var printed = Assert.Single(await cluster.RunOrdoAndGetOutputAsync([.. command, "--json"]));
-            Assert.Equal((await cluster.GetMemberClient(1).SendAsync(HttpMethod.Get, path)).Body, printed);
+            var response = await cluster.GetMemberClient(1).SendAsync(HttpMethod.Get, path);
+
+            // The client library omits the estimate of a lease's remaining time, which differs in every response.
+            Assert.Equal(
+                Regex.Replace(response.Body, @",""remainingMs"":\d+", "", default, Eventually.DefaultTimeout),
+                printed
+            );
         }
     }
 }

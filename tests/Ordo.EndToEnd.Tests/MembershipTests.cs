@@ -102,7 +102,7 @@ public sealed class MembershipTests
                     "election",
                     new JsonObject { ["timeoutMinMs"] = 3000, ["timeoutMaxMs"] = 4000 }
                 );
-                LimitConfigToInitialMembers(cluster, count: 3);
+                cluster.LimitConfigToInitialMembers(count: 3);
             },
             membersToStart: 3
         );
@@ -138,13 +138,13 @@ public sealed class MembershipTests
             1,
             "is running with its data directory, so there is nothing to replace"
         );
-        (await RunClusterCommandAsync(cluster, "remove", "9")).AssertFailedWithOneErrorLine(
+        (await RunClusterCommandAsync(cluster, "remove", "9", "--yes")).AssertFailedWithOneErrorLine(
             1,
             "There is no member 9. The members are 1, 2, 3, 4."
         );
         Assert.StartsWith(
             "member 4 was removed",
-            Assert.Single((await RunClusterCommandAsync(cluster, "remove", "4")).OutputLines),
+            Assert.Single((await RunClusterCommandAsync(cluster, "remove", "4", "--yes")).OutputLines),
             StringComparison.Ordinal
         );
         await Eventually.TrueAsync("member 4 reports its removal", () =>
@@ -270,7 +270,7 @@ public sealed class MembershipTests
     public async Task Rejects_removing_the_only_voter()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(1);
-        (await RunClusterCommandAsync(cluster, "remove", "1")).AssertFailedWithOneErrorLine(
+        (await RunClusterCommandAsync(cluster, "remove", "1", "--yes")).AssertFailedWithOneErrorLine(
             1,
             "Cannot remove member 1, because it is the only voter. Add another member first."
         );
@@ -305,20 +305,6 @@ public sealed class MembershipTests
         var path = Path.Combine(cluster.WorkingDirectory, "ordo.json");
         var file = JsonNode.Parse(File.ReadAllText(path))!;
         file["cluster"]!["name"] = name;
-        File.WriteAllText(path, file.ToJsonString());
-    }
-
-    /// <summary>
-    /// Removes the last member from <c>ordo.json</c>, so that the cluster bootstraps without that member. Saves the
-    /// full configuration as <c>ordo-all.json</c>, which the last member uses to join later.
-    /// </summary>
-    private static void LimitConfigToInitialMembers(OrdoServeCluster cluster, int count)
-    {
-        var path = Path.Combine(cluster.WorkingDirectory, "ordo.json");
-        var fullConfig = File.ReadAllText(path);
-        File.WriteAllText(Path.Combine(cluster.WorkingDirectory, "ordo-all.json"), fullConfig);
-        var file = JsonNode.Parse(fullConfig)!;
-        file["cluster"]!["members"]!.AsArray().RemoveAt(count);
         File.WriteAllText(path, file.ToJsonString());
     }
 

@@ -40,10 +40,50 @@ public sealed class TlsTests
         );
         (
             await TestChildProcess.RunOrdoAsync(folder.Path, "seq", "ls", "--server", httpsUrl)
-        ).AssertFailedWithOneErrorLine(1, "certificate", "SSL_CERT_FILE");
+        ).AssertFailedWithOneErrorLine(1, "certificate", "--ca");
         (
             await TestChildProcess.RunOrdoAsync(folder.Path, "next", "orders", "--server", httpsUrl)
-        ).AssertFailedWithOneErrorLine(1, "certificate", "SSL_CERT_FILE");
+        ).AssertFailedWithOneErrorLine(1, "certificate", "--ca");
+
+        (
+            await TestChildProcess.RunOrdoAsync(
+                folder.Path,
+                "--ca",
+                "certificate.pem",
+                "seq",
+                "ls",
+                "--server",
+                httpsUrl
+            )
+        ).AssertSuccess();
+
+        // The option replaces the system's trust store, and the host name is still checked.
+        await RunWithTrustedCertificateAsync("certs", "dev");
+        (
+            await RunWithTrustedCertificateAsync("seq", "ls", "--server", httpsUrl, "--ca", "ordo-certs/ca.pem")
+        ).AssertFailedWithOneErrorLine(1, "certificate chain");
+        (
+            await RunWithTrustedCertificateAsync(
+                "seq",
+                "ls",
+                "--server",
+                $"https://[::ffff:127.0.0.1]:{port}",
+                "--ca",
+                "certificate.pem"
+            )
+        ).AssertFailedWithOneErrorLine(1, "NameMismatch");
+
+        (await RunWithTrustedCertificateAsync("seq", "ls", "--server", $"{port}")).AssertFailedWithOneErrorLine(
+            1,
+            "requires TLS",
+            "https://"
+        );
+        using var cleartext = new MemberHttpClient(1, $"127.0.0.1:{port}");
+        Assert.Contains("Use https://", (await cleartext.NextIdsAsync("orders")).Body, StringComparison.Ordinal);
+        Assert.Equal(
+            ["2"],
+            (await RunWithTrustedCertificateAsync("next", "orders", "--server", httpsUrl)).AssertSuccess()
+        );
 
         Task<ProcessResult> RunWithTrustedCertificateAsync(params IReadOnlyList<string> arguments) =>
             TestChildProcess.RunAsync(
@@ -90,11 +130,19 @@ public sealed class TlsTests
         (await RunAsync(shop, "seq", "ls")).AssertSuccess();
 
         (await RunAsync(admin, "access", "revoke", "shop")).AssertSuccess();
+        (await RunAsync(shop, "seq", "ls")).AssertFailedWithOneErrorLine(1, "CN=shop", "does not name a user");
         (await GrantAsync()).AssertSuccess();
         (await RunAsync(shop, "seq", "ls")).AssertFailedWithOneErrorLine(1, "was revoked", "Issue a certificate");
 
         await RunAsync(admin, "certs", "dev", "--user", "shop");
         (await RunAsync(shop, "seq", "ls")).AssertSuccess();
+
+        await RunAsync(admin, "certs", "dev", "--user", "shop", "--out", "foreign");
+        var foreign = CreateEnvironment(
+            ("ORDO_CERTIFICATE", "foreign/shop.pem"),
+            ("ORDO_CERTIFICATE_KEY", "foreign/shop.key")
+        );
+        (await RunAsync(foreign, "seq", "ls")).AssertFailedWithOneErrorLine(1, "not issued by the cluster's CA");
 
         Task<ProcessResult> GrantAsync() => RunAsync(admin, "access", "grant", "shop", "--read", "", "--keep-token");
 

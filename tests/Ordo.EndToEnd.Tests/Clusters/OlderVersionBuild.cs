@@ -4,7 +4,7 @@ namespace Ordo.EndToEnd.Tests.Clusters;
 internal static class OlderVersionBuild
 {
     /// <summary>The commit to upgrade from. It must use the current storage and peer formats.</summary>
-    private const string BaselineCommit = "a84a5808ebb281696fb022e2082e59a4df16b588";
+    private const string BaselineCommit = "153ac40cf37ca7f75ef24c7b79de1768f1c3b27c";
 
     /// <summary>
     /// Returns the path of the older executable, and builds it if necessary. As a <see cref="Prerequisite"/>, the Git

@@ -132,6 +132,20 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
         File.WriteAllText(ConfigPath, file.ToJsonString());
     }
 
+    /// <summary>
+    /// Removes the last member from <c>ordo.json</c>, so that the cluster bootstraps without that member. Saves the
+    /// full configuration as <c>ordo-all.json</c>, which the last member uses to join later.
+    /// </summary>
+    public void LimitConfigToInitialMembers(int count)
+    {
+        var path = Path.Combine(WorkingDirectory, "ordo.json");
+        var fullConfig = File.ReadAllText(path);
+        File.WriteAllText(Path.Combine(WorkingDirectory, "ordo-all.json"), fullConfig);
+        var file = JsonNode.Parse(fullConfig)!;
+        file["cluster"]!["members"]!.AsArray().RemoveAt(count);
+        File.WriteAllText(path, file.ToJsonString());
+    }
+
     public MemberHttpClient GetMemberClient(int id) => MemberClients[id - 1];
 
     public string GetDataDirectory(int member) => Path.Combine(_folder.Path, $"member-{member}");

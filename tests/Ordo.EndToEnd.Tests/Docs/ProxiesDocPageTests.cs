@@ -90,7 +90,7 @@ public sealed class ProxiesDocPageTests
 
         if (proxy == "nginx")
         {
-            (await RunCurlAsync($"{url}/ordo/status.js")).AssertSuccess();
+            (await RunCurlAsync($"{url}/ordo/console/app.js")).AssertSuccess();
         }
 
         Task<ProcessResult> RunOrdoAsync(string input, params string[] arguments) =>

@@ -1,0 +1,170 @@
+using System.Runtime.Versioning;
+using System.Text.Json.Nodes;
+using Ordo.EndToEnd.Tests.Clusters;
+
+namespace Ordo.EndToEnd.Tests;
+
+/// <summary>Tests contexts, global options, help, and the commands with which operators check a cluster.</summary>
+public sealed class OperatorCommandTests
+{
+    [Fact]
+    [UnsupportedOSPlatform("windows")]
+    public async Task Context_stores_the_address_and_the_token_for_its_owner_only()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        var server = cluster.GetMemberClient(1).ApiAddress;
+        var token = (await cluster.RunOrdoAndGetOutputAsync("access", "grant", "boss", "--admin", ""))[0];
+        using var folder = new TemporaryFolder();
+        File.WriteAllLines(folder["token"], [token]);
+        File.WriteAllLines(folder["wrong"], ["wrong"]);
+
+        (await RunAsync($"context add guest --server {server}")).AssertSuccess();
+        (await RunAsync($"context add boss --server {server} --token-file token")).AssertSuccess();
+        File.Delete(folder["token"]);
+        (await RunAsync("context add boss")).AssertFailedWithOneErrorLine(1, "--replace");
+        (await RunAsync("context add boss --replace")).AssertFailedWithOneErrorLine(2, $"--server {server}");
+        (await RunAsync($"context add boss --replace --server {server} --ca wrong")).AssertFailedWithOneErrorLine(
+            2,
+            "no PEM certificate"
+        );
+        (await RunAsync("context use typo")).AssertFailedWithOneErrorLine(1, "There is no context 'typo'");
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(folder["contexts.json"]));
+        Assert.DoesNotContain(
+            token,
+            (await RunAsync("context ls --json")).AssertSuccess()[0],
+            StringComparison.Ordinal
+        );
+
+        (await RunAsync("next a")).AssertFailedWithOneErrorLine(1, "Authentication required");
+        (await RunAsync("--token-file wrong next a")).AssertFailedWithOneErrorLine(1, "The token is not valid");
+        Assert.Equal(["1"], (await RunAsync("--context boss --timeout 1m next a")).AssertSuccess());
+        (await RunAsync("context use boss")).AssertSuccess();
+        Assert.StartsWith("boss", (await RunAsync("access whoami")).AssertSuccess()[1], StringComparison.Ordinal);
+        (
+            await RunAsync($"next a --server localhost:{cluster.GetMemberClient(1).ApiPort}")
+        ).AssertFailedWithOneErrorLine(1, "context 'boss' was not used");
+        (await RunAsync("context rm boss")).AssertSuccess();
+        Assert.DoesNotContain(token, File.ReadAllText(folder["contexts.json"]), StringComparison.Ordinal);
+
+        File.WriteAllText(folder["contexts.json"], "{");
+        (await RunAsync("context add other")).AssertFailedWithOneErrorLine(1, "contexts.json", "Repair or delete");
+
+        Task<ProcessResult> RunAsync(string command) => TestChildProcess.RunOrdoAsync(folder.Path, command.Split(' '));
+    }
+
+    [Fact]
+    public async Task Help_groups_the_commands_and_is_also_a_command()
+    {
+        using var folder = new TemporaryFolder();
+        var headings = (await RunAsync("help")).AssertSuccess().Where(line => line.EndsWith(':'));
+        Assert.Equal(["Usage:", "Data:", "Operations:", "Tools:"], headings.Take(4));
+        Assert.Equal(
+            (await RunAsync("seq void --help")).AssertSuccess(),
+            (await RunAsync("help seq void")).AssertSuccess()
+        );
+        (await RunAsync("help seq typo")).AssertFailedWithOneErrorLine(2, "there is no 'ordo seq typo'");
+
+        Task<ProcessResult> RunAsync(string command) => TestChildProcess.RunOrdoAsync(folder.Path, command.Split(' '));
+    }
+
+    [Fact]
+    public async Task Health_fails_only_without_a_quorum_and_removal_explains_the_fault_tolerance()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
+        await Eventually.TrueAsync("the removal of one of three voters is explained", async () =>
+        {
+            var refusal = await cluster.RunOrdoAsync("cluster", "remove", "3");
+            refusal.AssertFailedWithOneErrorLine(2, "Nothing was removed", "--yes");
+            return refusal
+                .ErrorLines[0]
+                .Contains(
+                    "1 voter may fail. Without member 3: 2 of 2 voters reachable, and a quorum needs 2, so no",
+                    StringComparison.Ordinal
+                );
+        });
+
+        cluster.KillMember(1);
+        (await cluster.RunOrdoAsync("cluster", "health", "--timeout", "1m")).AssertSuccess();
+        cluster.KillMember(2);
+        var health = await cluster.RunOrdoAsync("cluster", "health", "--json");
+        Assert.Contains("No quorum", health.OutputLines[0], StringComparison.Ordinal);
+        Assert.Equal(
+            (1, false),
+            (health.ExitCode, (bool)JsonNode.Parse(Assert.Single(health.OutputLines))!["healthy"]!)
+        );
+    }
+
+    [Fact]
+    public async Task Implicit_creation_is_reported_and_stays_off_after_a_restore()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        Assert.Contains(
+            "created the sequence 'a'",
+            Assert.Single((await RunAsync("next a --key k")).ErrorLines),
+            StringComparison.Ordinal
+        );
+        await RunAsync("cluster settings --auto-create-sequences off");
+        Assert.Equal(["1"], (await RunAsync("next a --key k")).AssertSuccess());
+        (await RunAsync("next b")).AssertFailedWithOneErrorLine(1, "does not create sequences automatically");
+        await RunAsync("seq create b");
+        var first = await RunAsync("next b");
+        Assert.Equal(["1"], [.. first.ErrorLines, .. first.OutputLines]);
+
+        (await RunAsync("backup saved")).AssertSuccess();
+        await cluster.OrdoUpProcess.TerminateAndWaitAsync();
+        Directory.Delete(Path.Combine(cluster.WorkingDirectory, "ordo-data"), recursive: true);
+        var basePort = cluster.GetMemberClient(1).ApiPort - 10;
+        (
+            await RunAsync($"restore saved --data ordo-data --members 1 --base-port {basePort} --assume-complete")
+        ).AssertSuccess();
+        await cluster.RestartAsync();
+        (await RunAsync("next c")).AssertFailedWithOneErrorLine(1, "does not create sequences automatically");
+        await RunAsync("cluster settings --auto-create-sequences on");
+        Assert.Equal(["1"], (await RunAsync("next c")).AssertSuccess());
+
+        Task<ProcessResult> RunAsync(string command) => cluster.RunOrdoAsync(command.Split(' '));
+    }
+
+    [Fact]
+    public async Task Verify_lists_a_backup_and_rejects_a_damaged_one()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        await cluster.GetMemberClient(1).NextIdsAsync("tickets", count: 7);
+        var file = Path.Combine(cluster.WorkingDirectory, "saved");
+        await cluster.RunOrdoAndGetOutputAsync("backup", file);
+        Assert.Contains("  tickets: last 7", await cluster.RunOrdoAndGetOutputAsync("backup", "verify", file));
+
+        var bytes = File.ReadAllBytes(file);
+        bytes[bytes.Length / 2] ^= 1;
+        File.WriteAllBytes(file, bytes);
+        (await cluster.RunOrdoAsync("backup", "verify", file)).AssertFailedWithOneErrorLine(1, "corrupt");
+        (await cluster.RunOrdoAsync("backup", "verify")).AssertFailedWithOneErrorLine(2, "backup verify --help");
+    }
+
+    [Fact]
+    public async Task Commands_that_change_something_print_JSON_too()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        string[] commands =
+        [
+            "topic publish events hello",
+            "seq create a --format A{id}",
+            "next a --date 2026-01-01",
+            "seq register a --archive a.csv",
+            "seq release --assume-complete",
+            "cluster transfer-leader 1",
+            "cluster promote 1",
+            "backup saved",
+            "backup verify saved",
+            "restore saved --data restored",
+            "certs dev",
+            "context add local",
+            "access grant boss --admin ", // The last argument is the empty prefix.
+        ];
+        foreach (var command in commands)
+        {
+            var output = await cluster.RunOrdoAndGetOutputAsync(["--json", .. command.Split(' ')]);
+            Assert.NotEmpty(JsonNode.Parse(Assert.Single(output))!.AsObject());
+        }
+    }
+}

@@ -1,0 +1,165 @@
+using Microsoft.Playwright;
+using Ordo.Browser;
+using static Microsoft.Playwright.Assertions;
+
+namespace Ordo.EndToEnd.Tests.WebConsole;
+
+/// <summary>Tests signing in, the view of users, keyboard use and a proxy's sub-path.</summary>
+public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(chromium)
+{
+    [Fact]
+    public async Task Each_user_is_offered_only_what_the_permissions_allow()
+    {
+        foreach (var name in new[] { "a.one", "secret", "shop.one" })
+        {
+            await CallAsync($"POST sequences/{name}/next");
+            await CallAsync($"POST topics/{name}/messages", "hello");
+        }
+
+        await CallAsync("POST tree/nodes/app");
+        await using var admin = await OpenAsync("users");
+        await admin.ShowsAsync("There are no users");
+        await GrantAsync(admin, ("Name", "boss"));
+        await admin.ListsAsync("boss (you)");
+        var token = await GrantAsync(admin, ("Name", "shop"), ("Read", "shop.*\nshop.o*\na.*\n/app"));
+
+        await using var shop = await OpenAsync("sequences");
+        await shop.SignInAsync("wrong");
+        await shop.ShowsAsync("The token is not valid");
+        await shop.AssertAccessibleAsync();
+        await shop.SignInAsync(token);
+        await shop.ListsAsync("a.one", "shop.one");
+        await Expect(shop.Link("Users")).ToBeHiddenAsync();
+        (string View, string Text)[] views =
+        [
+            ("sequences", "a.one"),
+            ("sequences/shop.one", "First ID"),
+            ("sequences/secret", "lacks the 'read' permission"),
+            ("overview", "Healthy"),
+            ("tree", "/app"),
+            ("tree/app", "anyone"),
+            ("users", "Not available"),
+            ("topics/shop.one", "hello"),
+        ];
+        foreach (var (view, text) in views)
+        {
+            await shop.GoToAsync(view);
+            await shop.ShowsAsync(text);
+            await Expect(shop.Main.GetByRole(AriaRole.Button).Filter(new() { HasNotText = "Go to offset" }))
+                .ToHaveCountAsync(0);
+        }
+
+        await admin.RunAsync("Edit shop", ("Write", "shop.*"), ("Share", "10"));
+        await shop.GoToAsync("topics");
+        await shop.ListsAsync("a.one", "shop.one");
+        await shop.RunAsync("Publish", ("Topic name", "shop.two"));
+        await admin.ShowsAsync("topics 1 of 1,000");
+        await admin.AssertAccessibleAsync();
+        await admin.RunAsync("Revoke shop", ("confirm", "shop"));
+        await shop.ShowsAsync("Sign in");
+        await admin.Button("Sign out").ClickAsync();
+        await admin.Page.ReloadAsync();
+        await admin.ShowsAsync("Sign in");
+    }
+
+    [Fact]
+    public async Task Editing_does_not_bring_back_a_user_who_was_revoked_meanwhile()
+    {
+        await using var console = await OpenAsync("users");
+        var token = await GrantAsync(console, ("Name", "boss"));
+        await GrantAsync(console, ("Name", "shop"), ("Read", "*"));
+        await console.Button("Edit shop").ClickAsync();
+        await Cluster
+            .GetMemberClient(1)
+            .SendAsync(HttpMethod.Delete, "v1/access/shop", ("Authorization", $"Bearer {token}"));
+        await console.SubmitAsync();
+        await Expect(console.Dialog).ToContainTextAsync("changed or revoked");
+    }
+
+    [Fact]
+    public async Task New_token_is_shown_even_if_the_response_is_lost()
+    {
+        await using var console = await OpenAsync("users");
+        await console.Page.RouteAsync("**/access/boss", async route =>
+        {
+            await route.FetchAsync();
+            await console.Page.Keyboard.PressAsync("Escape");
+            await route.AbortAsync();
+        });
+        await console.SignInAsync(await GrantAsync(console, ("Name", "boss")));
+        await console.ListsAsync("boss (you)");
+    }
+
+    [Fact]
+    public async Task Keyboard_alone_can_delete_a_node_but_only_with_its_name()
+    {
+        await CallAsync("POST tree/nodes/app");
+        await using var console = await OpenAsync("sequences");
+        var keyboard = console.Page.Keyboard;
+        await ActivateAsync(console.Link("Tree"));
+        await ActivateAsync(console.Link("app"));
+        await ActivateAsync(console.Button("Delete"));
+        await keyboard.TypeAsync("/ap\n");
+        await Expect(console.Dialog.Locator("button.primary")).ToBeDisabledAsync();
+        await keyboard.PressAsync("Escape");
+        await Expect(console.Button("Delete")).ToBeFocusedAsync();
+        await keyboard.PressAsync("Enter");
+        await console.Page.GoBackAsync();
+        await Expect(console.Dialog).ToBeHiddenAsync();
+
+        await ActivateAsync(console.Link("app"));
+        await ActivateAsync(console.Button("Delete"));
+        await keyboard.TypeAsync("/app\n");
+        await console.ShowsAsync("only its built-in nodes");
+
+        async Task ActivateAsync(ILocator control)
+        {
+            await Eventually.TrueAsync($"the Tab key reaches {control}", async () =>
+            {
+                await keyboard.PressAsync("Tab");
+                return await control.EvaluateAsync<bool>("element => element === document.activeElement");
+            });
+            await keyboard.PressAsync("Enter");
+        }
+    }
+
+    [Fact]
+    public async Task Console_works_below_a_path_of_a_proxy()
+    {
+        Prerequisite.Require(File.Exists("/usr/sbin/haproxy"), "the package haproxy");
+        var address = $"127.0.0.1:{TestPortAllocator.AllocateTcp()}";
+        File.WriteAllLines(
+            Path.Combine(Cluster.WorkingDirectory, "proxy.conf"),
+            [
+                "listen ordo",
+                "mode http",
+                $"bind {address}",
+                @"http-request replace-path /tools/ordo(.*) \1",
+                $"server member {Address}",
+            ]
+        );
+        await using var proxy = TestChildProcess.Start(
+            Cluster.WorkingDirectory,
+            "/usr/sbin/haproxy",
+            ["-db", "-f", "proxy.conf"]
+        );
+        using var probe = new Clusters.MemberHttpClient(1, address);
+        await Eventually.TrueAsync("the proxy forwards requests", probe.IsReadyAsync);
+
+        await using var console = await OpenAsync("overview", $"{address}/tools/ordo");
+        await console.ShowsAsync("Throughput");
+        await console.Link("Sequences").ClickAsync();
+        await console.RunAsync("Create sequence", ("Name", "tickets"));
+        await console.Page.ReloadAsync();
+        await console.ShowsAsync("none yet");
+    }
+
+    private static async Task<string> GrantAsync(ConsolePage console, params (string, string)[] fields)
+    {
+        await console.Button("Grant access").ClickAsync();
+        await console.SubmitAsync(fields);
+        var token = await console.Dialog.Locator("pre").InnerTextAsync();
+        await console.Button("Close").ClickAsync();
+        return token;
+    }
+}

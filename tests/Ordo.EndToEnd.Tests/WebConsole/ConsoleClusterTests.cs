@@ -1,0 +1,85 @@
+using Ordo.Browser;
+using Ordo.EndToEnd.Tests.Clusters;
+using static Microsoft.Playwright.Assertions;
+
+namespace Ordo.EndToEnd.Tests.WebConsole;
+
+/// <summary>Tests the console's overview on clusters of separate processes.</summary>
+public sealed class ConsoleClusterTests(ChromiumFixture chromium) : IClassFixture<ChromiumFixture>
+{
+    [Fact]
+    public async Task Console_of_a_follower_changes_the_leader_and_the_members_and_downloads_a_backup()
+    {
+        await using var cluster = await OrdoServeCluster.StartAsync(
+            4,
+            prepare: cluster =>
+            {
+                cluster.UseLongElectionTimeouts();
+                cluster.LimitConfigToInitialMembers(count: 3);
+            },
+            membersToStart: 3
+        );
+        var newMember = cluster.StartMember(4, bootstrap: false);
+        var follower = (await cluster.WaitForLeaderIdAsync() % 3) + 1;
+        var other = (follower % 3) + 1;
+        await using var console = await ConsolePage.OpenAsync(
+            chromium,
+            cluster.GetMemberClient(follower).ApiAddress,
+            ""
+        );
+        await console.ShowsAsync("Healthy Quorum 3 of 3 voters up, 2 needed");
+        await cluster.GetMemberClient(follower).NextIdsAsync("tickets");
+        await console.ShowsAsync("sequences 1 of");
+        await Expect(console.Rows).ToContainTextAsync([" ms", " ms", " ms"]);
+        await Expect(console.Main.Locator(".u-axis")).ToHaveCountAsync(4);
+        await console.AssertAccessibleAsync();
+
+        await console.RunAsync($"Make leader member {other}");
+        await console.ShowsAsync($"Leader Member {other}");
+        await newMember.WaitForErrorLineAsync(line => line.Contains("listens at", StringComparison.Ordinal));
+        await console.Button("Add member").ClickAsync();
+        await console.Dialog.GetByLabel("learner").CheckAsync();
+        await console.SubmitAsync(("Peer address", $"127.0.0.1:{cluster.GetMemberClient(4).PeerPort}"));
+        await cluster.WaitUntilReadyAsync(4);
+        await console.RunAsync("Promote member 4");
+        await console.ShowsAsync("4 of 4 voters up, 3 needed");
+
+        await cluster.KillMemberAsync(4);
+        await console.ShowsAsync("Degraded");
+        await console.RunAsync("Replace member 4", ("confirm", "4"));
+        await console.ShowsAsync("4 awaited");
+        await console.Button("Remove member 4").ClickAsync();
+        await Expect(console.Dialog).ToContainTextAsync("tolerate 1 more failure");
+        await console.SubmitAsync(("confirm", "4"));
+        await console.ListsAsync("1", "2", "3");
+
+        var backup = await console.DownloadAsync("Download backup");
+        var contents = await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, "backup", "verify", backup);
+        Assert.Contains("  tickets: last 1", contents.AssertSuccess());
+    }
+
+    [Fact]
+    public async Task Operator_can_sign_in_without_a_quorum_and_the_console_recovers_without_a_reload()
+    {
+        const string Token = "a-token-of-more-than-20";
+        await using var cluster = await OrdoServeCluster.StartAsync(2, prepare: cluster =>
+            cluster.SetConfigSection("access", new() { ["admin"] = Token })
+        );
+        await cluster.KillMemberAsync(2);
+        await using var console = await ConsolePage.OpenAsync(
+            chromium,
+            cluster.GetMemberClient(1).ApiAddress,
+            "sequences"
+        );
+        await console.SignInAsync(Token);
+        await console.ShowsAsync("No quorum. Member 1 reaches 1 of 2 voters");
+        await console.AssertAccessibleAsync();
+        await cluster.KillMemberAsync(1);
+        await Expect(console.Main.Locator(".outage")).ToContainTextAsync("not responding");
+
+        cluster.StartMember(1);
+        cluster.StartMember(2);
+        await console.ShowsAsync("There are no sequences yet");
+        await Expect(console.Main.Locator(".alert")).ToHaveCountAsync(0);
+    }
+}

@@ -1,0 +1,250 @@
+using Microsoft.Playwright;
+using Ordo.Browser;
+using static Microsoft.Playwright.Assertions;
+
+namespace Ordo.EndToEnd.Tests.WebConsole;
+
+/// <summary>Tests the console's views of sequences, registers, topics, locks and the tree.</summary>
+public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chromium)
+{
+    private const string Html = "<img src=x onerror=alert(1)>";
+
+    [Fact]
+    public async Task Sequences_can_be_created_edited_searched_and_closed()
+    {
+        await using var console = await OpenAsync("sequences");
+        await console.ShowsAsync("ordo next tickets");
+        await console.Button("Create sequence").ClickAsync();
+        await console.Dialog.GetByLabel("Numbering restarts").SelectOptionAsync("year");
+        await console.SubmitAsync(("Name", "invoices"), ("Format", "INV"));
+        await Expect(console.Dialog.GetByRole(AriaRole.Alert)).ToContainTextAsync("{id");
+        await console.AssertAccessibleAsync();
+        await console.SubmitAsync(("Format", "INV-{yyyy}-{id:000}"));
+        await console.ShowsAsync("A period begins with its first number");
+
+        await CallAsync("POST sequences/invoices/next?date=2026-05-01&count=7");
+        await console.RunAsync("Edit", ("Format", "RE-{yyyy}-{id}"), ("Keep idempotency keys", "36h"));
+        await console.ShowsAsync("RE-{yyyy}-{id} from 2027");
+        await console.ShowsAsync("36 hours");
+        await console.RunAsync("Close 2026", ("confirm", "2026"));
+        await console.ShowsAsync("2026 closed INV-2026-007");
+        await console.AssertAccessibleAsync();
+        await console.RunAsync("Reopen 2026", ("confirm", "2026"));
+        await console.ShowsAsync("2026 open");
+
+        // A JavaScript number would round this ID.
+        var longName = new string('x', 200);
+        await console.GoToAsync("sequences");
+        await console.RunAsync("Create sequence", ("Name", longName), ("First ID", "9007199254740993"));
+        Assert.Equal(9007199254740993, (await CallAsync($"POST sequences/{longName}/next")).FirstIssuedId);
+        await Task.WhenAll(Enumerable.Range(0, 50).Select(i => CallAsync($"POST sequences/a{i}/next")));
+        await console.GoToAsync("sequences");
+        await console.Link("Next page").ClickAsync();
+        await console.ListsAsync("invoices", longName);
+        await console.ShowsAsync("9007199254740993");
+        await console.AssertAccessibleAsync();
+        await console.SearchAsync("VOICE");
+        await console.ListsAsync("invoices");
+        await console.Page.ReloadAsync();
+        await console.ListsAsync("invoices");
+        await console.ShowsAsync("INV-2026-007");
+    }
+
+    [Fact]
+    public async Task Register_can_be_paged_searched_voided_exported_and_checked()
+    {
+        await CallAsync("POST sequences/plain/next");
+        await using var console = await OpenAsync("registers");
+        await console.ShowsAsync("ordo seq create invoices");
+        await CallAsync("PUT sequences/invoices", """{"format":"{yyyy}/{id}","period":"year"}""");
+        await CallAsync("POST sequences/invoices/next?date=2025-05-01&count=48");
+        await CallAsync("POST sequences/invoices/next?date=2026-05-01&count=3");
+        await CallAsync("POST sequences/invoices/next?date=2026-05-01", """{"key":"2"}""");
+        await console.Page.ReloadAsync();
+        await console.Link("invoices").ClickAsync();
+        await console.Link("Next page").ClickAsync();
+        await console.ListsAsync("2025/2", "2025/1");
+        await console.SearchAsync("2");
+        await console.ListsAsync("2026/4", "2026/2", "2025/2");
+        await console.SearchAsync("2026/3");
+        await console.ListsAsync("2026/3");
+
+        await console.RunAsync("Void 2026/3", ("Reason", Html), ("confirm", "2026/3"));
+        await console.ShowsAsync($"void {Html}");
+        await console.SearchAsync("");
+        await console.Main.GetByLabel("Period").SelectOptionAsync("2026");
+        await console.ListsAsync("2026/4", "2026/3", "2026/2", "2026/1");
+        await console.AssertAccessibleAsync();
+        await console.Main.GetByLabel("Status").SelectOptionAsync("true");
+        await console.ListsAsync("2026/3");
+        var exported = File.ReadAllLines(await console.DownloadAsync("Export CSV"));
+        Assert.Equal(["number", "2026/3"], exported.Select(line => line.Split(',')[0]));
+
+        var list =
+            "\uFEFFnumber;note\r\n2025/1\r\n\"2026/1\";\"line\n2026/4\"\n2026/2\n2026/2\n2026/3\n2026/9"u8.ToArray();
+        await console.Button("Check against a list").ClickAsync();
+        await console
+            .Dialog.GetByLabel("The numbers")
+            .SetInputFilesAsync(
+                new FilePayload
+                {
+                    Name = "list.csv",
+                    MimeType = "text/csv",
+                    Buffer = list,
+                }
+            );
+        await console.SubmitAsync();
+        await Expect(console.Dialog).ToContainTextAsync("Checked 4 numbers and found 4 differences");
+        await Expect(console.Dialog.GetByRole(AriaRole.Cell))
+            .ToContainTextAsync([
+                "2026/2",
+                "2 times",
+                "2026/3",
+                "but void",
+                "2026/4",
+                "missing",
+                "2026/9",
+                "never issued",
+            ]);
+    }
+
+    [Fact]
+    public async Task Topic_shows_new_messages_and_lag_and_can_move_a_cursor_and_skip()
+    {
+        await using var console = await OpenAsync("topics");
+        await console.ShowsAsync("ordo topic publish");
+        await console.RunAsync("Publish", ("Topic name", "orders"), ("Message", Html));
+        await console.ListsAsync("orders");
+        await console.AssertAccessibleAsync();
+        await console.Link("orders").ClickAsync();
+        await console.ShowsAsync(Html);
+
+        await CallAsync("POST topics/orders/messages?lines=true", string.Join('\n', Enumerable.Range(2, 18)));
+        foreach (var letter in "abcde")
+        {
+            await CallAsync("POST topics/orders/messages", new string(letter, 1_000_000));
+        }
+
+        await console.ListsAsync(Enumerable.Range(5, 20).Reverse().Select(offset => $"{offset}"));
+        await console.Link("Older").ClickAsync();
+        await console.ListsAsync("4", "3", "2", "1");
+
+        await CallAsync("PUT topics/orders/readers/mailer", """{"next":5}""");
+        await CallAsync("PATCH topics/orders", """{"maxMessages":1000}""");
+        await CallAsync("PUT topics/orders/checkpoint?offset=1", "state");
+        await console.ShowsAsync("Retention 1,000 messages Newest checkpoint at offset 1");
+        await console.ShowsAsync("mailer 5 20");
+        await console.RunAsync("Move cursor mailer", ("Next offset", "2"), ("confirm", "mailer"));
+        await console.ShowsAsync("mailer 2 23");
+        await console.RunAsync("Skip message 3", ("confirm", "orders"));
+        await Cluster.OrdoUpProcess.WaitForErrorLineAsync(line =>
+            line.Contains("Topics.Skip outcome=ok", StringComparison.Ordinal)
+            && line.Contains("offset: 3", StringComparison.Ordinal)
+        );
+        await console.Page.ReloadAsync();
+        await console.ShowsAsync("skipped");
+        await console.RunAsync("Go to offset", ("Offset", "2"));
+        await console.ListsAsync("mailer", "2", "1");
+        await console.AssertAccessibleAsync();
+    }
+
+    [Fact]
+    public async Task Paused_messages_stay_visible_after_retention_has_trimmed_them()
+    {
+        await CallAsync("PUT topics/orders", """{"maxMessages":2}""");
+        await CallAsync("POST topics/orders/messages?lines=true", "a\nb");
+        await using var console = await OpenAsync("topics/orders");
+        await console.Link("Pause").ClickAsync();
+        await Expect(console.Link("Follow")).ToBeVisibleAsync();
+        foreach (var offsets in new[] { "3 to 4", "5 to 6" })
+        {
+            await CallAsync("POST topics/orders/messages?lines=true", "c\nd");
+            await console.ShowsAsync(offsets);
+        }
+
+        await console.ListsAsync("2", "1");
+        await console.Page.ReloadAsync();
+        await console.ShowsAsync("before offset 5 have been trimmed");
+        await console.Link("Follow").ClickAsync();
+        await console.ListsAsync("6", "5");
+    }
+
+    [Fact]
+    public async Task Publishing_again_after_a_lost_response_does_not_duplicate_the_message()
+    {
+        await using var console = await OpenAsync("topics");
+        await console.Page.RouteAsync(
+            "**/messages",
+            async route =>
+            {
+                await route.FetchAsync();
+                await route.AbortAsync();
+            },
+            new() { Times = 1 }
+        );
+        await console.Button("Publish").ClickAsync();
+        await console.SubmitAsync(("Topic name", "orders"));
+        await Expect(console.Dialog).ToContainTextAsync("may have taken effect");
+        await console.SubmitAsync();
+        await Expect(console.Dialog).ToBeHiddenAsync();
+        Assert.Equal(1, (await CallAsync("GET topics/orders")).BodyJson.GetProperty("last").GetInt32());
+    }
+
+    [Fact]
+    public async Task Lock_shows_holders_waiters_and_time_left_and_a_lease_can_be_revoked()
+    {
+        await using var console = await OpenAsync("locks");
+        await console.ShowsAsync("ordo lock nightly");
+        var holder = (await CallAsync("POST leases", """{"ttlSeconds":1000}""")).BodyJson.GetProperty("id");
+        var waiter = (await CallAsync("POST leases", """{"ttlSeconds":3000}""")).BodyJson.GetProperty("id");
+        await CallAsync($"POST locks/job?lease={holder}&value={Uri.EscapeDataString(Html)}");
+        _ = CallAsync($"POST locks/job?lease={waiter}&value=second&wait=1h");
+        await console.ShowsAsync($"job {Html} 9"); // The countdown has passed 999 seconds.
+        await console.AssertAccessibleAsync();
+        await console.Link("job").ClickAsync();
+        await console.ListsAsync("holding", "waiting");
+        await console.AssertAccessibleAsync();
+        await console.RunAsync($"Revoke lease {holder}", ("confirm", "job"));
+        await console.ShowsAsync("Revoked holders 1");
+    }
+
+    [Fact]
+    public async Task Tree_updates_live_and_an_edit_checks_the_version()
+    {
+        const string Name = Html + " 100%2F?#ü";
+        await using var console = await OpenAsync("tree");
+        await console.ShowsAsync("ordo tree create");
+        await console.RunAsync("Create node", ("Path", $"/{Name}"), ("Data", Html));
+        await Expect(console.Card("Data")).ToContainTextAsync(Html);
+        await console.ShowsAsync("world anyone read, write, create, delete, admin");
+        await console.AssertAccessibleAsync();
+
+        var node = $"tree/nodes/{Uri.EscapeDataString(Name)}";
+        await console.Button("Edit").ClickAsync();
+        await CallAsync($"DELETE {node}");
+        await CallAsync($"POST {node}", "recreated");
+        await console.ShowsAsync("recreated");
+        await console.SubmitAsync();
+        await Expect(console.Dialog).ToContainTextAsync("deleted and created again");
+        await console.Button("Cancel").ClickAsync();
+
+        await console.Button("Edit").ClickAsync();
+        await CallAsync($"PUT {node}", "one\r\ntwo");
+        await console.ShowsAsync("one two");
+        await console.SubmitAsync(("Data", "outdated"));
+        await Expect(console.Dialog.GetByRole(AriaRole.Alert)).ToContainTextAsync("version");
+        await Expect(console.Dialog.GetByLabel("Data")).ToHaveValueAsync("outdated");
+        await console.Button("Cancel").ClickAsync();
+        await console.RunAsync("Edit", ("Data", "one\nthree"));
+        Assert.Equal("one\r\nthree", (await CallAsync($"GET {node}")).Body);
+
+        await CallAsync($"PUT {node}", "\0\0\0");
+        await console.ShowsAsync("Base64 AAAA");
+        await console.RunAsync("Edit", ("Base64", "b2s="));
+        await console.ShowsAsync("Data ok");
+        await console.RunAsync("Delete", ("confirm", $"/{Name}"));
+        await console.ShowsAsync("only its built-in nodes");
+        await console.GoToAsync("tree/%2E%2E/%2E%2E/cluster");
+        await console.ShowsAsync("cannot be used in a URL");
+    }
+}
