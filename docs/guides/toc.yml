@@ -20,6 +20,8 @@
   href: migration/README.md
 - name: Operations
   href: operations.md
+- name: Web console
+  href: console.md
 - name: Running on etcd
   href: etcd.md
 - name: Security

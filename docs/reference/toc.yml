@@ -4,6 +4,8 @@
   href: configuration.md
 - name: HTTP API
   href: http-api.md
+- name: CLI options and contexts
+  href: cli.md
 - name: Lock commands
   href: lock-commands.md
 - name: Tree limits
