@@ -15,15 +15,13 @@ public sealed class NextWatchCommandTests
         Assert.Equal(0, await watch.TerminateAndWaitAsync());
 
         Assert.Equal(Enumerable.Range(1, watch.OutputLines.Count).Select(id => $"{id}"), watch.OutputLines);
-        Assert.StartsWith(
-            $"ordo: {watch.OutputLines.Count} IDs in ",
-            Assert.Single(watch.ErrorLines),
-            StringComparison.Ordinal
-        );
+        Assert.Equal("ordo: created the sequence 'invoices', which did not exist", watch.ErrorLines[0]);
+        var summary = Assert.Single(watch.ErrorLines.Skip(1));
+        Assert.StartsWith($"ordo: {watch.OutputLines.Count} IDs in ", summary, StringComparison.Ordinal);
 
         // When the command is stopped, it waits one second for the request in flight. If no response arrives, it
         // reports the outcome as unknown.
-        var unknownOutcomes = watch.ErrorLines[0].Contains("1 unknown", StringComparison.Ordinal) ? 1 : 0;
+        var unknownOutcomes = summary.Contains("1 unknown", StringComparison.Ordinal) ? 1 : 0;
         var next = (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId;
         Assert.InRange(next, watch.OutputLines.Count + 1, watch.OutputLines.Count + 1 + unknownOutcomes);
     }
@@ -46,7 +44,7 @@ public sealed class NextWatchCommandTests
             watch.OutputLines.Select(line => ParseJson(line).GetProperty("first").GetInt32())
         );
         // On a busy machine, the next member may time out and cause further reconnects.
-        Assert.Matches(@" [1-9][0-9]* reconnects?\b", Assert.Single(watch.ErrorLines));
+        Assert.Matches(@" [1-9][0-9]* reconnects?\b", watch.ErrorLines[^1]);
     }
 
     [Fact]

@@ -20,7 +20,7 @@ public sealed class ShellCompletionTests
     [Theory]
     [InlineData("ordo ne", "next")]
     [InlineData("ordo seq ", "check close create ls register release rm set show void")]
-    [InlineData("ordo next invoices --c", "--count")]
+    [InlineData("ordo next invoices --cou", "--count")]
     [InlineData("ordo next --w", "--watch")]
     [InlineData("ordo loc", "lock locks")]
     [InlineData("ordo lock job --n", "--no-wait")]

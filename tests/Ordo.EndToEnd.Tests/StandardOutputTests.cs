@@ -58,6 +58,7 @@ public sealed class StandardOutputTests
     public async Task Full_output_device_reports_one_error_and_a_broken_pipe_none(string command)
     {
         await using var cluster = await OrdoUpCluster.StartAsync(1);
+        await cluster.GetMemberClient(1).NextIdsAsync("a"); // Otherwise, `ordo next` reports that it created "a".
         (await RunShellAsync(cluster, $"\"$ORDO\" {command} > /dev/full")).AssertFailedWithOneErrorLine(
             1,
             "ordo: The standard output cannot be written: No space left"

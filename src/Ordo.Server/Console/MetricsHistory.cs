@@ -28,11 +28,14 @@ internal sealed class MetricsHistory : IDisposable
         [IdsMetricName] = 0,
         [MessagesMetricName] = 0,
         [LeaderIdMetricName] = 0,
+        [HealthyMetricName] = 0,
     };
     private (long Timestamp, long Ids, long Messages) _previousCounters;
+    private bool _hasBeenHealthy;
 
     private const string IdsMetricName = "ordo.ids";
     private const string MessagesMetricName = "ordo.messages";
+    private const string HealthyMetricName = "ordo.backend.healthy";
     private const string LeaderIdMetricName = "ordo.leader";
     private const string RequestDurationMetricName = "ordo.request.duration";
 
@@ -106,15 +109,22 @@ internal sealed class MetricsHistory : IDisposable
                 _samples.Dequeue();
             }
 
-            _samples.Enqueue(
-                new MetricsSample(
-                    GetCounterDelta(_latestValueByMetricName[IdsMetricName], _previousCounters.Ids) / seconds,
-                    GetCounterDelta(_latestValueByMetricName[MessagesMetricName], _previousCounters.Messages) / seconds,
-                    latency?.P50Ms,
-                    latency?.P99Ms,
-                    (int)_latestValueByMetricName[LeaderIdMetricName]
-                )
-            );
+            // A starting member replays its log, which would look like a burst of new IDs.
+            if (_hasBeenHealthy)
+            {
+                _samples.Enqueue(
+                    new MetricsSample(
+                        GetCounterDelta(_latestValueByMetricName[IdsMetricName], _previousCounters.Ids) / seconds,
+                        GetCounterDelta(_latestValueByMetricName[MessagesMetricName], _previousCounters.Messages)
+                            / seconds,
+                        latency?.P50Ms,
+                        latency?.P99Ms,
+                        (int)_latestValueByMetricName[LeaderIdMetricName]
+                    )
+                );
+            }
+
+            _hasBeenHealthy |= _latestValueByMetricName[HealthyMetricName] == 1;
             _previousCounters = (
                 timestamp,
                 _latestValueByMetricName[IdsMetricName],

@@ -31,7 +31,8 @@ public sealed class LockCommandTests : IAsyncLifetime
 
         Assert.Equal(7, await holder.WaitForExitAsync());
         Assert.Equal([$"{token}", $"job={token}", "input", "1", "1", "y"], holder.OutputLines);
-        Assert.Equal(["error"], holder.ErrorLines); // `yes` would report a broken pipe if it ignored SIGPIPE.
+        // `yes` would also report a broken pipe if it ignored SIGPIPE.
+        Assert.Equal(["error", "ordo: created the sequence 'ids', which did not exist"], holder.ErrorLines);
         Assert.Empty(await Cli.ReadTableAsync("lease", "list"));
     }
 

@@ -174,7 +174,7 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
     {
         await using var console = await OpenAsync("topics");
         await console.Page.RouteAsync(
-            "**/messages",
+            "**/messages*",
             async route =>
             {
                 await route.FetchAsync();

@@ -26,7 +26,11 @@ public sealed class MetricsHistoryTests : IDisposable
         _meter.CreateObservableCounter("ordo.ids", () => CreateMeasurements(_issuedIdCount));
         _meter.CreateObservableCounter("ordo.messages", () => CreateMeasurements(2 * _issuedIdCount));
         _meter.CreateObservableGauge("ordo.leader", () => CreateMeasurements(_leaderId));
+        _meter.CreateObservableGauge("ordo.backend.healthy", () => CreateMeasurements(1));
         _history = new MetricsHistory(_meter, _timeProvider);
+
+        // The first interval includes the replay of the log, and must not appear in any history.
+        AdvanceClockOneSampleInterval();
     }
 
     public void Dispose()

@@ -105,7 +105,7 @@ public sealed class WorkloadTests
     {
         var random = new SeededRandom(seed);
         var uniquenessChecker = new NumberUniquenessChecker();
-        var generator = new CommandGenerator(random, uniquenessChecker);
+        var generator = new CommandGenerator(random, uniquenessChecker) { IsOnlyWorkload = true };
         var state = new OrdoState(CounterModule.Modules);
         for (var cluster = 0; cluster < 4; cluster++)
         {

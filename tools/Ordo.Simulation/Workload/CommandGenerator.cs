@@ -62,6 +62,7 @@ internal sealed class CommandGenerator
             (2, _ => GenerateCreateSequence()),
             (2, _ => new RemoveSequenceCommand(PickTemporarySequenceName())),
             (2, _ => new SetKeyRetentionCommand(PickSequenceName(), _random.NextInRange(1000, 5000))),
+            (1, _ => new SetAutoCreateCommand(IsEnabled: !IsOnlyWorkload || _random.NextBool(0.7))),
             (1, _ => new OpenSessionCommand()),
             (1, _ => new CloseSessionCommand(PickSessionId())),
             (1, GenerateRaiseFeatureLevel),
@@ -129,6 +130,12 @@ internal sealed class CommandGenerator
             .. commands.SelectMany(command => Enumerable.Repeat(command.Create, command.Weight)),
         ];
     }
+
+    /// <summary>
+    /// Whether the cluster receives only generated commands. The generator may then disable the automatic creation of
+    /// sequences, on which the other simulated clients rely.
+    /// </summary>
+    public bool IsOnlyWorkload { get; set; }
 
     /// <summary>Returns whether a command targets one of the sequences or topics that this generator uses.</summary>
     public static bool TargetsGeneratedName(Command command) =>

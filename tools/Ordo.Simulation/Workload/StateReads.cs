@@ -34,6 +34,9 @@ internal static class StateReads
             $"{state.Sequences.TryGetIdempotencyKeyInfo(PickSequenceName(state, random), PickIdempotencyKey(random), state.ClusterTimeMs, out var key)} {key}"
         ),
         new("IRegistersView.DescribeRegister", DescribeRegisterAsText),
+        new("IRegistersView.Summarize", (state, random) =>
+            $"{state.Registers.Summarize(PickSequenceName(state, random))}"
+        ),
         new("IRegistersView.ReadPage", ReadRegisterPageAsText),
         new("ITopicsView.List", (state, _) =>
             JoinWithCommas(state.Topics.List("", MaxListedNames).Select(FormatTopic))
@@ -71,7 +74,7 @@ internal static class StateReads
         new("Counts", (state, _) =>
             $"{state.Sequences.Count} {state.Registers.RetainedNumberCount} {state.IdempotencyKeyCount} "
             + $"{state.Topics.Count} {state.Topics.TotalSizeBytes} {state.Sessions.Count} "
-            + $"{state.Sessions.StoredResponseCount}"
+            + $"{state.Sessions.StoredResponseCount} {state.Sequences.IsAutoCreateEnabled}"
         ),
     ];
 
@@ -130,7 +133,11 @@ internal static class StateReads
 
     private static string ReadRegisterPageAsText(IStateView state, SeededRandom random)
     {
-        var query = new RegisterQuery(FormattedNumberOrId: random.NextBool(0.2) ? $"{random.Next(5)}" : "");
+        var query = new RegisterQuery(FormattedNumberOrId: random.NextBool(0.2) ? $"{random.Next(5)}" : "")
+        {
+            IsDescending = random.NextBool(0.5),
+            IsVoid = random.NextBool(0.2) ? true : null,
+        };
         var limit = random.NextBool(0.5) ? 5 : 100;
         var (status, page) = state.Registers.ReadPage(
             PickSequenceName(state, random),

@@ -60,6 +60,7 @@ internal sealed partial class SimulationWorld
     /// </summary>
     private void RunBackupRestoreCycles(CommandGenerator generator, NumberUniquenessChecker uniquenessChecker)
     {
+        generator.IsOnlyWorkload = !Profile.HasLockClients; // No other kind of client uses the restored clusters.
         var random = CreateNamedRandom("restores");
         var lostWorld = this;
         for (var restore = 1; restore <= BackupRestoreCycleCount; restore++)

@@ -1,5 +1,5 @@
 // Keeps the data of a view up to date by polling. A view therefore recovers from any outage without a reload.
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 
 /** Reloads all visible data now, for example after a change. */
 export const refreshAll = () => dispatchEvent(new Event('ordo-refresh'));
@@ -7,9 +7,8 @@ export const refreshAll = () => dispatchEvent(new Event('ordo-refresh'));
 /** Returns the value of `read`, and renders the component again after each event of the given type. */
 export function useEventValue(type, read) {
   const [value, setValue] = useState(read);
-  useEffect(() => {
+  useLayoutEffect(() => {
     const update = () => setValue(read());
-    update();
     addEventListener(type, update);
     return () => removeEventListener(type, update);
   }, []);

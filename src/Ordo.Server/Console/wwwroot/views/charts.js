@@ -77,6 +77,7 @@ function createOptions(unit, labels) {
       ...labels.map((label, index) => ({
         label,
         width: 2,
+        points: { size: 4 },
         stroke: color(['--accent', '--second-series'][index]),
         value: legend(formatCount),
       })),
