@@ -26,6 +26,9 @@ public static class TestPortAllocator
     /// </summary>
     private const int PortsPerBlock = 500;
 
+    /// <summary>The only port in the range that browsers refuse to use (Fetch Standard, "Port blocking").</summary>
+    private const int PortBlockedByBrowsers = 10_080;
+
     private static readonly Lock AllocationLock = new();
 
     /// <summary>
@@ -49,7 +52,7 @@ public static class TestPortAllocator
     public static int AllocateUdp() => Allocate(1, port => CanBind(SocketType.Dgram, ProtocolType.Udp, port));
 
     /// <summary>Allocates up to 500 consecutive TCP ports and returns the first.</summary>
-    public static int AllocateTcpRange(int count) => Allocate(count, IsTcpPortFree);
+    public static int AllocateTcpRange(int count) => Allocate(count, IsUsable);
 
     /// <summary>
     /// Allocates two ranges of TCP ports that are <paramref name="distance"/> apart, for servers that derive one port
@@ -69,7 +72,7 @@ public static class TestPortAllocator
 
                 var first = _nextPairedPort;
                 _nextPairedPort += count;
-                if (Enumerable.Range(first, count).All(port => IsTcpPortFree(port) && IsTcpPortFree(port - distance)))
+                if (Enumerable.Range(first, count).All(port => IsUsable(port) && IsUsable(port - distance)))
                 {
                     return first;
                 }
@@ -79,6 +82,8 @@ public static class TestPortAllocator
 
     /// <summary>Returns whether a TCP port is free on all local addresses.</summary>
     public static bool IsTcpPortFree(int port) => CanBind(SocketType.Stream, ProtocolType.Tcp, port);
+
+    private static bool IsUsable(int tcpPort) => tcpPort != PortBlockedByBrowsers && IsTcpPortFree(tcpPort);
 
     private static int Allocate(int count, Func<int, bool> isFree)
     {
