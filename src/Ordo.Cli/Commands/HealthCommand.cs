@@ -40,7 +40,7 @@ internal static class HealthCommand
     {
         try
         {
-            // The status alone is no proof, because a leader needs a moment to notice that it has lost its quorum.
+            // The status may be out of date, because a leader needs a moment to notice that it has lost its quorum.
             var hasQuorum = await ClusterProbe.ConfirmQuorumAsync(connection);
             var cluster = await ClusterProbe.FetchStatusAsync(connection, hasQuorum ? null : TimeSpan.Zero);
             var backend = cluster.Backend!;
