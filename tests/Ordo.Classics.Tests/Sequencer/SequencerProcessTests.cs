@@ -76,7 +76,12 @@ public sealed partial class SequencerProcessTests : IDisposable
             "exec " + message.Split(RestartHint)[1]
         );
         await WaitForServerToAcknowledgeIdAsync(sequencer, server: 2, 301);
-        Assert.Equal(Enumerable.Range(1, 301), GetAcknowledgedIds(sequencer, server: 2).Distinct());
+
+        // Each acknowledgment has its own connection, so the kill can lose the one for ID 52 and spare the one for 54.
+        // The sequencer does not resend 52 then, because an acknowledgment covers all lower IDs. This can affect only
+        // the IDs that were in flight together.
+        var lost = Enumerable.Range(1, 301).Except(GetAcknowledgedIds(sequencer, server: 2)).ToList();
+        Assert.All(lost, id => Assert.InRange(id - lost[0], 0, ServerDeliveryProgress.MaxInFlightIds - 1));
     }
 
     [Fact]
