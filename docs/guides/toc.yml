@@ -4,6 +4,8 @@
   href: ../../src/Ordo.Client/README.md
 - name: Document numbers
   href: document-numbers.md
+- name: Entity Framework Core
+  href: entity-framework-core.md
 - name: Locks and leader election
   href: locks.md
 - name: The tree

@@ -1,13 +1,13 @@
+using Microsoft.EntityFrameworkCore;
+using Ordo.Client;
 using Shop;
 
 var builder = WebApplication.CreateBuilder(args);
 
-// Connect to a cluster if one is configured. Otherwise, embed a member that stores its data under the content root.
-// Both provide the same IOrdoClient interface.
-if (builder.Configuration.GetSection("Ordo:Endpoints").Exists())
+// Connect to a cluster if there is a connection string, as under Aspire. Otherwise, embed a member.
+if (builder.Configuration.GetConnectionString("ordo") is not null)
 {
-    builder.Services.AddOrdoClient();
-    builder.Services.AddHealthChecks().AddOrdo();
+    builder.Services.AddOrdoClient().AddHealthChecks().AddOrdo();
 }
 else
 {
@@ -15,14 +15,28 @@ else
     builder.Services.AddHealthChecks().AddOrdoMember();
 }
 
-builder.Services.AddSingleton(new ShopDatabase(Path.Combine(builder.Environment.ContentRootPath, "shop.db")));
-builder.Services.AddSingleton<InvoiceService>();
+var invoiceFormat = new NumberFormat("INV-{yyyy}-{id:00000}", NumberPeriod.Year) { IsChronological = true };
+builder.Services.AddOrdoSequence("invoices", invoiceFormat);
+builder.Services.AddOrdoSequence("credit-notes", invoiceFormat with { Format = "CN-{yyyy}-{id:00000}" });
+builder.Services.AddLeaderService<NumberAudit>("shop-audit");
+builder.Services.AddOrdoExceptionHandler();
+
+var database = builder.Configuration.GetConnectionString("shop")
+    ?? $"Data Source={Path.Combine(builder.Environment.ContentRootPath, "shop.db")}";
+builder.Services.AddDbContext<ShopContext>(options => options.UseSqlite(database).UseOrdo());
 builder.Services.AddSingleton<TimeProvider>(new ShopTimeZoneClock(builder.Configuration["TimeZone"]));
+builder.Services.AddValidation();
 
 var app = builder.Build();
-app.MapGet("/", ShopPage.Render);
+await using (var scope = app.Services.CreateAsyncScope())
+{
+    await scope.ServiceProvider.GetRequiredService<ShopContext>().Database.EnsureCreatedAsync();
+}
+
+app.UseExceptionHandler();
+app.MapGet("/", ShopEndpoints.GetPage);
 app.MapPost("/orders", ShopEndpoints.PlaceOrderAsync);
 app.MapPost("/orders/{id}/cancel", ShopEndpoints.CancelOrderAsync);
-app.MapGet("/documents", (InvoiceService invoices) => invoices.ListDocuments());
+app.MapGet("/documents", ShopEndpoints.ListDocumentsAsync);
 app.MapHealthChecks("/health");
 await app.RunAsync();

@@ -1,69 +1,44 @@
-using Microsoft.Data.Sqlite;
-using Ordo.Client;
+using Microsoft.EntityFrameworkCore;
 
 namespace Shop;
 
-/// <summary>The shop's HTTP handlers. Clients should retry after status 503, but not after status 409.</summary>
+/// <summary>The shop's HTTP handlers. Every request is safe to repeat.</summary>
 internal static class ShopEndpoints
 {
-    public static Task<IResult> PlaceOrderAsync(
-        Order order,
-        InvoiceService invoices,
-        CancellationToken cancellationToken
-    ) =>
-        order.Validate() is { } error
-            ? Task.FromResult(Results.Problem(error, statusCode: StatusCodes.Status400BadRequest))
-            : HandleErrorsAsync(async () =>
-                await invoices.PlaceOrderAsync(order, cancellationToken) is { } invoice
-                    ? Results.Ok(invoice)
-                    : OrderAbandonedResult
-            );
+    public static IResult GetPage() =>
+        Results.Stream(typeof(Order).Assembly.GetManifestResourceStream("page.html")!, "text/html; charset=utf-8");
 
-    /// <summary>Cancels an order. Returns the credit note, or status 204 if there was no invoice.</summary>
-    public static Task<IResult> CancelOrderAsync(
-        string id,
-        string? reason,
-        InvoiceService invoices,
-        CancellationToken cancellationToken
-    ) =>
-        (Order.ValidateId(id) ?? Order.ValidateCancellationReason(reason)) is { } error
-            ? Task.FromResult(Results.Problem(error, statusCode: StatusCodes.Status400BadRequest))
-            : HandleErrorsAsync(async () =>
-                await invoices.CancelOrderAsync(id, reason ?? "given up", cancellationToken) is { } creditNote
-                    ? Results.Ok(creditNote)
-                    : Results.NoContent()
-            );
+    public static Task<Invoice> PlaceOrderAsync(Order order, ShopContext shop) =>
+        shop.IssueAsync(
+            new Invoice
+            {
+                OrderId = order.Id,
+                Customer = order.Customer,
+                Cents = order.Cents,
+            }
+        );
 
-    private static IResult OrderAbandonedResult =>
-        Results.Problem("This order was canceled. Use a new order ID.", statusCode: StatusCodes.Status409Conflict);
-
-    /// <summary>
-    /// Maps rejections to status 409 and other failures to status 503. A retry is safe, because the transaction was
-    /// rolled back. If Ordo already issued a number, the retry gets the same number.
-    /// </summary>
-    private static async Task<IResult> HandleErrorsAsync(Func<Task<IResult>> handler)
+    /// <summary>Reverses an order's invoice with a credit note. The invoice itself is kept.</summary>
+    public static async Task<IResult> CancelOrderAsync(string id, ShopContext shop)
     {
-        try
+        if (await shop.Invoices.FindAsync(id) is not { } invoice)
         {
-            return await handler();
+            return Results.Problem("This order has no invoice.", statusCode: StatusCodes.Status404NotFound);
         }
-        catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.NumberVoided)
+
+        var note = new CreditNote
         {
-            return OrderAbandonedResult; // The shop voided the number but failed before recording the cancellation.
-        }
-        catch (OrdoRejectedException rejection)
-        {
-            return Results.Problem(
-                $"No invoice number: {rejection.Message}",
-                statusCode: StatusCodes.Status409Conflict
-            );
-        }
-        catch (Exception failure) when (failure is OrdoException or SqliteException)
-        {
-            return Results.Problem(
-                $"{failure.Message} Send the same request again.",
-                statusCode: StatusCodes.Status503ServiceUnavailable
-            );
-        }
+            OrderId = id,
+            Customer = invoice.Customer,
+            Cents = -invoice.Cents,
+            CreditedInvoice = invoice.Number,
+        };
+        return Results.Ok(await shop.IssueAsync(note));
     }
+
+    public static async Task<object[]> ListDocumentsAsync(ShopContext shop) =>
+        [
+            .. await shop.Invoices.OrderBy(invoice => invoice.Number).ToListAsync(),
+            .. await shop.CreditNotes.OrderBy(note => note.Number).ToListAsync(),
+        ];
 }

@@ -1,6 +1,7 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 
 namespace Ordo.Samples.Tests;
 
@@ -137,16 +138,13 @@ public sealed class NuGetPackageTests : IDisposable
         }
 
         var project = Path.Combine(folder, "Shop.csproj");
-        var text = File.ReadAllText(project);
-        foreach (var name in new[] { "Ordo.Client", "Ordo.Server" })
-        {
-            text = text.Replace(
-                $"""<ProjectReference Include="../../src/{name}/{name}.csproj" />""",
-                $"""<PackageReference Include="{name}" VersionOverride="{PackageVersion}" />""",
-                StringComparison.Ordinal
-            );
-        }
-
+        var text = Regex.Replace(
+            File.ReadAllText(project),
+            """<ProjectReference Include=".*/(?<name>.*)\.csproj" />""",
+            $$"""<PackageReference Include="${name}" VersionOverride="{{PackageVersion}}" />""",
+            RegexOptions.None,
+            Eventually.DefaultTimeout
+        );
         Assert.DoesNotContain("ProjectReference", text, StringComparison.Ordinal);
         File.WriteAllText(project, text);
         WriteMsBuildPropsFiles(folder);

@@ -37,7 +37,7 @@ public sealed class ShopInMemoryTests : IDisposable
         "Ordo:cluster:members:1:address=192.0.2.2"
     )]
     // This setting normally makes the shop connect to an external cluster.
-    [InlineData("Ordo:Endpoints:0=192.0.2.1:7410")]
+    [InlineData("ConnectionStrings:ordo=192.0.2.1:7410")]
     public async Task In_memory_member_uses_no_files_or_ports_regardless_of_configuration(params string[] settings)
     {
         using var shop = CreateShopAppFactory(settings);
@@ -54,7 +54,9 @@ public sealed class ShopInMemoryTests : IDisposable
                     .GetAsync(cancellationToken: TestCancellationToken)
             )!.LastId
         );
-        Assert.Equal(["shop.db"], Directory.GetFileSystemEntries(_folder["shop"]).Select(Path.GetFileName));
+        Assert.All(Directory.GetFileSystemEntries(_folder["shop"]), path =>
+            Assert.StartsWith("shop.db", Path.GetFileName(path), StringComparison.Ordinal)
+        );
     }
 
     [Fact]
@@ -63,6 +65,12 @@ public sealed class ShopInMemoryTests : IDisposable
         using var shop = CreateShopAppFactory();
         using var http = shop.CreateClient();
         Assert.Equal("INV-2026-00001", await PlaceOrderAndGetInvoiceNumberAsync(http, "o-1"));
+
+        // Wait until the audit service has its lock, because acquiring it is a write that would consume the fault.
+        var auditLock = shop.Services.GetRequiredService<IOrdoClient>().Lock("shop-audit");
+        await auditLock
+            .ObserveAsync(TestCancellationToken)
+            .FirstAsync(state => state.HolderCount > 0, TestCancellationToken);
         shop.Services.GetRequiredService<OrdoFaults>().DropResponses();
         using var failed = await PostOrderAsync(http, "o-2");
         Assert.Equal(HttpStatusCode.ServiceUnavailable, failed.StatusCode);

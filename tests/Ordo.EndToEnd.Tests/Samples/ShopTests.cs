@@ -11,7 +11,7 @@ namespace Ordo.Samples.Tests;
 public sealed class ShopTests : IDisposable
 {
     private const string FailInsertsTriggerSql =
-        "CREATE TRIGGER reject_insert BEFORE INSERT ON documents BEGIN SELECT RAISE(ABORT, 'no paper'); END";
+        "CREATE TRIGGER reject_insert BEFORE INSERT ON Invoices BEGIN SELECT RAISE(ABORT, 'no paper'); END";
 
     private readonly TemporaryFolder _folder = new();
 
@@ -50,7 +50,7 @@ public sealed class ShopTests : IDisposable
         ExecuteSql(FailInsertsTriggerSql);
         using (var failed = await PostOrderAsync(http, "o-2"))
         {
-            Assert.Equal(HttpStatusCode.ServiceUnavailable, failed.StatusCode);
+            Assert.Equal(HttpStatusCode.InternalServerError, failed.StatusCode);
         }
 
         Assert.Single(await ListBillingDocumentsAsync(http));
@@ -65,49 +65,44 @@ public sealed class ShopTests : IDisposable
     }
 
     [Fact]
-    public async Task Cancellation_voids_an_unused_number_or_issues_a_credit_note()
+    public async Task Concurrent_repetitions_issue_one_invoice_and_one_credit_note()
     {
-        var port = TestPortAllocator.AllocateTcp();
-        await using var cluster = SampleAppProcess.Start(
-            "Worker",
-            _folder["cluster"],
-            "--Interval",
-            "1.00:00:00",
-            $"--Ordo:apiPort={port}"
-        );
-        await cluster.WaitForOutputLineAsync("ticket 1");
-        await using var shop = StartShop($"--Ordo:Endpoints:0=127.0.0.1:{port}");
+        await using var shop = StartShop();
         using var http = await shop.WaitForUrlAndCreateClientAsync();
-        ExecuteSql(FailInsertsTriggerSql);
-        (await PostOrderAsync(http, "o-1")).Dispose();
-        ExecuteSql("DROP TRIGGER reject_insert");
-        Assert.Equal(FormatBillingDocumentNumber(2), (await PlaceOrderAndGetInvoiceAsync(http, "o-2")).Number);
-        for (var i = 0; i < 2; i++)
+        using var unknown = await CancelOrderAsync(http, "o-1");
+        Assert.Equal(HttpStatusCode.NotFound, unknown.StatusCode);
+
+        var invoices = await Task.WhenAll(
+            Enumerable.Range(0, 4).Select(_ => PlaceOrderAndGetInvoiceAsync(http, "o-1"))
+        );
+        var invoice = Assert.Single(invoices.Distinct());
+        var responses = await Task.WhenAll(CancelOrderAsync(http, "o-1"), CancelOrderAsync(http, "o-1"));
+        var note = Assert.Single((await Task.WhenAll(responses.Select(ReadBillingDocumentAsync))).Distinct());
+        Assert.Equal(
+            (FormatBillingDocumentNumber(1, "CN"), invoice.Number, -1250),
+            (note.Number, note.CreditedInvoice, note.Cents)
+        );
+        Assert.Equal([invoice, note], await ListBillingDocumentsAsync(http));
+    }
+
+    [Fact]
+    public async Task Audit_voids_the_number_of_a_failed_order()
+    {
+        await using (var shop = StartShop())
         {
-            using var abandoned = await CancelOrderAsync(http, "o-1");
-            Assert.Equal(HttpStatusCode.NoContent, abandoned.StatusCode);
-            using var reversed = await CancelOrderAsync(http, "o-2");
-            var credit = await ReadBillingDocumentAsync(reversed);
-            Assert.Equal(
-                (FormatBillingDocumentNumber(1, "CN"), FormatBillingDocumentNumber(2), -1250),
-                (credit.Number, credit.CreditedInvoice, credit.Cents)
-            );
+            using var http = await shop.WaitForUrlAndCreateClientAsync();
+            ExecuteSql(FailInsertsTriggerSql);
+            (await PostOrderAsync(http, "o-1")).Dispose();
+            ExecuteSql("DROP TRIGGER reject_insert");
+            await shop.StopAsync();
         }
 
-        using var retry = await PostOrderAsync(http, "o-1");
-        Assert.Equal(HttpStatusCode.Conflict, retry.StatusCode); // A retry must not place a canceled order.
-        Assert.Equal(FormatBillingDocumentNumber(3), (await PlaceOrderAndGetInvoiceAsync(http, "o-3")).Number);
-        Assert.Equal(
-            [FormatBillingDocumentNumber(2), FormatBillingDocumentNumber(1, "CN"), FormatBillingDocumentNumber(3)],
-            (await ListBillingDocumentsAsync(http)).Select(document => document.Number)
-        );
-
-        using var api = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
-        var register = await api.GetStringAsync(
-            new Uri($"/v1/sequences/invoices/register?number={FormatBillingDocumentNumber(1)}", UriKind.Relative),
-            TestCancellationToken
-        );
-        Assert.Contains("\"reason\":\"order o-1: no answer\"", register, StringComparison.Ordinal);
+        await using var restarted = StartShop("--Audit:VoidMissingNumbers=true", "--Audit:GracePeriod=00:00:00");
+        using var restartedHttp = await restarted.WaitForUrlAndCreateClientAsync();
+        var expected = $"Audit of {FormatBillingDocumentNumber(1)} for order o-1: Voided";
+        await Eventually.TrueAsync(expected, () => restarted.AllOutputLines.Any(line => line.Trim() == expected));
+        using var retry = await PostOrderAsync(restartedHttp, "o-1");
+        Assert.Equal(HttpStatusCode.Conflict, retry.StatusCode);
     }
 
     [Fact]
@@ -135,7 +130,7 @@ public sealed class ShopTests : IDisposable
             TestCancellationToken
         );
         created.EnsureSuccessStatusCode();
-        await using var shop = StartShop($"--Ordo:Endpoints:0=127.0.0.1:{port}");
+        await using var shop = StartShop($"--ConnectionStrings:ordo=127.0.0.1:{port}");
         using var http = await shop.WaitForUrlAndCreateClientAsync();
         Assert.Equal(
             FormatBillingDocumentNumber(long.MaxValue - 1),
@@ -180,7 +175,7 @@ public sealed class ShopTests : IDisposable
             $"--Ordo:apiPort={port}"
         );
         await cluster.WaitForOutputLineAsync("ticket 1");
-        await using var shop = StartShop($"--Ordo:Endpoints:0=127.0.0.1:{port}");
+        await using var shop = StartShop($"--ConnectionStrings:ordo=127.0.0.1:{port}");
         using var http = await shop.WaitForUrlAndCreateClientAsync();
         Assert.Equal(FormatBillingDocumentNumber(1), (await PlaceOrderAndGetInvoiceAsync(http, "o-1")).Number);
         Assert.Equal(FormatBillingDocumentNumber(1), (await PlaceOrderAndGetInvoiceAsync(http, "o-1")).Number);
@@ -212,11 +207,7 @@ public sealed class ShopTests : IDisposable
     }
 
     private static Task<HttpResponseMessage> CancelOrderAsync(HttpClient http, string orderId) =>
-        http.PostAsync(
-            new Uri($"/orders/{orderId}/cancel?reason=no+answer", UriKind.Relative),
-            content: null,
-            TestCancellationToken
-        );
+        http.PostAsync(new Uri($"/orders/{orderId}/cancel", UriKind.Relative), content: null, TestCancellationToken);
 
     /// <summary>Formats a document number for the current year in the local time zone.</summary>
     private static string FormatBillingDocumentNumber(long id, string kind = "INV") =>

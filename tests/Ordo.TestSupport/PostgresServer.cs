@@ -1,10 +1,10 @@
-namespace Ordo.EndToEnd.Tests.Docs;
+namespace Ordo.TestSupport;
 
 /// <summary>
 /// A temporary PostgreSQL server on a Unix socket. PostgreSQL cannot run as root, so it runs as the user
 /// <c>postgres</c> if the tests run as root.
 /// </summary>
-internal sealed class PostgresServer : IAsyncDisposable
+public sealed class PostgresServer : IAsyncDisposable
 {
     private const string UserName = "postgres";
 
@@ -43,6 +43,10 @@ internal sealed class PostgresServer : IAsyncDisposable
         }
     }
 
+    /// <summary>Returns an Npgsql connection string for a database on this server.</summary>
+    public string GetConnectionString(string database) =>
+        $"Host={_folder.Path};Username={UserName};Database={database}";
+
     /// <summary>Runs a statement and returns its rows, or the error message if it fails.</summary>
     public async Task<string> QueryAsync(string statement)
     {
@@ -59,7 +63,8 @@ internal sealed class PostgresServer : IAsyncDisposable
     {
         if (_serverProcess is not null)
         {
-            UnixProcess.Terminate(_serverProcess.ProcessId); // A graceful shutdown releases the shared memory.
+            // A graceful shutdown releases the shared memory. Unlike SIGTERM, SIGINT does not wait for pooled connections.
+            UnixProcess.Interrupt(_serverProcess.ProcessId);
             await _serverProcess.ExitCodeTask.WaitAsync(Eventually.DefaultTimeout, CancellationToken.None);
             await _serverProcess.DisposeAsync();
         }

@@ -1,0 +1,41 @@
+using Microsoft.EntityFrameworkCore.Metadata.Builders;
+using Microsoft.EntityFrameworkCore.Metadata.Conventions;
+using Microsoft.EntityFrameworkCore.Metadata.Conventions.Infrastructure;
+
+namespace Ordo.EntityFrameworkCore;
+
+/// <summary>Adds the claims table to a new model, and validates the numbered properties of the finished one.</summary>
+internal sealed class NumberingConvention
+    : IConventionSetPlugin,
+        IModelInitializedConvention,
+        IModelFinalizingConvention
+{
+    public ConventionSet ModifyConventions(ConventionSet conventionSet)
+    {
+        conventionSet.Add(this);
+        return conventionSet;
+    }
+
+    public void ProcessModelInitialized(
+        IConventionModelBuilder modelBuilder,
+        IConventionContext<IConventionModelBuilder> context
+    )
+    {
+        modelBuilder.HasAnnotation(OrdoAnnotations.IsEnabled, value: true);
+
+        // Without fromDataAnnotation, EF Core would remove the type again, because no navigation leads to it.
+        modelBuilder.Entity(typeof(NumberClaim), fromDataAnnotation: true);
+    }
+
+    public void ProcessModelFinalizing(
+        IConventionModelBuilder modelBuilder,
+        IConventionContext<IConventionModelBuilder> context
+    )
+    {
+        modelBuilder.HasNoAnnotation(OrdoAnnotations.IsEnabled);
+        foreach (var property in NumberedProperty.FindAll(modelBuilder.Metadata))
+        {
+            property.Validate();
+        }
+    }
+}

@@ -1,0 +1,83 @@
+using System.Linq.Expressions;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Metadata;
+using Microsoft.EntityFrameworkCore.Metadata.Builders;
+using Ordo.EntityFrameworkCore;
+
+namespace Microsoft.EntityFrameworkCore;
+
+/// <summary>Configures properties that hold document numbers.</summary>
+public static class OrdoPropertyBuilderExtensions
+{
+    /// <summary>Assigns a number from Ordo to this property when a new entity is saved.</summary>
+    /// <remarks>
+    /// The property becomes required, gets a unique index, and cannot be changed after the insert. If Ordo returns no
+    /// number, <c>SaveChanges</c> throws an <see cref="Ordo.Client.OrdoException"/> and saves nothing. If the document
+    /// was saved before, it throws <see cref="NumberAlreadySavedException"/>.
+    /// </remarks>
+    /// <param name="builder">A string property that is not part of a primary or alternate key.</param>
+    /// <param name="sequence">The name of an existing sequence with a format.</param>
+    /// <param name="key">
+    /// The property that identifies the document, or several as in <c>i => new { i.OrderId, i.Part }</c>. The value is
+    /// the idempotency key, so every attempt to save the document gets the same number until the key expires. It must
+    /// be the same in every attempt, so neither the database nor EF Core may generate it.
+    /// </param>
+    /// <param name="date">
+    /// The property with the document's date, which selects the period. <c>SaveChanges</c> overwrites it with the date
+    /// in Ordo's register. In a retry, that is the date of the first attempt.
+    /// </param>
+    /// <param name="series">The property with the document's series, or null if the format has no series.</param>
+    /// <typeparam name="TEntity">The entity type, which C# cannot infer from a property builder.</typeparam>
+    /// <returns>The same builder, for chaining.</returns>
+    /// <exception cref="ArgumentException">An expression does not select properties of the entity.</exception>
+    /// <exception cref="InvalidOperationException">The context's options lack <c>UseOrdo()</c>.</exception>
+    /// <example>
+    /// <code>
+    /// modelBuilder.Entity&lt;Invoice&gt;().Property(i => i.Number)
+    ///     .HasOrdoSequence&lt;Invoice&gt;("invoices", key: i => i.OrderId, date: i => i.IssuedOn);
+    /// </code>
+    /// </example>
+    public static PropertyBuilder HasOrdoSequence<TEntity>(
+        this PropertyBuilder builder,
+        string sequence,
+        Expression<Func<TEntity, object?>> key,
+        Expression<Func<TEntity, DateOnly>> date,
+        Expression<Func<TEntity, string?>>? series = null
+    )
+        where TEntity : class
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentException.ThrowIfNullOrWhiteSpace(sequence);
+        ArgumentNullException.ThrowIfNull(key);
+        ArgumentNullException.ThrowIfNull(date);
+
+        var property = builder.Metadata;
+        var entityType = (IMutableEntityType)property.DeclaringType;
+        if (entityType.Model.FindAnnotation(OrdoAnnotations.IsEnabled) is null)
+        {
+            throw new InvalidOperationException(
+                $"{entityType.DisplayName()}.{property.Name} has an Ordo sequence, but its context does not use Ordo. "
+                    + "Add UseOrdo() to the context's options, as in options.UseSqlite(...).UseOrdo()."
+            );
+        }
+
+        // An inherited property has one configuration for the whole class hierarchy.
+        if (property[OrdoAnnotations.Sequence] is string other && other != sequence)
+        {
+            throw new InvalidOperationException(
+                $"{entityType.DisplayName()}.{property.Name} has two sequences, '{other}' and '{sequence}'. "
+                    + "Give each kind of document its own number property, or use one sequence with a series."
+            );
+        }
+
+        property[OrdoAnnotations.Sequence] = sequence;
+        property[OrdoAnnotations.KeyProperties] = key.GetMemberAccessList().Select(member => member.Name).ToArray();
+        property[OrdoAnnotations.DateProperty] = date.GetMemberAccess().Name;
+        property[OrdoAnnotations.SeriesProperty] = series?.GetMemberAccess().Name;
+        property.SetAfterSaveBehavior(PropertySaveBehavior.Throw);
+
+        var index = entityType.FindIndex(property) ?? entityType.AddIndex(property);
+        index.IsUnique = true;
+        return builder.IsRequired();
+    }
+}

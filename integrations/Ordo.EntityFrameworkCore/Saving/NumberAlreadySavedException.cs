@@ -1,0 +1,21 @@
+using Microsoft.EntityFrameworkCore;
+
+namespace Ordo.EntityFrameworkCore;
+
+/// <summary>A document with the same idempotency key is already in the database.</summary>
+/// <remarks>
+/// This happens when a request is repeated after it succeeded, or is sent twice at the same time. Load the stored
+/// document and return it.
+/// </remarks>
+/// <param name="claim">See <see cref="Claim"/>.</param>
+/// <param name="innerException">The constraint violation that the database reported.</param>
+public sealed class NumberAlreadySavedException(NumberClaim claim, Exception innerException)
+    : DbUpdateException(
+        $"A document with the key '{claim.IdempotencyKey}' was already saved with the number {claim.Number} of the "
+            + $"sequence '{claim.Sequence}'. Load that document, or give a different document its own key.",
+        innerException
+    )
+{
+    /// <summary>Gets the sequence, number and idempotency key of the stored document.</summary>
+    public NumberClaim Claim { get; } = claim;
+}

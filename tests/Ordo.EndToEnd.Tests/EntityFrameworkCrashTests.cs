@@ -1,0 +1,95 @@
+using Microsoft.EntityFrameworkCore;
+using Ordo.Client;
+using Ordo.EndToEnd.Tests.Clusters;
+using Ordo.EntityFrameworkCore;
+using Ordo.EntityFrameworkCore.TestApp;
+
+namespace Ordo.EndToEnd.Tests;
+
+/// <summary>Kills two instances of an application, and Ordo's leader, while they save and void numbers.</summary>
+public sealed class EntityFrameworkCrashTests
+{
+    private const string ProgramName = "Ordo.EntityFrameworkCore.TestApp";
+    private const int KillsPerInstance = 3;
+
+    /// <summary>A restarted instance repeats this many orders, as clients without a response would.</summary>
+    private const int RepeatedOrders = 5;
+
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData("SQLite")]
+    [InlineData("PostgreSQL")]
+    public async Task Every_number_is_either_saved_or_void(string provider)
+    {
+        await using var postgres = provider == "PostgreSQL" ? await PostgresServer.StartAsync() : null;
+        await using var cluster = await OrdoUpCluster.StartAsync();
+        var database = postgres?.GetConnectionString("billing") ?? $"Data Source={cluster.WorkingDirectory}/billing.db";
+        var endpoints = cluster.MemberClients.Select(member => member.ApiAddress).ToArray();
+        await using var ordo = new OrdoClient(
+            new OrdoClientOptions { Endpoints = endpoints, Timeout = Eventually.DefaultTimeout }
+        );
+        var sequence = ordo.GetSequence("invoices");
+        await sequence.CreateAsync(new NumberFormat("{yyyy}-{id:000000}", NumberPeriod.Year), TestCancellationToken);
+        await using var context = new BillingContext(BillingContext.CreateOptions(database).UseOrdo(ordo).Options);
+        await context.Database.EnsureCreatedAsync(TestCancellationToken);
+
+        var outputs = await Task.WhenAll(RunAndKillAsync(instance: 0), RunAndKillAsync(instance: 1));
+
+        // A request of a killed instance could still be on its way. Closing the year makes the register final.
+        await sequence.ClosePeriodAsync("2026", TestCancellationToken);
+        var voidAtOnce = new ReconciliationOptions { VoidMissingNumbers = true, GracePeriod = TimeSpan.Zero };
+        await context.ReconcileNumbersAsync(voidAtOnce, TestCancellationToken);
+
+        var register = await sequence
+            .ReadRegisterAsync(cancellationToken: TestCancellationToken)
+            .SelectMany(page => page.Entries)
+            .ToListAsync(TestCancellationToken);
+        var invoices = await context.Invoices.OrderBy(invoice => invoice.Number).ToListAsync(TestCancellationToken);
+        Assert.Equal(Enumerable.Range(1, register.Count), register.Select(entry => (int)entry.Id));
+        Assert.Distinct(register.Select(entry => entry.IdempotencyKey));
+        Assert.Contains(register, entry => entry.VoidReason is not null);
+        Assert.Equal(
+            register.Where(entry => entry.VoidReason is null).Select(entry => (entry.IdempotencyKey!, entry.Number)),
+            invoices.Select(invoice => (invoice.OrderId, invoice.Number))
+        );
+        var acknowledged = outputs.SelectMany(lines => lines).Where(IsAcknowledgment);
+        Assert.Empty(acknowledged.Except(invoices.Select(invoice => $"saved {invoice.OrderId} {invoice.Number}")));
+        TestContext.Current.TestOutputHelper!.WriteLine($"Of {register.Count} numbers, {invoices.Count} were saved.");
+
+        // Both instances work through the same orders, so they also compete with each other.
+        async Task<List<string>> RunAndKillAsync(int instance)
+        {
+            var random = new Random(TestSeed.Get() ^ instance);
+            List<string> output = [];
+            for (var round = 0; round < KillsPerInstance; round++)
+            {
+                var orders = output.Select(line => int.Parse(line.Split(' ')[1], provider: null));
+                var firstOrder = orders.DefaultIfEmpty(RepeatedOrders).Max() - RepeatedOrders;
+                await using var process = TestChildProcess.Start(
+                    cluster.WorkingDirectory,
+                    Repository.GetExecutablePath(ProgramName, ProgramName),
+                    [database, string.Join(',', endpoints), $"{firstOrder}", $"{random.Next()}"]
+                );
+                await process.WaitForNextOutputLineAsync(IsAcknowledgment);
+                if (instance == 0 && round == 1)
+                {
+                    cluster.KillMember(await cluster.WaitForLeaderIdAsync());
+                }
+
+                for (var remaining = random.Next(20, 40); remaining > 0; remaining--)
+                {
+                    await process.WaitForNextOutputLineAsync(IsAcknowledgment);
+                }
+
+                await process.KillAndWaitAsync();
+                Assert.Empty(process.ErrorLines);
+                output.AddRange(process.OutputLines);
+            }
+
+            return output;
+        }
+    }
+
+    private static bool IsAcknowledgment(string line) => line.StartsWith("saved ", StringComparison.Ordinal);
+}
