@@ -66,7 +66,7 @@ internal sealed partial record ContextFile(Dictionary<string, CliContext> Contex
         using (var output = OwnerOnlyFiles.CreateFile(temporary))
         {
             JsonSerializer.Serialize(output, changed, FileJsonContext.Default.ContextFile);
-            output.Flush(flushToDisk: true);
+            output.FlushToDisk();
         }
 
         File.Move(temporary, FilePath, overwrite: true);

@@ -246,7 +246,7 @@ internal static class BackupCommand
         {
             await DownloadAsync(connection, output, stop);
             BackupFile.VerifyAndReadClusterId(output);
-            output.Flush(flushToDisk: true);
+            output.FlushToDisk();
             File.Move(partial, file, overwrite: true);
         }
         catch

@@ -108,7 +108,7 @@ internal static class RegisterArchiver
             var pages = sequence.ReadRegisterAsync(new RegisterFilter { Period = period }, cancellationToken: stop);
             var written = await RegisterCsvFile.WriteAsync(pages, writer);
             await writer.FlushAsync(stop);
-            output.Flush(flushToDisk: true);
+            output.FlushToDisk();
             File.Move(partial, file);
             new PosixDisk(GetParentDirectory(file)).FlushDirectory();
             return written;

@@ -3,22 +3,34 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Ordo.Storage;
 
-/// <summary>Linux system calls that .NET does not expose, such as fdatasync and fsync on a directory.</summary>
+/// <summary>System calls that .NET does not expose, such as fdatasync and fsync on a directory.</summary>
+/// <remarks>The constants are those of Linux on x64 and arm64. Values that macOS also needs are properties.</remarks>
 internal static partial class Libc
 {
     public const int FlockExclusiveFlag = 2;
     public const int FlockNonBlockingFlag = 4;
     public const int FlockUnlockFlag = 8;
-    public const int OpenReadOnlyCloseOnExecFlags = 0x80000; // Omits O_DIRECTORY, whose value varies by CPU type.
     public const int OpenCreateFlag = 0x40;
 
     public const int ErrnoWouldBlock = 11; // EWOULDBLOCK: the lock is already held.
-    public const int ErrnoNoSpace = 28; // ENOSPC
-    public const int ErrnoQuotaExceeded = 122; // EDQUOT: no space left in the user's quota.
 
     public const int FadviseDontNeed = 4; // POSIX_FADV_DONTNEED
 
     private const uint CreatedFileMode = 0x180; // Octal 600, so that no other user can hold the lock file.
+
+    public static bool IsAvailable => OperatingSystem.IsLinux() || OperatingSystem.IsMacOS();
+
+    /// <summary>O_RDONLY and O_CLOEXEC. This omits O_DIRECTORY, whose value varies by CPU type.</summary>
+    public static int OpenReadOnlyCloseOnExecFlags => OperatingSystem.IsMacOS() ? 0x1000000 : 0x80000;
+
+    private static int ErrnoNoSpace => 28; // ENOSPC
+
+    private static int ErrnoQuotaExceeded => OperatingSystem.IsMacOS() ? 69 : 122; // EDQUOT
+
+    public static bool IsDiskFull(int errno) => errno == ErrnoNoSpace || errno == ErrnoQuotaExceeded;
+
+    [LibraryImport("libc", EntryPoint = "fcntl", SetLastError = true)]
+    public static partial int Fcntl(SafeFileHandle file, int command);
 
     [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
     public static partial int Fdatasync(SafeFileHandle file);
@@ -35,6 +47,7 @@ internal static partial class Libc
     /// <summary>
     /// Calls open(2) directly, because .NET cannot open directories and takes a shared lock on files.
     /// </summary>
+    /// <remarks>Create files this way only on Linux. macOS on arm64 passes the variadic mode differently.</remarks>
     public static SafeFileHandle Open(string path, int flags)
     {
         var descriptor = Open(path, flags, CreatedFileMode);
@@ -47,7 +60,7 @@ internal static partial class Libc
     public static IOException CreateExceptionFromErrno(string operation, string file)
     {
         var error = Marshal.GetLastPInvokeError();
-        return error is ErrnoNoSpace or ErrnoQuotaExceeded
+        return IsDiskFull(error)
             ? new DiskFullException(file)
             : new IOException($"{operation} failed for '{file}': {Marshal.GetPInvokeErrorMessage(error)}.", error);
     }

@@ -29,7 +29,13 @@ public static class OwnerOnlyFiles
     /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
     public static FileStream CreateFile(string path)
     {
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite };
+        var options = new FileStreamOptions
+        {
+            Mode = FileMode.CreateNew,
+            Access = FileAccess.ReadWrite,
+            // Without FileShare.Delete, Windows does not allow renaming or deleting the file while it is open.
+            Share = FileShare.Read | FileShare.Delete,
+        };
         if (!OperatingSystem.IsWindows())
         {
             // Setting the mode only afterward would let another user open the file first.

@@ -4,8 +4,8 @@ namespace Ordo.Storage;
 
 /// <summary>A directory in the real file system. This class is thread-safe.</summary>
 /// <remarks>
-/// On Linux, files are flushed with fdatasync and directories with fsync. On other platforms, directories are not
-/// flushed, so their durability depends on the file system's journal.
+/// On Windows, directories are not flushed, so their durability depends on the file system's journal. See
+/// <c>docs/reference/platforms.md</c>.
 /// </remarks>
 public sealed class PosixDisk : IDisk
 {
@@ -79,10 +79,10 @@ public sealed class PosixDisk : IDisk
             File.Move(path, Path.Combine(target, name));
             return true;
         });
-        FlushDirectory(target);
+        FileFlush.FlushDirectory(target);
     }
 
-    public void FlushDirectory() => FlushDirectory(_directoryPath);
+    public void FlushDirectory() => FileFlush.FlushDirectory(_directoryPath);
 
     public IDisposable? TryLockFile(string name)
     {
@@ -121,21 +121,7 @@ public sealed class PosixDisk : IDisk
         );
         if (parent is not null)
         {
-            FlushDirectory(parent);
-        }
-    }
-
-    private static void FlushDirectory(string directory)
-    {
-        if (!OperatingSystem.IsLinux())
-        {
-            return;
-        }
-
-        using var handle = Libc.Open(directory, Libc.OpenReadOnlyCloseOnExecFlags);
-        if (Libc.Fsync(handle) != 0)
-        {
-            throw Libc.CreateExceptionFromErrno("Flushing the directory", directory);
+            FileFlush.FlushDirectory(parent);
         }
     }
 

@@ -38,17 +38,7 @@ internal sealed class PosixFile(SafeFileHandle handle, string name) : IDiskFile
         }
     }
 
-    public void Flush()
-    {
-        if (!OperatingSystem.IsLinux())
-        {
-            RandomAccess.FlushToDisk(handle);
-        }
-        else if (Libc.Fdatasync(handle) != 0)
-        {
-            throw Libc.CreateExceptionFromErrno("Flushing", name);
-        }
-    }
+    public void Flush() => FileFlush.FlushFile(handle, name);
 
     public void SetLength(long length)
     {
@@ -74,5 +64,5 @@ internal sealed class PosixFile(SafeFileHandle handle, string name) : IDiskFile
     public void Dispose() => handle.Dispose();
 
     private static bool IsDiskFull(IOException failure) =>
-        failure.HResult is Libc.ErrnoNoSpace or Libc.ErrnoQuotaExceeded or WindowsDiskFullHResult;
+        Libc.IsDiskFull(failure.HResult) || failure.HResult == WindowsDiskFullHResult;
 }
