@@ -18,6 +18,8 @@
   href: metrics.md
 - name: Benchmarks
   href: benchmarks.md
+- name: Platforms
+  href: platforms.md
 - name: Known issues
   href: known-issues.md
 - name: Changelog

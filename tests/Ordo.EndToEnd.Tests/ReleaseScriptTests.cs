@@ -1,39 +1,112 @@
 using System.IO.Compression;
+using System.Reflection.PortableExecutable;
+using System.Text.Json.Nodes;
+using System.Xml.Linq;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>Runs <c>eng/release</c> and tests the artifacts that it builds.</summary>
+/// <summary>Tests the files that <c>eng/release</c> builds.</summary>
 [Tier(TestTier.All)]
-public sealed class ReleaseScriptTests : IDisposable
+[Collection(nameof(ReleaseFixture))]
+public sealed class ReleaseScriptTests(ReleaseFixture release) : IDisposable
 {
-    private const string TestReleaseVersion = "0.0.1-test.1";
+    private const string Version = ReleaseFixture.Version;
 
     private readonly TemporaryFolder _folder = new();
 
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Release_contains_working_programs_packages_the_lab_and_checksums()
+    public async Task Every_file_has_a_correct_checksum()
     {
-        // Disable node reuse. MSBuild worker processes that outlive the script would keep its output pipe open, and the
-        // test would keep waiting for the output to end.
-        await RunWithoutTimeoutAsync(
-            Repository.GetFullPath("eng/release"),
-            [TestReleaseVersion, "--out", "."],
-            new() { ["MSBUILDDISABLENODEREUSE"] = "1" }
+        var result = await TestChildProcess.RunAsync(
+            release.Folder,
+            "sha256sum",
+            ["--check", "--strict", "SHA256SUMS"]
         );
 
-        await RunProgramAsync("sha256sum", "--check", "--strict", "SHA256SUMS");
-        Assert.Contains($"Ordo.Client.{TestReleaseVersion}.nupkg", _folder.FileAndFolderNames);
-        Assert.Contains($"Ordo.Server.{TestReleaseVersion}.nupkg", _folder.FileAndFolderNames);
-        Assert.Contains($"Ordo.DistributedLock.{TestReleaseVersion}.nupkg", _folder.FileAndFolderNames);
-        await using var lab = await ZipFile.OpenReadAsync(_folder["lab.zip"], TestContext.Current.CancellationToken);
+        var files = Directory.GetFiles(release.Folder).Select(Path.GetFileName).Where(name => name != "SHA256SUMS");
+        Assert.Equivalent(files.Select(name => $"{name}: OK"), result.AssertSuccess(), strict: true);
+    }
+
+    [Fact]
+    public void Every_packable_project_has_a_package()
+    {
+        var expected = Repository
+            .EnumerateFiles(["src", "integrations"], "*.csproj")
+            .Select(Repository.GetFullPath)
+            .Where(project => XDocument.Load(project).Descendants("IsPackable").Any(flag => flag.Value == "true"))
+            .Select(project => release[$"{Path.GetFileNameWithoutExtension(project)}.{Version}.nupkg"]);
+
+        Assert.Equivalent(expected, Directory.GetFiles(release.Folder, "*.nupkg"), strict: true);
+    }
+
+    [Fact]
+    public void Lab_contains_the_page_and_the_builds_with_injected_bugs()
+    {
+        using var lab = ZipFile.OpenRead(release["lab.zip"]);
+
         Assert.NotNull(lab.GetEntry("index.html"));
         Assert.NotNull(lab.GetEntry("_framework/dotnet.acknowledge-before-flush.js"));
+    }
 
-        await ExtractAndVerifyArchiveAsync("ordo", hasReferenceSystems: false);
-        await ExtractAndVerifyArchiveAsync("ordo-full", hasReferenceSystems: true);
-        await RunEndToEndTestsAsync(_folder[$"ordo-{TestReleaseVersion}-linux-x64/ordo"]);
+    [Fact]
+    public async Task Installed_tool_runs_a_cluster()
+    {
+        await RunProgramAsync(
+            "dotnet",
+            "tool",
+            "install",
+            "Ordo.Cli",
+            "--tool-path",
+            "bin",
+            "--source",
+            release.Folder
+        );
+
+        await VerifyProgramAsync(_folder["bin/ordo"], hasReferenceSystems: false);
+        VerifySbom($"Ordo.Cli.{Version}", runtimePacks: []);
+    }
+
+    [Fact]
+    public async Task Native_program_passes_end_to_end_tests()
+    {
+        var ordo = await ExtractAndVerifyArchiveAsync("ordo", "linux-x64", runtime: "Runtime.NativeAOT");
+
+        await VerifyProgramAsync(ordo, hasReferenceSystems: false);
+        await RunEndToEndTestsAsync(ordo);
+    }
+
+    [Fact]
+    public async Task Full_program_includes_the_reference_systems()
+    {
+        var ordo = await ExtractAndVerifyArchiveAsync("ordo-full", "linux-x64");
+
+        await VerifyProgramAsync(ordo, hasReferenceSystems: true);
+    }
+
+    /// <summary>These programs cannot run here, so the test reads the processor type from their headers.</summary>
+    [Theory]
+    [InlineData("linux-arm64", "^7F454C46.{28}B700")] // ELF, EM_AARCH64
+    [InlineData("osx-arm64", "^CFFAEDFE0C000001")] // Mach-O, CPU_TYPE_ARM64
+    [InlineData("osx-x64", "^CFFAEDFE07000001")] // Mach-O, CPU_TYPE_X86_64
+    public async Task Unix_archive_contains_a_program_for_its_platform(string platform, string headerPattern)
+    {
+        await using var program = File.OpenRead(await ExtractAndVerifyArchiveAsync("ordo", platform));
+
+        var header = new byte[20];
+        await program.ReadExactlyAsync(header, TestContext.Current.CancellationToken);
+        Assert.Matches(headerPattern, Convert.ToHexString(header));
+    }
+
+    [Fact]
+    public async Task Windows_archive_contains_a_console_program_for_x64()
+    {
+        await using var program = File.OpenRead(await ExtractAndVerifyArchiveAsync("ordo", "win-x64"));
+
+        var headers = new PEHeaders(program);
+        Assert.True(headers.IsConsoleApplication);
+        Assert.Equal(Machine.Amd64, headers.CoffHeader.Machine);
     }
 
     /// <summary>Repeats some tests with the native executable, from which the compiler removes unused code.</summary>
@@ -51,48 +124,77 @@ public sealed class ReleaseScriptTests : IDisposable
             typeof(TopicCommandTests),
             typeof(TreeCommandTests),
         ];
-        await RunWithoutTimeoutAsync(
+        await using var tests = TestChildProcess.Start(
+            _folder.Path,
             Environment.ProcessPath!,
             ["--filter-class", .. classes.Select(type => type.FullName!)],
-            new() { ["ORDO_EXE"] = executable, ["ORDO_TEST_TIER"] = "integration" }
+            new Dictionary<string, string> { ["ORDO_EXE"] = executable, ["ORDO_TEST_TIER"] = "integration" }
         );
+        var exitCode = await tests.ExitCodeTask.WaitAsync(TestContext.Current.CancellationToken);
+        Assert.True(exitCode == 0, string.Join('\n', [.. tests.OutputLines, .. tests.ErrorLines]));
     }
 
-    private async Task RunWithoutTimeoutAsync(
-        string program,
-        string[] arguments,
-        Dictionary<string, string> environment
-    )
+    /// <summary>Checks the files that accompany a program, and returns the path of the program.</summary>
+    private async Task<string> ExtractAndVerifyArchiveAsync(string edition, string platform, string runtime = "Runtime")
     {
-        await using var process = TestChildProcess.Start(_folder.Path, program, arguments, environment);
-        var exitCode = await process.ExitCodeTask.WaitAsync(TestContext.Current.CancellationToken);
-        Assert.True(exitCode == 0, string.Join('\n', [.. process.OutputLines, .. process.ErrorLines]));
-    }
+        var name = $"{edition}-{Version}-{platform}";
+        var wasSkipped = release.Log.Any(line => line.Contains($"skipped {name}", StringComparison.Ordinal));
+        Assert.SkipWhen(wasSkipped && platform != "linux-x64", $"The .NET runtime for {platform} cannot be restored.");
 
-    private async Task ExtractAndVerifyArchiveAsync(string name, bool hasReferenceSystems)
-    {
-        var releaseFolder = _folder[$"{name}-{TestReleaseVersion}-linux-x64"];
-        await RunProgramAsync("tar", "-xzf", $"{releaseFolder}.tar.gz");
-        Assert.True(File.Exists(Path.Combine(releaseFolder, "LICENSE")));
-        Assert.True(File.Exists(Path.Combine(releaseFolder, "ordo.service")));
+        var isWindows = platform == "win-x64";
+        if (isWindows)
+        {
+            await ZipFile.ExtractToDirectoryAsync(
+                release[$"{name}.zip"],
+                _folder.Path,
+                TestContext.Current.CancellationToken
+            );
+        }
+        else
+        {
+            await RunProgramAsync("tar", "-xzf", release[$"{name}.tar.gz"]);
+        }
+
+        Assert.True(File.Exists(_folder[$"{name}/LICENSE"]));
+        Assert.Equal(
+            platform.StartsWith("linux", StringComparison.Ordinal),
+            File.Exists(_folder[$"{name}/ordo.service"])
+        );
         Assert.Contains(
             "google.protobuf/",
-            File.ReadAllText(Path.Combine(releaseFolder, "THIRD-PARTY-NOTICES")),
+            File.ReadAllText(_folder[$"{name}/THIRD-PARTY-NOTICES"]),
             StringComparison.Ordinal
         );
+        VerifySbom(
+            name,
+            [$"Microsoft.NETCore.App.{runtime}.{platform}", $"Microsoft.AspNetCore.App.Runtime.{platform}"]
+        );
+        return _folder[isWindows ? $"{name}/ordo.exe" : $"{name}/ordo"];
+    }
 
-        var ordo = Path.Combine(releaseFolder, "ordo");
-        Assert.StartsWith(
-            TestReleaseVersion,
-            Assert.Single(await RunProgramAsync(ordo, "--version")),
-            StringComparison.Ordinal
-        );
+    private void VerifySbom(string name, string[] runtimePacks)
+    {
+        var sbom = JsonNode.Parse(File.ReadAllText(release[$"{name}.cdx.json"]))!;
+        var namesByType = sbom["components"]!
+            .AsArray()
+            .ToLookup(component => (string)component!["type"]!, component => (string)component!["name"]!);
+
+        Assert.Equal(Version, (string?)sbom["metadata"]!["component"]!["version"]);
+        Assert.Equal(runtimePacks, namesByType["framework"]);
+        string[] libraries = ["System.CommandLine", "Google.Protobuf", "OpenTelemetry.Api", "preact", "uplot", "htm"];
+        Assert.All(libraries, library => Assert.Contains(library, namesByType["library"]));
+        Assert.DoesNotContain("Microsoft.NET.ILLink.Tasks", namesByType["library"]);
+    }
+
+    private async Task VerifyProgramAsync(string ordo, bool hasReferenceSystems)
+    {
+        Assert.StartsWith(Version, Assert.Single(await RunProgramAsync(ordo, "--version")), StringComparison.Ordinal);
         var help = await RunProgramAsync(ordo, "--help");
         Assert.Equal(hasReferenceSystems, help.Any(line => line.StartsWith("  chord ", StringComparison.Ordinal)));
 
         var basePort = Clusters.MemberPorts.AllocateBasePort(members: 1);
         await using var up = TestChildProcess.Start(
-            releaseFolder,
+            _folder.Path,
             ordo,
             ["up", "--members", "1", "--base-port", $"{basePort}"]
         );
