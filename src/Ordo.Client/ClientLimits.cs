@@ -22,6 +22,8 @@ internal static class ClientLimits
     private const int MaxLockHolders = 1000;
     private const int MaxLockValueBytes = 1024;
     private const int MaxNameLength = 200;
+    private const int MaxSeriesLength = 40;
+    private const int MaxNumberLength = 200;
     private const int MaxIdempotencyKeyLength = 200;
     private const int MinTokenLength = 20;
     private const int MaxIdsPerRequest = 100_000;
@@ -45,6 +47,33 @@ internal static class ClientLimits
                 $"Invalid {kind} name '{TruncateForErrorMessage(name)}'. "
                     + $"Use 1 to {MaxNameLength} characters: letters, digits, '.', '_', ':' or '-'.",
                 nameof(name)
+            );
+        }
+    }
+
+    public static void CheckSeries(string series)
+    {
+        ArgumentNullException.ThrowIfNull(series);
+        var hasValidCharacters = series.All(static character =>
+            char.IsAsciiLetterOrDigit(character) || character is '.' or '_' or '-'
+        );
+        if (series.Length is 0 or > MaxSeriesLength || !hasValidCharacters)
+        {
+            throw new ArgumentException(
+                $"Invalid series '{TruncateForErrorMessage(series)}'. "
+                    + $"Use 1 to {MaxSeriesLength} ASCII letters, digits, '.', '_' or '-'.",
+                nameof(series)
+            );
+        }
+    }
+
+    public static void CheckMaxNumberLength(int? maxLength)
+    {
+        if (maxLength is < 1 or > MaxNumberLength)
+        {
+            throw new ArgumentOutOfRangeException(
+                nameof(maxLength),
+                $"Invalid maximum length {maxLength}. Use 1 to {MaxNumberLength}, or null for no limit."
             );
         }
     }

@@ -58,6 +58,12 @@ public readonly record struct IdRange(long First, long Last, long Step = 1) : IR
         init => _documentDateText = value?.ToString("O", CultureInfo.InvariantCulture);
     }
 
+    /// <summary>
+    /// Gets the series of the formatted numbers, or null if the format has none. A retry with the same idempotency key
+    /// reports the original series, even if it requested another one.
+    /// </summary>
+    public string? Series { get; init; }
+
     /// <summary>Gets the number of IDs in the range.</summary>
     public int Count => Step <= 0 ? 0 : (int)(((Last - First) / Step) + 1);
 

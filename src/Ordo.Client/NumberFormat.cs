@@ -5,9 +5,11 @@ namespace Ordo.Client;
 /// </summary>
 /// <param name="Format">
 /// A template such as <c>INV-{yyyy}-{id:00000}</c>. <c>{id}</c> is the ID, and zeros after a colon set its minimum
-/// number of digits. <c>{yyyy}</c>, <c>{yy}</c>, <c>{MM}</c> and <c>{dd}</c> are parts of the document date.
-/// <c>{end:yyyy}</c> and <c>{end:yy}</c> are the year in which the period ends. If numbering restarts, the template
-/// must contain enough of the date to distinguish the periods.
+/// number of digits. <c>{yyyy}</c> and <c>{yy}</c> are the year in which the document's fiscal year begins, and
+/// <c>{end:yyyy}</c> and <c>{end:yy}</c> are the year in which it ends. <c>{q}</c>, <c>{MM}</c>, <c>{ww}</c> and
+/// <c>{dd}</c> are the quarter, month, ISO week and day. <c>{series}</c> is the value passed to
+/// <see cref="ISequence.WithSeries"/>. <c>{luhn}</c> and <c>{mod97}</c> (ISO 7064 MOD 97-10) are check digits for the
+/// text before them. If numbering restarts, the template must contain enough of the date to distinguish the periods.
 /// </param>
 /// <param name="Period">When numbering restarts.</param>
 /// <example>
@@ -45,6 +47,12 @@ public sealed record NumberFormat(string Format, NumberPeriod Period = NumberPer
     /// register already exists, null accepts its current retention.
     /// </summary>
     public TimeSpan? KeyRetention { get; init; }
+
+    /// <summary>
+    /// Gets the maximum <see cref="string.Length"/> of a formatted number, from 1 to 200, or null for no limit. A
+    /// request for a longer number is rejected with <see cref="OrdoErrorCode.NumberTooLong"/>, and consumes nothing.
+    /// </summary>
+    public int? MaxLength { get; init; }
 }
 
 /// <summary>Specifies when the numbering of a register restarts.</summary>
@@ -61,4 +69,12 @@ public enum NumberPeriod
 
     /// <summary>Numbering restarts each day.</summary>
     Day = 3,
+
+    /// <summary>Numbering restarts every three months, counted from <see cref="NumberFormat.YearStart"/>.</summary>
+    Quarter = 4,
+
+    /// <summary>
+    /// Numbering restarts each Monday. Years and weeks are those of ISO 8601, so January 1, 2027 is in week 53 of 2026.
+    /// </summary>
+    Week = 5,
 }

@@ -19,11 +19,15 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
     /// <summary>The condition on every write, as <c>NAME=TOKEN</c>, or null.</summary>
     public string? Fence { get; private init; }
 
+    /// <summary>The series of this handle, or an empty string.</summary>
+    private string Series { get; init; } = "";
+
     public ISequence WithFence(LockFence fence) =>
-        new SequenceHandle(client, Name, MustExist) { Fence = FenceHeader.Format(fence) };
+        new SequenceHandle(client, Name, MustExist) { Fence = FenceHeader.Format(fence), Series = Series };
 
     public ValueTask<long> NextAsync(string? idempotencyKey = null, CancellationToken cancellationToken = default)
     {
+        ThrowIfSeriesIsSet();
         ClientLimits.CheckIdempotencyKey(idempotencyKey);
         if (OrdoClientTelemetry.HasNextIdCallListeners)
         {
@@ -40,6 +44,7 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
         CancellationToken cancellationToken = default
     )
     {
+        ThrowIfSeriesIsSet();
         ClientLimits.CheckIdCount(count);
         ClientLimits.CheckIdempotencyKey(idempotencyKey);
         return OrdoClientTelemetry.HasNextIdCallListeners
@@ -98,7 +103,12 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
     /// </summary>
     private Issue CreateAndCacheIssueRequest(DateOnly date, int count)
     {
-        var issue = new Issue { Date = date.ToString("O", CultureInfo.InvariantCulture), Count = (uint)count };
+        var issue = new Issue
+        {
+            Date = date.ToString("O", CultureInfo.InvariantCulture),
+            Count = (uint)count,
+            Series = Series,
+        };
         _cachedIssueRequest = new CachedIssueRequest(date, count, issue);
         return issue;
     }
@@ -130,6 +140,7 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
     {
         ArgumentNullException.ThrowIfNull(format);
         ClientLimits.CheckSequenceSettings(format.Start, step: 1, format.KeyRetention);
+        ClientLimits.CheckMaxNumberLength(format.MaxLength);
         var request = new CreateRegisterRequest
         {
             Name = Name,
@@ -138,6 +149,7 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
             YearStart = format.YearStart,
             Chronological = format.IsChronological,
             Start = format.Start,
+            MaxLength = (uint)(format.MaxLength ?? 0),
             KeyRetentionMs = (long)(format.KeyRetention?.TotalMilliseconds ?? 0),
             PeriodStartIds = { format.PeriodStartIds.ToDictionary() },
         };
@@ -227,6 +239,16 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
 
     private static async ValueTask<long> AwaitFirstIdOfRangeAsync(ValueTask<IdRange> ids) =>
         (await ids.ConfigureAwait(false)).First;
+
+    private void ThrowIfSeriesIsSet()
+    {
+        if (Series.Length > 0)
+        {
+            throw new InvalidOperationException(
+                $"A number of the series '{Series}' needs the date of its document. Pass a date to NextAsync."
+            );
+        }
+    }
 
     /// <summary>Sends a unary write with this handle's fence.</summary>
     private Task<TReply> WriteAsync<TRequest, TReply>(

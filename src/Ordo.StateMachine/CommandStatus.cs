@@ -170,6 +170,21 @@ public enum CommandStatus
     /// </summary>
     FormatImmutable = 62,
 
+    /// <summary>The register's format has a series, but the request or the new format has none.</summary>
+    SeriesRequired = 63,
+
+    /// <summary>The request or the new format has a series, but the register's format has none.</summary>
+    SeriesNotAllowed = 64,
+
+    /// <summary>The series differs from another only by case. The payload is <see cref="ConflictingSeries"/>.</summary>
+    SeriesConflict = 65,
+
+    /// <summary>The register has the maximum number of series.</summary>
+    SeriesLimitExceeded = 66,
+
+    /// <summary>A number would exceed the maximum length. The payload is <see cref="OverlongNumber"/>.</summary>
+    NumberTooLong = 67,
+
     /// <summary>The topic does not exist.</summary>
     TopicNotFound = 80,
 

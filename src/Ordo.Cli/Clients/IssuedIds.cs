@@ -36,6 +36,11 @@ internal sealed record IssuedIds(string SequenceName, IdRange Ids, string? Idemp
                 json.WriteEndArray();
             }
 
+            if (Ids.Series is { } series)
+            {
+                json.WriteString("series", series);
+            }
+
             if (Ids.KeyExpiresAt is { } expires)
             {
                 json.WriteString("keyExpires", $"{expires.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'}");

@@ -55,6 +55,13 @@ internal static class NextIdsCliCommand
             0,
             3600
         );
+        var series = new SeriesOption(
+            "The series whose counter to use, such as a branch. A format with {series} requires it."
+        );
+        var preview = new Option<bool>("--preview")
+        {
+            Description = "Print the next formatted number without consuming or reserving it.",
+        };
         var fence = new FenceOption();
         var command = new CliCommand(
             "next",
@@ -64,6 +71,7 @@ internal static class NextIdsCliCommand
             "ordo next invoices --count 5",
             "ordo next invoices --key order-4711",
             "ordo next invoices --key order-4711 --date 2026-12-31",
+            "ordo next receipts --series BER --date 2026-12-31 --preview",
             "ordo next invoices --watch --interval 0.1"
         )
         {
@@ -71,13 +79,24 @@ internal static class NextIdsCliCommand
             count,
             key,
             date,
+            series,
+            preview,
             watch,
             interval,
             fence,
         };
         command.Validators.Add(result =>
         {
-            if (result.GetValue(watch) && result.GetResult(date) is not null)
+            Option[] issueOptions = [count, key, watch, fence];
+            if (result.GetValue(preview) && issueOptions.Any(option => result.GetResult(option) is { Implicit: false }))
+            {
+                result.AddError("--preview cannot be combined with --count, --key, --watch or --fence");
+            }
+            else if (result.GetValue(watch) && result.GetResult(series) is not null)
+            {
+                result.AddError("--series cannot be combined with --watch");
+            }
+            else if (result.GetValue(watch) && result.GetResult(date) is not null)
             {
                 result.AddError("--date cannot be combined with --watch");
             }
@@ -104,17 +123,45 @@ internal static class NextIdsCliCommand
             DateOnly? day = parsed.GetValue(date) is { } text
                 ? DateOnly.ParseExact(text, "O", CultureInfo.InvariantCulture)
                 : null;
+            var seriesName = parsed.GetValue(series);
+            if (parsed.GetValue(preview))
+            {
+                return PrintPreviewAsync(parsed, sequence, day ?? GetDefaultDate("--preview"), seriesName);
+            }
+
+            if (seriesName is not null)
+            {
+                day ??= GetDefaultDate("--series");
+            }
+
             return PrintNextAsync(
                 parsed.GetConnection(),
                 sequence,
                 idCount,
                 parsed.GetValue(key),
                 day,
+                seriesName,
                 parsed.GetValue(fence),
                 parsed.WantsJson
             );
         });
         return command;
+    }
+
+    private static DateOnly GetDefaultDate(string option) =>
+        IsInteractive()
+            ? DateOnly.FromDateTime(DateTime.Today)
+            : throw new CommandException(
+                $"{option} needs the date of the document. Add --date, such as --date 2026-12-31.",
+                CommandException.UsageExitCode
+            );
+
+    private static async Task PrintPreviewAsync(ParseResult parsed, string name, DateOnly date, string? series)
+    {
+        using var client = await parsed.ConnectAsync();
+        var sequence = SeriesOption.Apply(client.GetSequence(name), series);
+        var next = new IssuedIds(name, await sequence.PreviewAsync(date), IdempotencyKey: null);
+        Console.Out.WriteLine(parsed.WantsJson ? next.ToJson() : next.ToText());
     }
 
     private static async Task PrintNextAsync(
@@ -123,6 +170,7 @@ internal static class NextIdsCliCommand
         int count,
         string? userKey,
         DateOnly? date,
+        string? series,
         LockFence? fence,
         bool json
     )
@@ -137,7 +185,7 @@ internal static class NextIdsCliCommand
         // the disposal, because the process is about to exit. Closing an HTTP/2 connection is slow, since .NET captures
         // a stack trace when it does so.
         using var disposal = OperatingSystem.IsWindows() ? client : null;
-        var sequence = GetSequence(client, name, fence);
+        var sequence = SeriesOption.Apply(GetSequence(client, name, fence), series);
         var key = userKey ?? ClientErrors.NewIdempotencyKey();
         var wasMissing = await sequence.GetAsync() is null;
         IdRange? ids = null;

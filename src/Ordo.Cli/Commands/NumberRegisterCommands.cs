@@ -13,24 +13,32 @@ namespace Ordo.Cli.Commands;
 /// <summary>The subcommands of <c>ordo seq</c> for registers, which are sequences with a format.</summary>
 internal static partial class NumberRegisterCommands
 {
+    private const int CsvBufferSize = 16 * 1024;
     private const string TableHeader = "number            date        key";
 
     public static CliCommand CreateRegisterCommand()
     {
         var name = CreateNameArgument();
-        var period = CreatePeriodOption(
-            "Show or archive only the numbers of this period (a year, month or day), such as 2026."
-        );
+        var period = CreatePeriodOption("Show or archive only the numbers of this period, such as 2026.");
         var from = CreateBoundOption("--from", "The first ID or document date to show.");
         var to = CreateBoundOption("--to", "The last ID or document date to show.");
         var number = new Option<string>("--number")
         {
             Description =
                 "Show only this formatted number, such as INV-2026-00017. You can pass just the ID (17), "
-                + "unless the sequence issued that ID in more than one period (year, month or day).",
+                + "unless the sequence issued that ID in more than one period, or has a series or check digits.",
             HelpName = "NUMBER",
         };
         var csv = new Option<bool>("--csv") { Description = "Print CSV, for spreadsheets and auditors." };
+        var bom = new Option<bool>("--bom")
+        {
+            Description = "With --csv: start with a byte order mark, so that Excel reads the file as UTF-8.",
+        };
+        var semicolons = new Option<bool>("--semicolons")
+        {
+            Description = "With --csv: separate fields with semicolons, for Excel in regions with a decimal comma.",
+        };
+        var series = new SeriesOption("Show only the numbers of this series.");
         var archive = new Option<string>("--archive")
         {
             CustomParser = CreateNonEmptyParser("--archive"),
@@ -55,22 +63,29 @@ internal static partial class NumberRegisterCommands
             from,
             to,
             number,
+            series,
             csv,
+            bom,
+            semicolons,
             archive,
         };
         command.Validators.Add(result =>
         {
-            Option[] incompatible = [from, to, number, csv];
+            Option[] incompatible = [from, to, number, series, csv];
             if (
                 result.GetResult(archive) is not null
                 && incompatible.Any(option => result.GetResult(option) is { Implicit: false })
             )
             {
-                result.AddError("--archive cannot be combined with --from, --to, --number or --csv");
+                result.AddError("--archive cannot be combined with --from, --to, --number, --series or --csv");
             }
             else if (result.GetValue(csv) && result.GetValue(GlobalOptions.Json))
             {
                 result.AddError("give --csv or --json, not both");
+            }
+            else if (!result.GetValue(csv) && (result.GetValue(bom) || result.GetValue(semicolons)))
+            {
+                result.AddError("--bom and --semicolons require --csv");
             }
         });
         command.SetAction(async parsed =>
@@ -95,13 +110,18 @@ internal static partial class NumberRegisterCommands
                 return;
             }
 
-            await using var output = StandardOutput.OpenBuffered();
-            var pages = sequence.ReadRegisterAsync(filter);
+            var pages = SeriesOption.Apply(sequence, parsed.GetValue(series)).ReadRegisterAsync(filter);
             if (parsed.GetValue(csv))
             {
-                await RegisterCsvFile.WriteAsync(pages, output);
+                // CSV is always UTF-8, regardless of the console's encoding.
+                await using var csvOutput = new StreamWriter(StandardOutput.OpenStream(), bufferSize: CsvBufferSize);
+                var format = new StateMachine.RegisterCsvFormat(parsed.GetValue(semicolons), parsed.GetValue(bom));
+                await RegisterCsvFile.WriteAsync(pages, csvOutput, format);
+                return;
             }
-            else if (parsed.WantsJson)
+
+            await using var output = StandardOutput.OpenBuffered();
+            if (parsed.WantsJson)
             {
                 await PrintJsonAsync(pages, output);
             }
@@ -120,7 +140,7 @@ internal static partial class NumberRegisterCommands
         {
             Description =
                 "The formatted number, such as INV-2026-00017. You can pass just the ID (17), unless the "
-                + "sequence issued that ID in more than one period (year, month or day).",
+                + "sequence issued that ID in more than one period, or has a series or check digits.",
             HelpName = "NUMBER",
         };
         var reason = new Option<string>("--reason")
@@ -166,7 +186,7 @@ internal static partial class NumberRegisterCommands
         var name = CreateNameArgument();
         var period = new Argument<string>("period")
         {
-            Description = "The period (a year, month or day), such as 2025, 2025-12 or 2025-12-31.",
+            Description = "The period, such as 2025, 2025-Q4, 2025-12, 2025-W52 or 2025-12-31.",
             HelpName = "PERIOD",
         };
         var reopen = new Option<bool>("--reopen")
@@ -175,7 +195,7 @@ internal static partial class NumberRegisterCommands
         };
         var command = new CliCommand(
             "close",
-            "Closes a period (a year, month or day), so that the sequence issues no more numbers for that period.",
+            "Closes a period, so that the sequence issues no more numbers for that period.",
             "ordo seq close invoices 2025",
             "ordo seq close invoices 2025 --reopen"
         )
@@ -216,9 +236,7 @@ internal static partial class NumberRegisterCommands
             HelpName = "FILE",
             AllowMultipleArgumentsPerToken = false,
         };
-        var period = CreatePeriodOption(
-            "Compare only the numbers of one period (a year, month or day), such as " + "2026."
-        );
+        var period = CreatePeriodOption("Compare only the numbers of one period, such as " + "2026.");
         var command = new CliCommand(
             "check",
             "Compares the numbers that a sequence issued with the numbers on your documents. Lists the differences, "
@@ -263,8 +281,7 @@ internal static partial class NumberRegisterCommands
     }
 
     /// <summary>
-    /// Returns how often the numbering restarts: "year", "month" or "day". Returns null if the numbering never
-    /// restarts.
+    /// Returns how often the numbering restarts, such as "year". Returns null if the numbering never restarts.
     /// </summary>
     public static string? FormatPeriod(NumberPeriod period) =>
         period == NumberPeriod.Never ? null : period.ToString().ToLowerInvariant();
@@ -408,7 +425,8 @@ internal static partial class NumberRegisterCommands
             JsonOutput.FormatTime(entry.IssuedAt),
             entry.IdempotencyKey,
             JsonOutput.FormatTime(entry.VoidedAt),
-            entry.VoidReason
+            entry.VoidReason,
+            entry.Series
         );
 
     private sealed record EntryJson(
@@ -419,7 +437,8 @@ internal static partial class NumberRegisterCommands
         string? Time,
         string? Key,
         string? Voided,
-        string? Reason
+        string? Reason,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Series
     );
 
     private sealed record VoidJson(string Name, string Number, long Id);

@@ -18,8 +18,8 @@ internal sealed class RestoreFenceReleaseOptions
     {
         Description =
             "A sequence and the last ID that it issued, such as tickets=1236. The sequence continues after that ID. "
-            + "If the sequence has a format, give the formatted number. If its numbering restarts every year, "
-            + "month or day, give the last number of each year, month or day. You can also pass a file with "
+            + "If the sequence has a format, give the formatted number. If its numbering restarts or has series, "
+            + "give the last number of each period and series. You can also pass a file with "
             + "one NAME=ID per line. Can be repeated.",
         HelpName = "NAME=ID|FILE",
         AllowMultipleArgumentsPerToken = false,
@@ -51,9 +51,9 @@ internal sealed class RestoreFenceReleaseOptions
     private readonly Option<string[]> _allowNewPeriodsOption = new("--allow-new-periods")
     {
         Description =
-            "Let this sequence issue numbers for periods (years, months or days) that are not in the backup. If "
-            + "the sequence already used such periods, also pass the last number of each to --above. Otherwise the "
-            + "sequence issues those periods' numbers again. Can be repeated.",
+            "Let this sequence issue numbers for periods and series that are not in the backup. If "
+            + "the sequence already used any of them, also pass the last number of each to --above. Otherwise the "
+            + "sequence issues their numbers again. Can be repeated.",
         HelpName = "NAME",
         AllowMultipleArgumentsPerToken = false,
     };
@@ -152,11 +152,11 @@ internal sealed class RestoreFenceReleaseOptions
                     + "docs/guides/runbooks/back-up-and-restore.md.",
             { AllowNewNamesOrPeriods: true, SequenceName: "" } => "sequences that are not in the backup can now be "
                 + "created and issue IDs",
-            { AllowNewNamesOrPeriods: true } => $"{release.SequenceName} can now issue numbers for periods (years, "
-                + "months or days) that are not in the backup",
+            { AllowNewNamesOrPeriods: true } => $"{release.SequenceName} can now issue numbers for periods and "
+                + "series that are not in the backup",
             { LastUsedNumbers.Count: > 0 } =>
                 $"{release.SequenceName} continues above {string.Join(" and ", release.LastUsedNumbers)}; "
-                    + "this unblocks only the period (year, month or day) that each listed number belongs to. "
+                    + "this unblocks only the period and series that each listed number belongs to. "
                     + "To unblock future periods, use --allow-new-periods.",
             { SequenceName.Length: > 0 } => $"{release.SequenceName} is released",
             { SkipIdCount: > 0 } =>

@@ -85,7 +85,7 @@ internal static class RestoreReport
 
         output.WriteLine();
         output.WriteLine(
-            "The restore blocked the following sequences and periods (years, months or days) to avoid duplicates. "
+            "The restore blocked the following sequences and periods to avoid duplicates. "
                 + "They issue no numbers until you specify the last number that each one used:"
         );
         foreach (var fence in fences.Take(MaxRestoreFencesListed))
@@ -120,8 +120,11 @@ internal static class RestoreReport
                 : $"{fence.SequenceName} (removed)";
         }
 
+        var series = fence.Series.Length > 0 ? $", series {fence.Series}" : "";
+        var hasSeries = NumberFormat.Parse(register.Formats[0].Format, register.PeriodRule).HasSeries;
+        var scope = hasSeries ? "period and series" : "period";
         return fence.PeriodStartDate is { } period
-            ? $"{fence.SequenceName}: period {register.PeriodRule.GetPeriodName(period)}"
-            : $"{fence.SequenceName}: every period that is not in the backup";
+            ? $"{fence.SequenceName}: period {register.PeriodRule.GetPeriodName(period)}{series}"
+            : $"{fence.SequenceName}: every {scope} that is not in the backup";
     }
 }

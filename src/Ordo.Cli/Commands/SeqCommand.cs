@@ -61,8 +61,8 @@ internal static partial class SeqCommand
         var start = new Option<string[]>("--start")
         {
             Description =
-                "The first ID. Default: 1. With --period, numbering restarts at this ID every year, month or day. "
-                + "To set the first ID of one particular year, month or day, use PERIOD=ID, such as 2026=1236. "
+                "The first ID. Default: 1. With --period, numbering restarts at this ID in every period. "
+                + "To set the first ID of one particular period, use PERIOD=ID, such as 2026=1236. "
                 + "Can be repeated.",
             HelpName = "N|PERIOD=N",
             AllowMultipleArgumentsPerToken = false,
@@ -80,14 +80,16 @@ internal static partial class SeqCommand
             "The template for the numbers, such as INV-{yyyy}-{id:00000}. A sequence with a format records every "
                 + "number in its register for audits. {id} is the ID, and {id:00000} pads it with zeros. {yyyy}, "
                 + "{yy}, {MM} and {dd} are the year, month and day. {end:yyyy} and {end:yy} are the year in which "
-                + "the period ends, such as 2027 for the fiscal year 2026-27."
+                + "the fiscal year ends, such as 2027 for 2026-27. {q} is the quarter, and {ww} is the ISO week. "
+                + "{series} is a name with its own counter, which the caller chooses. {luhn} and {mod97} are check "
+                + "digits for the text before them."
         );
         var period = new Option<string>("--period")
         {
             Description =
-                "With --format: whether numbering restarts every year, month or day. By default, it never "
-                + "restarts.",
-            HelpName = "year|month|day",
+                "With --format: how often numbering restarts. Use year, quarter, month, week (ISO 8601) or day. By "
+                + "default, it never restarts.",
+            HelpName = "PERIOD",
         };
         var yearBegins = new Option<string>("--year-begins")
         {
@@ -102,6 +104,12 @@ internal static partial class SeqCommand
                 "Keep document dates in order. For example, if the last number is dated May 5, a request for May 3 "
                 + "gets a number dated May 5.",
         };
+        var maxLength = CliOptions.IntegerOption(
+            "--max-length",
+            "With --format: the maximum length of a number. A request for a longer number is rejected.",
+            1,
+            StateMachine.NumberFormat.MaxNumberLength
+        );
         var command = new CliCommand(
             "create",
             "Creates a sequence. It also succeeds if the sequence exists with the same settings.",
@@ -118,6 +126,7 @@ internal static partial class SeqCommand
             period,
             yearBegins,
             chronological,
+            maxLength,
         };
         command.SetAction(async parsed =>
         {
@@ -140,6 +149,7 @@ internal static partial class SeqCommand
                     YearStart = parsed.GetValue(yearBegins) ?? "01-01",
                     IsChronological = parsed.GetValue(chronological),
                     Start = firstId,
+                    MaxLength = (int?)parsed.GetValue(maxLength),
                     PeriodStartIds = periodStartIds,
                     KeyRetention = keyRetention,
                 };
@@ -148,10 +158,11 @@ internal static partial class SeqCommand
                 (parsed.GetValue(period) ?? parsed.GetValue(yearBegins)) is not null
                 || parsed.GetValue(chronological)
                 || periodStartIds.Count > 0
+                || parsed.GetValue(maxLength) is not null
             )
             {
                 throw new CommandException(
-                    "The options for periods and dates (--period, --year-begins, --chronological and "
+                    "The options for document numbers (--period, --year-begins, --chronological, --max-length and "
                         + "--start PERIOD=ID) need a format, such as --format 'INV-{yyyy}-{id:00000}'.",
                     CommandException.UsageExitCode
                 );
@@ -204,8 +215,8 @@ internal static partial class SeqCommand
                 + "shorten the time from 7 days to 1 day, a new key may therefore still be kept for up to 7 days."
         );
         var format = CreateFormatOption(
-            "The new number format. It takes effect when numbering restarts in the next period (year, month or "
-                + "day). Numbers that were already issued keep their format."
+            "The new number format. It takes effect when numbering restarts in the next period. "
+                + "Numbers that were already issued keep their format."
         );
         var command = new CliCommand(
             "set",
@@ -270,7 +281,7 @@ internal static partial class SeqCommand
                     "Specify how sequences continue after the restore. Use --above NAME=ID to continue after an "
                         + "ID, --advance N to skip N IDs, or --assume-complete if no IDs were issued after the "
                         + "backup. To unblock sequences that are not in the backup, use --allow-new-names. To "
-                        + "unblock years, months or days that are not in the backup, use --allow-new-periods NAME.",
+                        + "unblock periods or series that are not in the backup, use --allow-new-periods NAME.",
                     CommandException.UsageExitCode
                 );
             }
@@ -368,9 +379,19 @@ internal static partial class SeqCommand
             yield return "chronological: yes";
         }
 
+        if (register.MaxLength is { } maxLength)
+        {
+            yield return $"maximum length: {maxLength}";
+        }
+
         if (register.Formats.Count > 1)
         {
             yield return $"formats: {string.Join(", then ", register.Formats.Select(DescribeFormat))}";
+        }
+
+        if (register.OmittedPeriodCount > 0)
+        {
+            yield return $"earlier periods that are not shown: {register.OmittedPeriodCount}";
         }
 
         foreach (var period in register.Periods)
@@ -379,7 +400,8 @@ internal static partial class SeqCommand
             var archivedCount = period.FirstRetainedId - period.Start;
             var archived = archivedCount > 0 ? $", {archivedCount} archived" : "";
             var closed = period.ClosedAt is { } closedAt ? $", closed on {closedAt.UtcDateTime:yyyy-MM-dd}" : "";
-            yield return $"{period.Name}: {last}, {period.VoidedCount} void{archived}{closed}";
+            var series = period.Series is null ? "" : $", series {period.Series}";
+            yield return $"{period.Name}{series}: {last}, {period.VoidedCount} void{archived}{closed}";
         }
     }
 
@@ -391,9 +413,14 @@ internal static partial class SeqCommand
         {
             null => NumberPeriod.Never,
             "year" => NumberPeriod.Year,
+            "quarter" => NumberPeriod.Quarter,
             "month" => NumberPeriod.Month,
+            "week" => NumberPeriod.Week,
             "day" => NumberPeriod.Day,
-            _ => throw new CommandException("A period must be year, month or day.", CommandException.UsageExitCode),
+            _ => throw new CommandException(
+                "A period must be year, quarter, month, week or day.",
+                CommandException.UsageExitCode
+            ),
         };
 
     /// <summary>
@@ -461,7 +488,9 @@ internal static partial class SeqCommand
             register.IsChronological,
             [.. register.Formats.Select(format => new RegisterFormatJson(format.FromPeriod, format.Format))],
             [.. register.Periods.Select(ToJson)],
-            sequence.RemovedSequenceNextId
+            sequence.RemovedSequenceNextId,
+            register.MaxLength,
+            register.OmittedPeriodCount > 0 ? register.OmittedPeriodCount : null
         );
 
     private static PeriodJson ToJson(RegisterPeriodInfo period) =>
@@ -472,7 +501,8 @@ internal static partial class SeqCommand
             period.LastNumber,
             period.FirstRetainedId,
             period.VoidedCount,
-            JsonOutput.FormatTime(period.ClosedAt)
+            JsonOutput.FormatTime(period.ClosedAt),
+            period.Series
         );
 
     private sealed record SequenceListJson(IReadOnlyList<SequenceJson> Sequences);
@@ -501,7 +531,9 @@ internal static partial class SeqCommand
         bool Chronological,
         IReadOnlyList<RegisterFormatJson> Formats,
         IReadOnlyList<PeriodJson> Periods,
-        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? RemovedNext
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? RemovedNext,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] int? MaxLength,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] int? OmittedPeriods
     );
 
     private sealed record RegisterFormatJson(string? From, string Format);
@@ -513,7 +545,8 @@ internal static partial class SeqCommand
         string? LastText,
         long KeptFrom,
         long Voids,
-        string? Closed
+        string? Closed,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Series
     );
 
     [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]

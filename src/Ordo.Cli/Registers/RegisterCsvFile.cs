@@ -1,4 +1,3 @@
-using System.Buffers;
 using Microsoft.VisualBasic.FileIO;
 using Ordo.Cli.Commands;
 using Ordo.Client;
@@ -10,10 +9,7 @@ namespace Ordo.Cli.Registers;
 /// <summary>Writes and reads registers as CSV (RFC 4180), in the same form as the REST API.</summary>
 internal static class RegisterCsvFile
 {
-    private const string Header = "number,period,id,date,time,key,voided,reason\n";
     private const int ColumnCount = 8;
-
-    private static readonly SearchValues<char> CharactersThatNeedQuotes = SearchValues.Create(",;\t\"\n\r");
 
     /// <summary>Writes a register. Nothing is written if the read fails before its first page.</summary>
     /// <returns>
@@ -21,7 +17,8 @@ internal static class RegisterCsvFile
     /// </returns>
     public static async Task<(ulong Position, long Count)> WriteAsync(
         IAsyncEnumerable<RegisterEntryPage> pages,
-        TextWriter output
+        TextWriter output,
+        RegisterCsvFormat format = default
     )
     {
         ulong? position = null;
@@ -30,12 +27,12 @@ internal static class RegisterCsvFile
         {
             if (position is null)
             {
-                await output.WriteAsync(Header);
+                await output.WriteAsync(format.Header);
             }
 
             foreach (var entry in page.Entries)
             {
-                await output.WriteAsync($"{string.Join(',', RegisterCsvRow.From(entry).Fields.Select(Quote))}\n");
+                await output.WriteAsync(format.FormatLine(RegisterCsvRow.From(entry).Fields));
             }
 
             position = page.Position;
@@ -57,7 +54,12 @@ internal static class RegisterCsvFile
                 lines is [{ Length: ColumnCount } header, ..]
                 && header[0] == "number"
                 && lines.TrueForAll(line => line.Length == ColumnCount)
-                ? [.. lines.Skip(1).Select(static fields => new RegisterCsvRow(fields))]
+                ?
+                [
+                    .. lines
+                        .Skip(1)
+                        .Select(static fields => new RegisterCsvRow([.. fields.Select(CsvFormulaEscaper.Unescape)])),
+                ]
                 : throw new CommandException(
                     $"'{file}' is not a register archive. Use a CSV file that Ordo wrote with --archive."
                 );
@@ -83,11 +85,6 @@ internal static class RegisterCsvFile
         }
     }
 
-    private static string Quote(string field) =>
-        field.AsSpan().ContainsAny(CharactersThatNeedQuotes)
-            ? $"\"{field.Replace("\"", "\"\"", StringComparison.Ordinal)}\""
-            : field;
-
     private static string[] ReadFields(TextFieldParser parser)
     {
         try
@@ -101,15 +98,15 @@ internal static class RegisterCsvFile
     }
 }
 
-/// <summary>One entry of a register as CSV fields, in which spreadsheet formulas are escaped.</summary>
+/// <summary>One entry of a register as CSV fields, without quotes or escapes.</summary>
 internal readonly record struct RegisterCsvRow(string[] Fields)
 {
-    public string FormattedNumber => CsvFormulaEscaper.Unescape(Fields[0]);
+    public string FormattedNumber => Fields[0];
     public string Period => Fields[1];
     public string DocumentDate => Fields[3];
-    public string IdempotencyKey => CsvFormulaEscaper.Unescape(Fields[5]);
+    public string IdempotencyKey => Fields[5];
     public bool IsVoid => Fields[6].Length > 0 || VoidReason.Length > 0;
-    public string VoidReason => CsvFormulaEscaper.Unescape(Fields[7]);
+    public string VoidReason => Fields[7];
 
     public static RegisterCsvRow From(RegisterEntry entry)
     {
@@ -124,6 +121,6 @@ internal readonly record struct RegisterCsvRow(string[] Fields)
             JsonOutput.FormatTime(entry.VoidedAt),
             entry.VoidReason,
         ];
-        return new RegisterCsvRow([.. fields.Select(field => CsvFormulaEscaper.Escape(field ?? ""))]);
+        return new RegisterCsvRow([.. fields.Select(field => field ?? "")]);
     }
 }

@@ -95,34 +95,33 @@ internal sealed class RegisterReconciliation
     {
         var rule = PeriodRule.Parse(NumberRegisterCommands.FormatPeriod(register.Period), register.YearStart);
         var formats = register.Formats.Select(entry => StateMachine.NumberFormat.Parse(entry.Format, rule)).ToList();
-        var periods = register.Periods.ToDictionary(period => period.Name);
+        var periods = register.Periods.ToDictionary(period => (period.Name, period.Series ?? ""));
+        var firstPeriod = register.Periods is [var first, ..] ? first.Name : null;
         foreach (var number in _unmatchedDocumentCountsByNumber.Keys.Order(StringComparer.Ordinal))
         {
-            var (period, id) = formats
-                .Select(format =>
-                    format.TryParseNumber(number, out var date, out var id)
-                        ? (rule.GetPeriodName(rule.GetPeriodStartDate(date)), id)
-                        : default
-                )
-                .FirstOrDefault(result => result != default);
+            var parsed = formats
+                .Select(format => format.ParseNumber(number))
+                .FirstOrDefault(result => result is not null);
+            var (date, series, id) = parsed.GetValueOrDefault();
+            var period = parsed is null ? null : rule.GetPeriodName(rule.GetPeriodStartDate(date));
             if (periodFilter is not null && period is not null && period != periodFilter)
             {
                 continue;
             }
 
-            var isKnown = period is not null && periods.ContainsKey(period);
-            if (
+            // A series that has no numbers yet starts at the start ID of its period.
+            var known = period is null
+                ? null
+                : periods.GetValueOrDefault((period, series)) ?? periods.GetValueOrDefault((period, ""));
+            var isBeforeFirstPeriod =
                 period is not null
-                && (
-                    isKnown
-                        ? id < periods[period].Start
-                        : string.CompareOrdinal(period, periods.Keys.FirstOrDefault()) < 0
-                )
-            )
+                && register.OmittedPeriodCount == 0
+                && string.CompareOrdinal(period, firstPeriod) < 0;
+            if (isBeforeFirstPeriod || id < known?.Start)
             {
                 OlderThanRegisterCount++;
             }
-            else if (isKnown && id < periods[period!].FirstRetainedId)
+            else if (id < known?.FirstRetainedId)
             {
                 UncomparedArchivedNumberCount++;
             }

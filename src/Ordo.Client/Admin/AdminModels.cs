@@ -54,12 +54,11 @@ public sealed record QuotaInfo(string? User, string Resource, long Count, long M
 /// </param>
 /// <param name="NeedsLastNumber">Whether the admin must specify the last number in use to remove this fence.</param>
 /// <param name="BackupTime">The time of the backup. Numbers that were issued later are unknown to the cluster.</param>
-public sealed record FenceInfo(
-    string? Sequence,
-    DateOnly? PeriodStart,
-    bool NeedsLastNumber,
-    DateTimeOffset BackupTime
-);
+public sealed record FenceInfo(string? Sequence, DateOnly? PeriodStart, bool NeedsLastNumber, DateTimeOffset BackupTime)
+{
+    /// <summary>The blocked series within the period, or null if the fence does not apply to a single series.</summary>
+    public string? Series { get; init; }
+}
 
 /// <summary>The settings that are stored in a cluster.</summary>
 /// <param name="AutoCreateSequences">

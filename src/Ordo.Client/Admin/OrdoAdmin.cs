@@ -499,7 +499,10 @@ public sealed class OrdoAdmin
             ProtocolMapper.ToDateOrNull(fence.PeriodStart),
             fence.NeedsLastNumber,
             DateTimeOffset.FromUnixTimeMilliseconds(fence.BackupTimeMs)
-        );
+        )
+        {
+            Series = ProtocolMapper.NullIfEmpty(fence.Series),
+        };
 
     private async Task<int> ChangeMembersAsync(ChangeMembersRequest request, CancellationToken cancellationToken)
     {

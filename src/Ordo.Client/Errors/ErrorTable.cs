@@ -82,6 +82,10 @@ internal static class ErrorTable
             OrdoErrorCode.RegisterChanged => Stored("register-changed", 409, FailedPrecondition),
             OrdoErrorCode.FormatConflict => Stored("format-conflict", 409, FailedPrecondition),
             OrdoErrorCode.FormatImmutable => Stored("format-immutable", 409, FailedPrecondition),
+            OrdoErrorCode.SeriesMismatch => Stored("series-mismatch", 400, InvalidArgument),
+            OrdoErrorCode.SeriesConflict => Stored("series-conflict", 409, FailedPrecondition),
+            OrdoErrorCode.SeriesLimitExceeded => Stored("series-limit-exceeded", 409, FailedPrecondition),
+            OrdoErrorCode.NumberTooLong => Stored("number-too-long", 409, OutOfRange),
 
             // Leases and locks.
             OrdoErrorCode.LeaseNotFound => Stored("lease-not-found", 404, NotFound),

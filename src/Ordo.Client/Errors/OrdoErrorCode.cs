@@ -253,4 +253,18 @@ public enum OrdoErrorCode
 
     /// <summary>The quota for the tree is exhausted.</summary>
     TreeQuotaExceeded = 70,
+
+    /// <summary>
+    /// The register's format has <c>{series}</c> and the request or the new format has no series, or the reverse.
+    /// </summary>
+    SeriesMismatch = 71,
+
+    /// <summary>The series differs from another series of the register only by case.</summary>
+    SeriesConflict = 72,
+
+    /// <summary>The register already has 10,000 series.</summary>
+    SeriesLimitExceeded = 73,
+
+    /// <summary>A number would exceed <see cref="NumberFormat.MaxLength"/>. No number was consumed.</summary>
+    NumberTooLong = 74,
 }

@@ -3,6 +3,39 @@ namespace Ordo.Client;
 // These methods read and maintain the register, which lists the numbers that a formatted sequence has issued.
 public partial interface ISequence
 {
+    /// <summary>Returns a handle for one series, such as a branch or a customer. It sends no request.</summary>
+    /// <remarks>
+    /// The format must contain <c>{series}</c>. Each series has its own counter, which begins with its first number.
+    /// The handle issues, previews and reads the numbers of its series. Everything else applies to the whole sequence,
+    /// including idempotency keys, voiding, closing and archiving. Requesting IDs without a date from the handle throws
+    /// <see cref="InvalidOperationException"/>.
+    /// </remarks>
+    /// <param name="series">
+    /// 1 to 40 ASCII letters, digits, '.', '_' or '-'. A sequence can have 10,000 series. No two of them may differ
+    /// only by case.
+    /// </param>
+    /// <returns>A new handle. It keeps this handle's fence.</returns>
+    /// <exception cref="ArgumentException">The series is invalid.</exception>
+    ISequence WithSeries(string series);
+
+    /// <summary>Returns the next formatted number without consuming it.</summary>
+    /// <remarks>The number is not reserved. Another caller may receive it, so never put it on a document.</remarks>
+    /// <param name="date">The date of the document, from 2001 to 2099.</param>
+    /// <param name="readLevel">The consistency of the read.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>The number that a request with this date and this handle's series would receive now.</returns>
+    /// <exception cref="ArgumentOutOfRangeException">The date is out of range.</exception>
+    /// <exception cref="OrdoRejectedException">
+    /// The register does not exist or could not issue the number, for example because the period is closed. Quotas are
+    /// not checked.
+    /// </exception>
+    /// <exception cref="OrdoUnavailableException">No member answered in time.</exception>
+    Task<IdRange> PreviewAsync(
+        DateOnly date,
+        ReadLevel readLevel = ReadLevel.Linearizable,
+        CancellationToken cancellationToken = default
+    );
+
     /// <summary>Looks up an idempotency key, even if its numbers have been voided.</summary>
     /// <remarks>To get numbers that you may use, call <see cref="GetByIdempotencyKeyAsync"/> instead.</remarks>
     /// <param name="idempotencyKey">1 to 200 visible ASCII characters.</param>
@@ -25,7 +58,7 @@ public partial interface ISequence
     /// <param name="filter">The entries to read, or null for all that are not archived.</param>
     /// <param name="readLevel">The consistency of the read.</param>
     /// <param name="cancellationToken">Cancels the enumeration.</param>
-    /// <returns>At least one page, with the entries ordered by period and ID.</returns>
+    /// <returns>At least one page, with the entries ordered by period, series and ID.</returns>
     /// <exception cref="OrdoRejectedException">
     /// The register, period or number does not exist, or entries were archived during the read.
     /// </exception>
@@ -50,8 +83,8 @@ public partial interface ISequence
     /// <exception cref="OrdoOutcomeUnknownException">The format may have been changed. A retry is safe.</exception>
     Task<SequenceInfo> SetFormatAsync(string format, CancellationToken cancellationToken = default);
 
-    /// <summary>Closes a period, so that it issues no more numbers.</summary>
-    /// <param name="period">The name of the period, such as <c>2026</c>, <c>2026-12</c> or <c>2026-12-31</c>.</param>
+    /// <summary>Closes a period, so that it issues no more numbers in any series.</summary>
+    /// <param name="period">The name of the period, such as <c>2026</c>, <c>2026-Q4</c> or <c>2026-W53</c>.</param>
     /// <param name="cancellationToken">Ends the wait. The change may still take effect.</param>
     /// <returns>A task that completes when the change is in effect.</returns>
     /// <exception cref="OrdoRejectedException">The register or the period does not exist.</exception>

@@ -5,14 +5,24 @@ namespace Ordo.Client;
 /// <param name="YearStart">The month and day on which a year begins, such as <c>07-01</c>.</param>
 /// <param name="IsChronological">Whether document dates must not decrease within a period.</param>
 /// <param name="Formats">All formats, oldest first. There is at least one.</param>
-/// <param name="Periods">The periods that the register knows, earliest first.</param>
+/// <param name="Periods">
+/// The periods that the register knows, earliest first. With series, there is one entry for each series in a period,
+/// and only the last 10,000 entries are listed.
+/// </param>
 public sealed record RegisterInfo(
     NumberPeriod Period,
     string YearStart,
     bool IsChronological,
     IReadOnlyList<RegisterFormatInfo> Formats,
     IReadOnlyList<RegisterPeriodInfo> Periods
-);
+)
+{
+    /// <summary>The maximum length of a formatted number, or null for no limit.</summary>
+    public int? MaxLength { get; init; }
+
+    /// <summary>How many earlier entries are missing from <see cref="Periods"/>.</summary>
+    public int OmittedPeriodCount { get; init; }
+}
 
 /// <summary>One of the formats of a register.</summary>
 /// <param name="FromPeriod">The first period that uses the format, or null for the original format.</param>
@@ -35,7 +45,13 @@ public sealed record RegisterPeriodInfo(
     long FirstRetainedId,
     long VoidedCount,
     DateTimeOffset? ClosedAt
-);
+)
+{
+    /// <summary>
+    /// The series, or null. In a register with series, an entry without one has only the settings of the whole period.
+    /// </summary>
+    public string? Series { get; init; }
+}
 
 /// <summary>Selects entries of a register. Properties that are null are ignored. All bounds are inclusive.</summary>
 public sealed record RegisterFilter
@@ -57,7 +73,7 @@ public sealed record RegisterFilter
 
     /// <summary>
     /// One formatted number, such as <c>R-2026-00042</c>. The plain ID, <c>42</c>, also works if it occurs in only one
-    /// period.
+    /// period, and the format has neither a series nor check digits. The series of the handle is ignored.
     /// </summary>
     public string? Number { get; init; }
 }
@@ -93,7 +109,11 @@ public sealed record RegisterEntry(
     string? IdempotencyKey,
     DateTimeOffset? VoidedAt,
     string? VoidReason
-);
+)
+{
+    /// <summary>The series of the number, or null if the format has none.</summary>
+    public string? Series { get; init; }
+}
 
 /// <summary>A number that was voided.</summary>
 /// <param name="Number">The formatted number.</param>

@@ -7,6 +7,35 @@ namespace Ordo.Client;
 
 internal sealed partial class SequenceHandle
 {
+    public ISequence WithSeries(string series)
+    {
+        ClientLimits.CheckSeries(series);
+        return new SequenceHandle(client, Name, MustExist) { Fence = Fence, Series = series };
+    }
+
+    public async Task<IdRange> PreviewAsync(
+        DateOnly date,
+        ReadLevel readLevel = ReadLevel.Linearizable,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ClientLimits.CheckDocumentDateAndNumberCount(date, 1);
+        var reply = await client
+            .UnaryInvoker.InvokeReadAsync(
+                static (member, request, options) => member.RegistersClient.PreviewAsync(request, options),
+                new PreviewRequest
+                {
+                    Name = Name,
+                    Date = date.ToString("O", CultureInfo.InvariantCulture),
+                    Series = Series,
+                    Level = ProtocolMapper.ToProtoLevel(readLevel),
+                },
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return ProtocolMapper.ToIdRange(reply);
+    }
+
     public async Task<IdempotencyKeyStatus?> DescribeIdempotencyKeyAsync(
         string idempotencyKey,
         ReadLevel readLevel = ReadLevel.Linearizable,
@@ -44,6 +73,7 @@ internal sealed partial class SequenceHandle
             FromDate = filter?.FromDate?.ToString("O", CultureInfo.InvariantCulture) ?? "",
             ToDate = filter?.ToDate?.ToString("O", CultureInfo.InvariantCulture) ?? "",
             Number = filter?.Number ?? "",
+            Series = Series,
             Level = ProtocolMapper.ToProtoLevel(readLevel),
         };
         if (filter?.ToId is { } toId)

@@ -26,10 +26,28 @@ internal static class ProtocolMapper
             : throw new ArgumentOutOfRangeException(nameof(readLevel), readLevel, "Use Linearizable or Local.");
 
     public static IdRange ToIdRange(NextItemReply item) =>
-        ToIdRange(item.First, item.Last, item.Step, item.Replayed, item.KeyExpiresMs, item.Text, item.Date);
+        ToIdRange(
+            item.First,
+            item.Last,
+            item.Step,
+            item.Replayed,
+            item.KeyExpiresMs,
+            item.Text,
+            item.Date,
+            item.Series
+        );
 
     public static IdRange ToIdRange(NextReply reply) =>
-        ToIdRange(reply.First, reply.Last, reply.Step, reply.Replayed, reply.KeyExpiresMs, reply.Text, reply.Date);
+        ToIdRange(
+            reply.First,
+            reply.Last,
+            reply.Step,
+            reply.Replayed,
+            reply.KeyExpiresMs,
+            reply.Text,
+            reply.Date,
+            reply.Series
+        );
 
     public static LockInfo ToLockInfo(LockStatus status) =>
         new(
@@ -201,7 +219,10 @@ internal static class ProtocolMapper
             NullIfEmpty(line.Key),
             line.HasVoidReason ? ToTimeOrNull(line.VoidedMs) : null,
             line.HasVoidReason ? line.VoidReason : null
-        );
+        )
+        {
+            Series = NullIfEmpty(line.Series),
+        };
 
     public static string? NullIfEmpty(string text) => text.Length == 0 ? null : text;
 
@@ -224,7 +245,11 @@ internal static class ProtocolMapper
                 )),
             ],
             [.. register.Periods.Select(ToRegisterPeriodInfo)]
-        );
+        )
+        {
+            MaxLength = register.MaxLength == 0 ? null : (int)register.MaxLength,
+            OmittedPeriodCount = (int)register.OmittedPeriods,
+        };
 
     private static RegisterPeriodInfo ToRegisterPeriodInfo(RegisterPeriod period) =>
         new(
@@ -235,7 +260,10 @@ internal static class ProtocolMapper
             period.FirstRetained,
             period.VoidedCount,
             ToTimeOrNull(period.ClosedMs)
-        );
+        )
+        {
+            Series = NullIfEmpty(period.Series),
+        };
 
     private static TopicRetention ToTopicRetention(Protocol.V1.TopicRetention retention) =>
         new(
@@ -255,11 +283,13 @@ internal static class ProtocolMapper
         bool isReplayed,
         long keyExpiresMs,
         string text,
-        string date
+        string date,
+        string series
     ) =>
         (text.Length == 0 ? new IdRange(first, last, step) : new IdRange(first, last, text, date)) with
         {
             IsReplayed = isReplayed,
+            Series = NullIfEmpty(series),
             KeyExpiresAt = ToTimeOrNull(keyExpiresMs),
         };
 

@@ -189,7 +189,9 @@ internal sealed record FenceResponse(
             + "`above` to /v1/sequences/NAME/release."
     )]
         bool NeedsLastNumber,
-    string BackupTime
+    string BackupTime,
+    [property: Description("The blocked series within the period. Present only if the format has a series.")]
+        string? Series = null
 )
 {
     public static FenceResponse From(Fence fence) =>
@@ -197,7 +199,8 @@ internal sealed record FenceResponse(
             RestJson.NullIfEmpty(fence.Sequence),
             RestJson.NullIfEmpty(fence.PeriodStart),
             fence.NeedsLastNumber,
-            UnixTime.ToIsoString(fence.BackupTimeMs)
+            UnixTime.ToIsoString(fence.BackupTimeMs),
+            RestJson.NullIfEmpty(fence.Series)
         );
 }
 

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.ComponentModel;
 using System.Globalization;
 using System.Text;
@@ -34,6 +33,12 @@ internal static class RegisterEndpoints
                     + "the header's value as `position` to /v1/sequences/NAME/archive."
             );
         routes
+            .MapGet("/v1/sequences/{name}/preview", PreviewAsync)
+            .Calls(RegisterOperations.Preview)
+            .WithName("previewNumber")
+            .WithSummary("Show the next formatted number without consuming it")
+            .WithDescription("The number is not reserved, so another request may receive it.");
+        routes
             .MapPost("/v1/sequences/{name}/void", VoidAsync)
             .Calls(RegisterOperations.Void)
             .WithName("voidNumber")
@@ -43,7 +48,7 @@ internal static class RegisterEndpoints
             .MapPut("/v1/sequences/{name}/periods/{period}", ClosePeriodAsync)
             .Calls(RegisterOperations.ClosePeriod)
             .WithName("closePeriod")
-            .WithSummary("Close a year, month or day so that no more numbers are issued for it, or reopen it");
+            .WithSummary("Close a period so that no more numbers are issued for it, or reopen it");
         routes
             .MapPost("/v1/sequences/{name}/archive", ArchiveAsync)
             .Calls(RegisterOperations.Archive)
@@ -54,6 +59,24 @@ internal static class RegisterEndpoints
                     + "nothing is removed. Read and save the register again, and then retry."
             );
     }
+
+    private static Task<JsonResult<NextResponse>> PreviewAsync(
+        string name,
+        [Description("The date of the document. It is required.")] DateOnly? date,
+        [NotEmpty, Description(NextBody.SeriesHelp)] string? series,
+        RestCall call
+    ) =>
+        call.RunAsync(
+            RegisterOperations.Preview,
+            new()
+            {
+                Name = name,
+                Date = RegisterOperations.FormatDate(date),
+                Series = series ?? "",
+                Level = call.ReadLevel,
+            },
+            reply => NextResponse.From(name, reply)
+        );
 
     private static Task ReadAsync(
         string name,
@@ -67,6 +90,9 @@ internal static class RegisterEndpoints
         [Description("Continues after this formatted number, which is the last one of the previous page.")]
             string? after,
         [IntegerRange(1, int.MaxValue), Description("The maximum count of numbers. The default is all.")] long? limit,
+        [NotEmpty, Description("Returns only the numbers of this series.")] string? series,
+        [Description("If true, returns CSV that starts with a UTF-8 byte order mark, for Excel.")] bool? bom,
+        [Description("If true, returns CSV with semicolons instead of commas, for Excel.")] bool? semicolons,
         RestCall call
     )
     {
@@ -81,6 +107,7 @@ internal static class RegisterEndpoints
             ToDate = last.Date,
             Number = number ?? "",
             Key = key ?? "",
+            Series = series ?? "",
             Descending = descending == true,
             After = after ?? "",
             Limit = (uint)(limit ?? 0),
@@ -92,7 +119,11 @@ internal static class RegisterEndpoints
         }
 
         var pages = call.Stream(RegisterOperations.ReadLines, request);
-        return call.Request.Headers.Accept.ToString().Contains(CsvContentType, StringComparison.OrdinalIgnoreCase)
+        var csv = new StateMachine.RegisterCsvFormat(UsesSemicolons: semicolons == true, HasByteOrderMark: bom == true);
+        var acceptsCsv = call
+            .Request.Headers.Accept.ToString()
+            .Contains(CsvContentType, StringComparison.OrdinalIgnoreCase);
+        return acceptsCsv || csv.UsesSemicolons || csv.HasByteOrderMark
             ? call.SendPartsAsync(pages, StartCsv, WriteCsv)
             : call.SendJsonListAsync("numbers", pages, page => page.Lines.Select(NumberResponse.From), SetPosition);
 
@@ -102,14 +133,17 @@ internal static class RegisterEndpoints
         {
             SetPosition(page);
             call.Response.ContentType = $"{CsvContentType}; charset=utf-8";
-            Encoding.UTF8.GetBytes(NumberResponse.CsvHeader, call.Response.BodyWriter);
+            Encoding.UTF8.GetBytes(csv.Header, call.Response.BodyWriter);
         }
 
         void WriteCsv(RegisterLines page)
         {
             foreach (var line in page.Lines)
             {
-                Encoding.UTF8.GetBytes(NumberResponse.From(line).ToCsvLine(), call.Response.BodyWriter);
+                Encoding.UTF8.GetBytes(
+                    csv.FormatLine(NumberResponse.From(line).ToCsvFields()),
+                    call.Response.BodyWriter
+                );
             }
         }
     }
@@ -143,7 +177,8 @@ internal static class RegisterEndpoints
 
     private static Task<NoContentResult> ClosePeriodAsync(
         string name,
-        [Description("The year, month or day to close or reopen, such as 2026, 2026-12 or 2026-12-31.")] string period,
+        [Description("The period to close or reopen, such as 2026, 2026-Q4, 2026-12, 2026-W53 or 2026-12-31.")]
+            string period,
         JsonBody<ClosePeriodBody> body,
         SessionHeaders session,
         RestCall call
@@ -190,13 +225,10 @@ internal sealed record NumberResponse(
     [property: Description("When the number was issued, in UTC.")] string? Time,
     string? Key,
     [property: Description("When the number was voided, in UTC.")] string? Voided,
-    string? Reason
+    string? Reason,
+    [property: Description("Present only if the format has a series.")] string? Series = null
 )
 {
-    public const string CsvHeader = "number,period,id,date,time,key,voided,reason\n";
-
-    private static readonly SearchValues<char> CharsRequiringQuotes = SearchValues.Create(",;\t\"\n\r");
-
     public static NumberResponse From(RegisterLine line) =>
         new(
             line.Number,
@@ -206,21 +238,12 @@ internal sealed record NumberResponse(
             RestJson.FormatTimeOrNull(line.IssuedMs),
             RestJson.NullIfEmpty(line.Key),
             line.HasVoidReason ? RestJson.FormatTimeOrNull(line.VoidedMs) : null,
-            line.HasVoidReason ? line.VoidReason : null
+            line.HasVoidReason ? line.VoidReason : null,
+            RestJson.NullIfEmpty(line.Series)
         );
 
-    /// <summary>
-    /// Formats this entry as a CSV line (RFC 4180). Fields are escaped so that spreadsheets do not evaluate them as
-    /// formulas.
-    /// </summary>
-    public string ToCsvLine()
-    {
-        string?[] fields = [Number, Period, Id.ToString(CultureInfo.InvariantCulture), Date, Time, Key, Voided, Reason];
-        return string.Join(',', fields.Select(text => Quote(StateMachine.CsvFormulaEscaper.Escape(text ?? "")))) + "\n";
-    }
-
-    private static string Quote(string text) =>
-        text.ContainsAny(CharsRequiringQuotes) ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : text;
+    public string?[] ToCsvFields() =>
+        [Number, Period, Id.ToString(CultureInfo.InvariantCulture), Date, Time, Key, Voided, Reason];
 }
 
 [Description("The number to void, and why.")]
@@ -237,8 +260,7 @@ internal sealed record VoidBody(
 internal sealed record VoidResponse(string Name, string Number, long Id);
 
 [Description(
-    "Whether to close the period (a year, month or day) or reopen it. The sequence issues no numbers for "
-        + "dates in a closed period."
+    "Whether to close the period or reopen it. The sequence issues no numbers for " + "dates in a closed period."
 )]
 internal sealed record ClosePeriodBody(bool Closed);
 
@@ -252,7 +274,7 @@ internal sealed record ArchiveBody(
     ]
         long Position,
     [property: Description(
-        "The year, month or day whose numbers you have archived, such as 2026. Omit it if you have archived "
+        "The period whose numbers you have archived, such as 2026. Omit it if you have archived "
             + "the whole register."
     )]
         string? Period = null

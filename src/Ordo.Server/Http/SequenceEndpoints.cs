@@ -65,6 +65,7 @@ internal static class SequenceEndpoints
         [IntegerRange(1, StateMachine.SequenceRules.MaxIdsPerCommand), Description(NextBody.CountHelp)] long? count,
         [Description(NextBody.CreateHelp)] bool? create,
         [Description(NextBody.DateHelp)] DateOnly? date,
+        [NotEmpty, Description(NextBody.SeriesHelp)] string? series,
         [FromHeader(Name = RestHeaders.IdempotencyKey), NotEmpty, Description(NextBody.KeyHelp)] string? key,
         JsonBody<NextBody> body,
         SessionHeaders session,
@@ -74,8 +75,16 @@ internal static class SequenceEndpoints
         var ids = (uint)(Merge("count", count, body.Value.Count) ?? 1);
         var mustExist = Merge("create", create, body.Value.Create) == false;
         var idempotencyKey = Merge("key", key, body.Value.Key) ?? "";
+        var seriesName = Merge("series", series, body.Value.Series) ?? "";
         if (Merge("date", date, body.Value.Date) is not { } documentDate)
         {
+            if (seriesName.Length > 0)
+            {
+                throw BindingException.Invalid(
+                    "A number of a series needs the date of its document. Send a date such as date=2026-12-31."
+                );
+            }
+
             var next = new NextRequest
             {
                 Name = name,
@@ -87,7 +96,12 @@ internal static class SequenceEndpoints
             return call.RunAsync(SequenceOperations.Next, next, ToResponse);
         }
 
-        var issue = new Issue { Date = documentDate.ToString("O", CultureInfo.InvariantCulture), Count = ids };
+        var issue = new Issue
+        {
+            Date = documentDate.ToString("O", CultureInfo.InvariantCulture),
+            Count = ids,
+            Series = seriesName,
+        };
         return call.RunAsync(
             RegisterOperations.Issue,
             new()
@@ -227,7 +241,8 @@ internal sealed record NextBody(
         long? Count = null,
     [property: Description(NextBody.CreateHelp)] bool? Create = null,
     [property: NotEmpty, Description(NextBody.KeyHelp)] string? Key = null,
-    [property: Description(NextBody.DateHelp)] DateOnly? Date = null
+    [property: Description(NextBody.DateHelp)] DateOnly? Date = null,
+    [property: NotEmpty, Description(NextBody.SeriesHelp)] string? Series = null
 )
 {
     public const string CountHelp = "The number of IDs to issue. The default is 1.";
@@ -237,6 +252,8 @@ internal sealed record NextBody(
     public const string KeyHelp =
         "An idempotency key. Until the key expires, a retry with the same key receives the original result.";
     public const string DateHelp = "The date of the document. A sequence with a format requires it.";
+    public const string SeriesHelp =
+        "The series whose counter to use, such as a branch. A format with {series} requires it.";
 }
 
 [Description("The issued IDs. They run from `first` to `last` in increments of the sequence's step.")]
@@ -260,7 +277,8 @@ internal sealed record NextResponse(
     )]
         string? Date = null,
     [property: Description("When the idempotency key expires, in UTC. Present only if the request had a key.")]
-        string? KeyExpires = null
+        string? KeyExpires = null,
+    [property: Description("The series of the numbers. Present only if the format has a series.")] string? Series = null
 )
 {
     public static NextResponse From(string name, NextReply reply)
@@ -273,7 +291,8 @@ internal sealed record NextResponse(
             texts.FirstOrDefault(),
             texts.Length > 1 ? texts : null,
             RestJson.NullIfEmpty(reply.Date),
-            RestJson.FormatTimeOrNull(reply.KeyExpiresMs)
+            RestJson.FormatTimeOrNull(reply.KeyExpiresMs),
+            RestJson.NullIfEmpty(reply.Series)
         );
     }
 }
@@ -291,7 +310,8 @@ internal sealed record CreateSequenceBody(
     )]
         long? KeyRetentionMs = null,
     [property: Description("How numbers are printed, such as INV-{yyyy}-{id:00000}.")] string? Format = null,
-    [property: NotEmpty, Description("How often numbering restarts. Use year, month or day.")] string? Period = null,
+    [property: NotEmpty, Description("How often numbering restarts. Use year, quarter, month, week or day.")]
+        string? Period = null,
     [property: NotEmpty, Description("The month and day on which the fiscal year begins, such as 07-01 for July 1.")]
         string? YearBegins = null,
     [property: Description(
@@ -303,11 +323,16 @@ internal sealed record CreateSequenceBody(
         "Sets the first ID of individual periods. For example, map 2026 to 500 to start that year at ID 500. "
             + "All other periods begin at `start`."
     )]
-        Dictionary<string, long>? Starts = null
+        Dictionary<string, long>? Starts = null,
+    [property:
+        IntegerRange(1, StateMachine.NumberFormat.MaxNumberLength),
+        Description("The maximum length of a formatted number. A request for a longer number is rejected.")
+    ]
+        long? MaxLength = null
 )
 {
     public CreateRequest ToSequenceRequest(string name, SessionRequest? session) =>
-        Period is null && YearBegins is null && !Chronological && Starts is null
+        Period is null && YearBegins is null && !Chronological && Starts is null && MaxLength is null
             ? new()
             {
                 Name = name,
@@ -317,7 +342,7 @@ internal sealed record CreateSequenceBody(
                 Session = session,
             }
             : throw BindingException.Invalid(
-                "The fields period, yearBegins, chronological and starts need a format for the sequence's "
+                "The fields period, yearBegins, chronological, maxLength and starts need a format for the sequence's "
                     + "numbers. Omit them, or set the field format to a template, such as INV-{yyyy}-{id:00000}."
             );
 
@@ -330,6 +355,7 @@ internal sealed record CreateSequenceBody(
                 Period = Period ?? "",
                 YearStart = YearBegins ?? "",
                 Chronological = Chronological,
+                MaxLength = (uint)(MaxLength ?? 0),
                 Start = Start,
                 KeyRetentionMs = KeyRetentionMs ?? 0,
                 PeriodStartIds = { Starts ?? [] },
@@ -374,7 +400,13 @@ internal sealed record SequenceResponse(
         "Present only if this request recreated a removed sequence. It is the ID that the removed sequence "
             + "would have issued next."
     )]
-        long? RemovedNext = null
+        long? RemovedNext = null,
+    [property: Description("The maximum length of a formatted number. Present only if there is a limit.")]
+        long? MaxLength = null,
+    [property: Description(
+        "How many earlier entries are missing from `periods`, if any. With series, it lists at most 10,000."
+    )]
+        long? OmittedPeriods = null
 )
 {
     public static SequenceResponse From(Sequence sequence)
@@ -395,18 +427,20 @@ internal sealed record SequenceResponse(
                 RestJson.NullIfEmpty(format.FromPeriod),
                 format.Format
             )),
-            register?.Periods.Select(PeriodResponse.From)
+            register?.Periods.Select(PeriodResponse.From),
+            MaxLength: register?.MaxLength > 0 ? register.MaxLength : null,
+            OmittedPeriods: register?.OmittedPeriods > 0 ? register.OmittedPeriods : null
         );
     }
 }
 
 [Description(
-    "A number format of the sequence. The field `from` is the first year, month or day that uses the format. "
+    "A number format of the sequence. The field `from` is the first period that uses the format. "
         + "It is null for the format with which the sequence was created."
 )]
 internal sealed record FormatResponse(string? From, string Format);
 
-[Description("A period of a sequence, which is a year, month or day with its own numbering.")]
+[Description("A period of a sequence, such as a year. Each series in a period has its own entry and numbering.")]
 internal sealed record PeriodResponse(
     string Period,
     long Start,
@@ -417,7 +451,8 @@ internal sealed record PeriodResponse(
     )]
         long KeptFrom,
     long Voids,
-    [property: Description("When this period was closed to new numbers, in UTC.")] string? Closed
+    [property: Description("When this period was closed to new numbers, in UTC.")] string? Closed,
+    string? Series = null
 )
 {
     public static PeriodResponse From(RegisterPeriod period) =>
@@ -428,7 +463,8 @@ internal sealed record PeriodResponse(
             RestJson.NullIfEmpty(period.LastText),
             period.FirstRetained,
             period.VoidedCount,
-            RestJson.FormatTimeOrNull(period.ClosedMs)
+            RestJson.FormatTimeOrNull(period.ClosedMs),
+            RestJson.NullIfEmpty(period.Series)
         );
 }
 
@@ -447,7 +483,8 @@ internal sealed record KeyResponse(
     [property: JsonPropertyOrder(1)] string KeyExpires,
     string? Text = null,
     string? Date = null,
-    bool? Void = null
+    bool? Void = null,
+    string? Series = null
 )
 {
     public static KeyResponse From(string name, string key, DescribeKeyReply reply)
@@ -461,7 +498,8 @@ internal sealed record KeyResponse(
             UnixTime.ToIsoString(reply.Ids.KeyExpiresMs),
             ids.Text,
             ids.Date,
-            ids.Text is null ? null : reply.Voided
+            ids.Text is null ? null : reply.Voided,
+            ids.Series
         );
     }
 }

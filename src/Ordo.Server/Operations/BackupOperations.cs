@@ -70,6 +70,8 @@ internal static class BackupOperations
             NumberRequired,
             NumberAmbiguous,
             PeriodNotFound,
+            SeriesConflict,
+            SeriesLimitExceeded,
             SequenceQuotaExceeded,
             RegisterQuotaExceeded,
         ],
@@ -169,5 +171,6 @@ internal static class BackupOperations
             PeriodStart = RegisterOperations.FormatDate(fence.PeriodStartDate),
             NeedsLastNumber = fence.State == RestoreFenceState.Inherited,
             BackupTimeMs = fence.BackupTimeMs,
+            Series = fence.Series,
         };
 }

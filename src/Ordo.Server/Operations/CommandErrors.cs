@@ -226,13 +226,13 @@ internal static class CommandErrors
             ),
             CommandStatus.PeriodClosed => new(
                 OrdoErrorCode.PeriodClosed,
-                "The numbering period (year, month or day) that contains the document date was closed on "
+                "The numbering period that contains the document date was closed on "
                     + $"{FormatDay(result.GetPayload<ClosedPeriod>().ClosedAtMs)}. A closed period issues no more "
                     + "numbers. Use a date in an open period."
             ),
             CommandStatus.PeriodNotFound => new(
                 OrdoErrorCode.PeriodNotFound,
-                $"'{name}' has no such period. A period is a year, month or day with its own numbering. To list the "
+                $"'{name}' has no such period. A period has a name such as 2026, 2026-Q4 or 2026-W53. To list the "
                     + $"periods, run 'ordo seq show {name}'."
             ),
             CommandStatus.NumberAlreadyVoided => AlreadyVoided(result.GetPayload<VoidedNumber>()),
@@ -240,7 +240,7 @@ internal static class CommandErrors
             CommandStatus.FormattedNumberRequired => new(
                 OrdoErrorCode.NumberRequired,
                 $"Cannot unblock '{name}' without numbers that match its format, such as INV-2026-00017. Run "
-                    + $"{FormatRelease(name)} with the last issued number of each year, month or day in use. If the "
+                    + $"{FormatRelease(name)} with the last issued number of each period and series in use. If the "
                     + "format changed after the backup, see docs/guides/runbooks/back-up-and-restore.md."
             ),
             CommandStatus.NumberNotFound => new(
@@ -249,9 +249,9 @@ internal static class CommandErrors
             ),
             CommandStatus.NumberAmbiguous => new(
                 OrdoErrorCode.NumberAmbiguous,
-                $"Several periods of '{name}' have issued the ID {ClientInputText.QuoteAndTruncate(number)}, "
-                    + "because the IDs restart every year, month or day. Use the full formatted number, such as "
-                    + "INV-2026-00017, instead of the ID."
+                $"The ID {ClientInputText.QuoteAndTruncate(number)} does not identify a number of '{name}'. Several "
+                    + "periods have issued it, or the format has a series or check digits. Use the full formatted "
+                    + "number, such as INV-2026-00017, instead of the ID."
             ),
             CommandStatus.NumberArchived => new(
                 OrdoErrorCode.NumberArchived,
@@ -270,10 +270,9 @@ internal static class CommandErrors
                     + "register has changed, read it again from the start, or run the archive command again."
             ),
             CommandStatus.InvalidFormat => OperationError.Invalid(
-                "A format must contain {id} exactly once. If the IDs restart in each period (year, month or day), "
-                    + "the format must also contain enough of the date to keep the numbers unique. Yearly periods "
-                    + "need {yyyy}. Monthly periods need the year and {MM}. Daily periods need the year, the month "
-                    + "and {dd}. An example is INV-{yyyy}-{id:00000}."
+                "The date fields of the format do not fit the sequence's periods. Yearly periods need {yyyy}. In "
+                    + "addition to the year, quarters need {q}, months need {MM}, weeks need {ww}, and days need {MM} "
+                    + "and {dd}. Only weekly periods allow {ww}. An example is INV-{yyyy}-{id:00000}."
             ),
             CommandStatus.FormatConflict => new(
                 OrdoErrorCode.FormatConflict,
@@ -284,9 +283,30 @@ internal static class CommandErrors
             CommandStatus.FormatImmutable => new(
                 OrdoErrorCode.FormatImmutable,
                 $"The format of '{name}' cannot be changed. A new format takes effect when numbering restarts in a "
-                    + "new year, month or day, but the numbers of this sequence never restart. Create another "
+                    + "new period, but the numbers of this sequence never restart. Create another "
                     + "sequence with the new format."
             ),
+            CommandStatus.SeriesRequired or CommandStatus.SeriesNotAllowed when command is ChangeFormatCommand => new(
+                OrdoErrorCode.SeriesMismatch,
+                $"A new format of '{name}' cannot add or remove {{series}}. Create another sequence with this format."
+            ),
+            CommandStatus.SeriesRequired => new(
+                OrdoErrorCode.SeriesMismatch,
+                $"The format of '{name}' contains {{series}}, but the request has no series. Call WithSeries in .NET, "
+                    + "send the field 'series' over HTTP or gRPC, or use --series with 'ordo next'."
+            ),
+            CommandStatus.SeriesNotAllowed => new(
+                OrdoErrorCode.SeriesMismatch,
+                $"The format of '{name}' has no {{series}}, so the numbers of different series would look the same. "
+                    + "Omit the series, or create another sequence with {series} in its format."
+            ),
+            CommandStatus.SeriesConflict => SeriesConflict(result.GetPayload<ConflictingSeries>(), name),
+            CommandStatus.SeriesLimitExceeded => new(
+                OrdoErrorCode.SeriesLimitExceeded,
+                $"'{name}' cannot have more than {SeriesRules.MaxSeriesPerRegister} series. Use an existing series, "
+                    + "or create another sequence."
+            ),
+            CommandStatus.NumberTooLong => NumberTooLong(result.GetPayload<OverlongNumber>(), command, name),
 
             // Leases and locks.
             CommandStatus.LeaseNotFound or CommandStatus.StaleConnection => LeaseNotFound,
@@ -369,6 +389,29 @@ internal static class CommandErrors
                 OrdoErrorCode.TopicQuotaExceeded,
         };
 #pragma warning restore CS8524
+
+    private static OperationError SeriesConflict(ConflictingSeries series, string name) =>
+        new(
+            OrdoErrorCode.SeriesConflict,
+            $"The series '{series.Requested}' differs from the series '{series.Existing}' of '{name}' only by case. "
+                + $"Their numbers would collide in a database that ignores case. Use '{series.Existing}', or choose "
+                + "another name."
+        );
+
+    private static OperationError NumberTooLong(OverlongNumber overlong, Command? command, string name)
+    {
+        var action = command switch
+        {
+            ChangeFormatCommand => "Choose a shorter format.",
+            IssueNumbersCommand { Series.Length: > 0 } => "No number was consumed. Use a new or shorter series.",
+            _ => "No number was consumed. Continue in another sequence with a different format.",
+        };
+        return new(
+            OrdoErrorCode.NumberTooLong,
+            $"The number {overlong.Number} would have {overlong.Number.Length} characters, but '{name}' allows at "
+                + $"most {overlong.MaxLength}. {action}"
+        );
+    }
 
     private static OperationError AlreadyVoided(VoidedNumber number) =>
         new(
@@ -453,7 +496,7 @@ internal static class CommandErrors
 
         if (command is CreateRegisterCommand)
         {
-            return $"The sequence '{name}' already exists, but with another format, period, first ID or "
+            return $"The sequence '{name}' already exists, but with another format, period, maximum length, first ID or "
                 + $"retention time for idempotency keys. Run 'ordo seq show {name}' to see its settings.";
         }
 
@@ -478,10 +521,12 @@ internal static class CommandErrors
             + "prevent duplicates, the cluster has blocked new numbers.";
         if (period is { Template: var template })
         {
+            var series = template.Series.Length > 0 ? $" in the series '{template.Series}'" : "";
             return $"{cause} In your own records, find the last number in use for the period that contains "
-                + $"{template.DocumentDateText}. Then run {release} with the full formatted number. If that period "
+                + $"{template.DocumentDateText}{series}. Then run {release} with the full formatted number. "
+                + "If that period "
                 + $"issued nothing after the backup, use {template.Format(Math.Max(period.LastId, 0))} as the "
-                + "number. Repeat these steps for every period in use. In the last command, add "
+                + "number. Repeat these steps for every period and series in use. In the last command, add "
                 + $"'--allow-new-periods {name}' so that future periods can start.";
         }
 

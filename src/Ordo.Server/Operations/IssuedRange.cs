@@ -20,6 +20,8 @@ internal readonly record struct IssuedRange(
 
     private string Date => Template?.DocumentDateText ?? "";
 
+    private string Series => Template?.Series ?? "";
+
     public static IssuedRange From(in CommandResult result)
     {
         var isReplayed = result.IsReplayedByIdempotencyKey;
@@ -52,6 +54,7 @@ internal readonly record struct IssuedRange(
             Replayed = IsReplayed,
             Text = Text,
             Date = Date,
+            Series = Series,
         };
 
     public PublishReply ToPublishReply() =>
@@ -74,5 +77,6 @@ internal readonly record struct IssuedRange(
             Replayed = IsReplayed,
             Text = Text,
             Date = Date,
+            Series = Series,
         };
 }

@@ -28,7 +28,8 @@ internal static class RegisterOperations
             request.Chronological,
             request.Start,
             NullIfZero(request.KeyRetentionMs),
-            request.PeriodStartIds.Count == 0 ? null : request.PeriodStartIds.ToDictionary()
+            request.PeriodStartIds.Count == 0 ? null : request.PeriodStartIds.ToDictionary(),
+            ToInt32(request.MaxLength)
         ),
         Session = request => request.Session,
         ToReply = (request, result) =>
@@ -50,10 +51,41 @@ internal static class RegisterOperations
             SequenceExhausted,
             FencedAfterRestore,
             PeriodClosed,
+            SeriesMismatch,
+            SeriesConflict,
+            SeriesLimitExceeded,
+            NumberTooLong,
             NumberVoided,
             IdempotencyKeyReused,
             KeyQuotaExceeded,
             RegisterQuotaExceeded,
+        ],
+    };
+
+    public static readonly ReadOperation<PreviewRequest, NextReply> Preview = new(
+        Registers.Descriptor,
+        nameof(Preview),
+        Permission.Read
+    )
+    {
+        Target = request => request.Name,
+        Level = request => request.Level,
+        Validate = request =>
+            request.Date.Length == 0
+                ? "A preview needs the date of the document. Send a date such as 2026-12-31."
+                : ToPreviewedCommand(request).Validate(),
+        Read = ReadPreview,
+        Errors =
+        [
+            SequenceNotFound,
+            NotARegister,
+            SequenceExhausted,
+            FencedAfterRestore,
+            PeriodClosed,
+            SeriesMismatch,
+            SeriesConflict,
+            SeriesLimitExceeded,
+            NumberTooLong,
         ],
     };
 
@@ -83,7 +115,10 @@ internal static class RegisterOperations
         Target = request => request.Name,
         Level = request => request.Level,
         Validate = request =>
-            SequenceRules.ValidateName(request.Name) ?? ValidateDate(request.FromDate) ?? ValidateDate(request.ToDate),
+            SequenceRules.ValidateName(request.Name)
+            ?? ValidateDate(request.FromDate)
+            ?? ValidateDate(request.ToDate)
+            ?? SeriesRules.Validate(request.Series),
         Run = ReadLinesAsync,
         Errors =
         [
@@ -102,7 +137,7 @@ internal static class RegisterOperations
         nameof(SetFormat)
     )
     {
-        ToCommand = request => new SetFormatCommand(request.Name, request.Format),
+        ToCommand = request => new ChangeFormatCommand(request.Name, request.Format),
         Session = request => request.Session,
         ToReply = (request, _) =>
             new Sequence
@@ -112,7 +147,16 @@ internal static class RegisterOperations
                 Register = new RegisterDetails { Formats = { new RegisterFormat { Format = request.Format } } },
             },
         CompleteReply = (request, _, state) => SequenceOperations.Find(request.Name, state),
-        Errors = [SequenceNotFound, NotARegister, FormatConflict, FormatImmutable, RegisterQuotaExceeded],
+        Errors =
+        [
+            SequenceNotFound,
+            NotARegister,
+            FormatConflict,
+            FormatImmutable,
+            SeriesMismatch,
+            NumberTooLong,
+            RegisterQuotaExceeded,
+        ],
     };
 
     public static readonly CommandOperation<ClosePeriodRequest, ClosePeriodReply> ClosePeriod = new(
@@ -146,7 +190,7 @@ internal static class RegisterOperations
     /// <see cref="DateOnly"/> value, which the command's validation then rejects.
     /// </summary>
     public static IssueNumbersCommand ToIssueCommand(string name, Issue? issue, string key) =>
-        new(name, ParseDate(issue?.Date) ?? default, ToCount(issue?.Count ?? 0), NullIfEmpty(key));
+        new(name, ParseDate(issue?.Date) ?? default, ToCount(issue?.Count ?? 0), NullIfEmpty(key), issue?.Series ?? "");
 
     /// <summary>
     /// Adds the register's details, such as its number formats, to the reply that describes a sequence. Does nothing if
@@ -161,6 +205,8 @@ internal static class RegisterOperations
                 Period = register.PeriodRule.KindText ?? "",
                 YearStart = register.PeriodRule.YearStartText,
                 Chronological = register.IsChronological,
+                MaxLength = (uint)register.MaxLength,
+                OmittedPeriods = (uint)register.OmittedPeriodCount,
                 Formats =
                 {
                     register.Formats.Select(entry => new RegisterFormat
@@ -192,6 +238,18 @@ internal static class RegisterOperations
 
     public static string FormatDate(DateOnly? date) => date?.ToString("O", CultureInfo.InvariantCulture) ?? "";
 
+    private static IssueNumbersCommand ToPreviewedCommand(PreviewRequest request) =>
+        new(request.Name, ParseDate(request.Date) ?? default, Series: request.Series);
+
+    private static OperationResult<NextReply> ReadPreview(PreviewRequest request, IStateView state)
+    {
+        var command = ToPreviewedCommand(request);
+        var result = state.Registers.Preview(command.RegisterName, command.DocumentDate, command.Series);
+        return result.Status == CommandStatus.Ok
+            ? IssuedRange.From(result).ToNextReply()
+            : CommandErrors.FromResult(result, command);
+    }
+
     private static DateOnly? ParseDate(string? text) => PeriodRule.TryParseDate(text, out var date) ? date : null;
 
     private static string? ValidateDate(string text) =>
@@ -211,7 +269,8 @@ internal static class RegisterOperations
 
         // Archive removes all lines up to a position. A read that omits lines of a period must not supply one.
         var hasLimit = request.Limit > 0 || request.FromId > 0 || request is { HasToId: true, ToId: < long.MaxValue };
-        var hasFilter = request is not { Number: "", Key: "", HasVoided: false, After: "", FromDate: "", ToDate: "" };
+        var hasFilter =
+            request is not { Number: "", Key: "", HasVoided: false, After: "", FromDate: "", ToDate: "", Series: "" };
         var remaining = request.Limit == 0 ? int.MaxValue : ToInt32(request.Limit);
         while (!page.IsError)
         {
@@ -250,6 +309,7 @@ internal static class RegisterOperations
         )
         {
             IdempotencyKey = request.Key,
+            Series = request.Series,
             IsVoid = request.HasVoided ? request.Voided : null,
             IsDescending = request.Descending,
             AfterNumber = request.After,
@@ -272,6 +332,7 @@ internal static class RegisterOperations
             FirstRetained = period.FirstRetainedId,
             VoidedCount = period.VoidedCount,
             ClosedMs = period.ClosedAtMs,
+            Series = period.Series,
         };
 
     private static RegisterLine ToLine(IssuedNumberDescription number)
@@ -285,6 +346,7 @@ internal static class RegisterOperations
             IssuedMs = number.IssuedAtMs,
             Key = number.IdempotencyKey,
             VoidedMs = number.VoidedAtMs,
+            Series = number.Series,
         };
         if (number.VoidReason is { } reason)
         {

@@ -160,6 +160,12 @@ internal static class CommandGenerators
             {
                 LastUsedNumbers = [.. Enumerable.Range(0, 1 + random.Next(3)).Select(_ => NextIdempotencyKey(random))],
             },
+            16 when random.NextBool(0.5) => new CreateRegisterCommand(
+                NextName(random),
+                "{series}-{yy}{ww}-{id}{luhn}",
+                new PeriodRule(PeriodKind.Week),
+                MaxLength: random.NextBool(0.5) ? 0 : 16
+            ),
             16 => new CreateRegisterCommand(
                 NextName(random),
                 "№ {yyyy}-{id:000}",
@@ -173,12 +179,14 @@ internal static class CommandGenerators
                     ? null
                     : new Dictionary<string, long> { ["2026"] = NextPositiveInt64(random), ["2027"] = 0 }
             ),
+            17 when random.NextBool(0.5) => new ChangeFormatCommand(NextName(random), "{series}/{yy}{q}{id}{mod97}"),
             17 => new SetFormatCommand(NextName(random), $"{NextName(random)[..1]}{{yy}}{{id}}"),
             18 => new IssueNumbersCommand(
                 NextName(random),
                 PeriodRule.MinDocumentDate.AddDays(random.Next(36_000)),
                 1 + random.Next(RegisterCommand.MaxNumbersPerCommand),
-                random.NextBool(0.5) ? NextIdempotencyKey(random) : null
+                random.NextBool(0.5) ? NextIdempotencyKey(random) : null,
+                random.NextBool(0.5) ? "" : $"B-{random.Next(100)}"
             ),
             19 => new VoidNumberCommand(NextName(random), NextIdempotencyKey(random), "Papierstau, 2. Versuch: ©"),
             20 => new ClosePeriodCommand(NextName(random), "2026", random.NextBool(0.5)),

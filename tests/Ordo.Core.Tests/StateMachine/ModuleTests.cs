@@ -51,7 +51,8 @@ public sealed class ModuleTests
         Assert.Throws<MalformedCommandException>(() => new OrdoState().Apply(_driver.EncodeCommand(origin, Increment)));
 
         _driver.Apply(new RaiseFeatureLevelCommand(2));
-        AssertFormatError("has feature level 2", _driver.State.ToSnapshotBytes(), OrdoModules.Default);
+        var olderBuild = new ModuleSet(FeatureLevel.Initial, _ => []);
+        AssertFormatError("has feature level 2", _driver.State.ToSnapshotBytes(), olderBuild);
     }
 
     [Fact]

@@ -29,6 +29,14 @@ public sealed class NumberFormatTests
             { "{yyyy}/{MM}/{id:0000}", YearlyReset, "2026-02-03", "2026/02/0017" },
             { "{dd}.{MM}.{yyyy} Nr. {id}", DailyReset, "2026-02-03", "03.02.2026 Nr. 17" },
             { "№ {id:000}", NeverResetRule, "2026-02-03", "№ 017" },
+            { "{dd}{MM}-{id}", NeverResetRule, "2028-02-29", "2902-17" },
+            { "INV/{yy}-{end:yy}/{MM}/{id:0000}", YearlyResetInApril, "2027-01-15", "INV/26-27/01/0017" },
+            { "INV/{yy}-{end:yy}/{MM}/{id:0000}", new(PeriodKind.Month, 401), "2027-01-15", "INV/26-27/01/0017" },
+            { "{yyyy}Q{q}-{id}", new(PeriodKind.Year, 406), "2027-04-05", "2026Q4-17" },
+            { "{yyyy}Q{q}-{id}", new(PeriodKind.Quarter), "2027-03-31", "2027Q1-17" },
+            { "{yyyy}Q{q}-{id}", new(PeriodKind.Quarter, 401), "2027-03-31", "2026Q4-17" },
+            { "{yyyy}-W{ww}-{id}", new(PeriodKind.Week), "2027-01-01", "2026-W53-17" },
+            { "{yyyy}-W{ww}-{id}", new(PeriodKind.Week), "2025-12-29", "2026-W01-17" },
         };
 
     [Theory]
@@ -38,7 +46,7 @@ public sealed class NumberFormatTests
         var day = DateOnly.Parse(date, System.Globalization.CultureInfo.InvariantCulture);
         var parsed = NumberFormat.Parse(format, rule);
         Assert.Equal(text, parsed.CreateTemplateForDate(day).Format(17));
-        Assert.True(parsed.TryParseNumber(text, out var parsedDate, out var id));
+        var (parsedDate, _, id) = Assert.NotNull(parsed.ParseNumber(text));
         Assert.Equal((rule.GetPeriodStartDate(day), 17), (rule.GetPeriodStartDate(parsedDate), id));
         Assert.Equal(text, parsed.CreateTemplateForDate(parsedDate).Format(17));
     }
@@ -48,6 +56,14 @@ public sealed class NumberFormatTests
     [InlineData("INV-{id:00000}", PeriodKind.Year, "needs {yyyy}")]
     [InlineData("INV-{yyyy}-{id}", PeriodKind.Month, "needs {MM}")]
     [InlineData("INV-{yy}{MM}-{id}", PeriodKind.Day, "needs {dd}")]
+    [InlineData("{yyyy}-{id}", PeriodKind.Quarter, "needs {q}")]
+    [InlineData("{yyyy}{MM}-{id}", PeriodKind.Week, "needs {ww}")]
+    [InlineData("{yyyy}{ww}-{id}", PeriodKind.Year, "each week")]
+    [InlineData("{series}{id:0000}", PeriodKind.None, "ambiguous")]
+    [InlineData("A-{id}0{yy}{series}-", PeriodKind.Year, "ambiguous")]
+    [InlineData("{series}-{series}-{id}", PeriodKind.None, "only once")]
+    [InlineData("{id}{luhn}{mod97}", PeriodKind.None, "only once")]
+    [InlineData("{luhn}{id}", PeriodKind.None, "after {id}")]
     [InlineData("{id}-{id}", PeriodKind.None, "{id} exactly once")]
     [InlineData("{id}-{ID}", PeriodKind.None, "unknown field {ID}")]
     [InlineData("{id:#}", PeriodKind.None, "unknown field {id:#}")]
@@ -58,6 +74,34 @@ public sealed class NumberFormatTests
     [InlineData("", PeriodKind.None, "characters")]
     public void Rejects_an_invalid_format_with_a_reason(string format, PeriodKind kind, string expectedMessage) =>
         Assert.Contains(expectedMessage, NumberFormat.Validate(format, new PeriodRule(kind)), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("{id}{luhn}", 7992739871, "79927398713")]
+    [InlineData("A7992-{id}-{luhn}/5", 739871, "A7992-739871-3/5")]
+    [InlineData("{id}{luhn}", 19, "190")]
+    [InlineData("{id}{mod97}", 794, "79444")]
+    [InlineData("{id}{mod97}", 32, "3202")]
+    [InlineData("West {id} GB{mod97}", 12345698765432, "West 12345698765432 GB82")] // The usual example of an IBAN.
+    public void Check_digits_are_printed_and_verified(string pattern, long id, string text)
+    {
+        var format = NumberFormat.Parse(pattern, NeverResetRule);
+        Assert.Equal(text, format.CreateTemplateForDate(PeriodRule.MinDocumentDate).Format(id));
+        Assert.Equal(id, format.ParseNumber(text)?.Id);
+        Assert.Null(format.ParseNumber(text.Replace($"{id}", $"{id - 1}", StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData(PeriodKind.Week, 101, "2026-W53", "2026-12-28")]
+    [InlineData(PeriodKind.Week, 101, "2026-W01", "2025-12-29")]
+    [InlineData(PeriodKind.Week, 101, "2027-W53", null)]
+    [InlineData(PeriodKind.Week, 101, "0-W01", null)]
+    [InlineData(PeriodKind.Quarter, 401, "2026-Q4", "2027-01-01")]
+    [InlineData(PeriodKind.Quarter, 101, "2026-Q5", null)]
+    public void Period_name_identifies_its_first_day(PeriodKind kind, int yearStart, string name, string? firstDay) =>
+        Assert.Equal(
+            firstDay,
+            new PeriodRule(kind, yearStart).TryParsePeriodName(name, out var day) ? $"{day:O}" : null
+        );
 
     [Theory]
     [InlineData(229, "29th of February")]
@@ -79,6 +123,10 @@ public sealed class NumberFormatTests
     [InlineData("{yy}{id:000000}", "{yyyy}{id:0000}", true)] // Both formats can produce 20260001.
     [InlineData("{yyyy}{id}", "{id}{yyyy}", true)]
     [InlineData("A{yyyy}-{id}", "A{id}-{yyyy}", true)]
+    [InlineData("A{yyyy}-{id}", "a{id}-{yyyy}", true)]
+    [InlineData("{series}-{yyyy}-{id:0000}", "R{series}-{yyyy}-{id:000000}{luhn}", false)]
+    [InlineData("{series}-{yyyy}-{id}", "{yyyy}-{series}-{id}", true)] // A series can look like a year.
+    [InlineData("{series}-{yyyy}-{id}", "{yyyy}/{series}-{id}", false)]
     public void Detects_formats_that_can_collide(string first, string second, bool canCollide)
     {
         Assert.Equal(
@@ -127,9 +175,9 @@ public sealed class NumberFormatTests
                     texts.TryAdd(text, (periodStart, id)) || texts[text] == (periodStart, id),
                     $"seed {seed}: {text} is {texts[text]} and {(periodStart, id)}, {first} and {second}"
                 );
+                var (parsedDate, _, parsedId) = format.ParseNumber(text).GetValueOrDefault();
                 Assert.True(
-                    format.TryParseNumber(text, out var parsedDate, out var parsedId)
-                        && (rule.GetPeriodStartDate(parsedDate), parsedId) == (periodStart, id),
+                    (rule.GetPeriodStartDate(parsedDate), parsedId) == (periodStart, id),
                     $"seed {seed}: {text} of {format} reads as {parsedDate} {parsedId}"
                 );
             }

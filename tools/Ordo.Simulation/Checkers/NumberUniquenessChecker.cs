@@ -32,8 +32,8 @@ internal sealed class NumberUniquenessChecker
     /// Returns the last number that the original cluster or a restored cluster issued, or 0. The date selects a
     /// register's period. For a sequence without periods, pass the default date.
     /// </summary>
-    public long GetLastIssuedNumber(string name, DateOnly date) =>
-        _lastIssuedBySequencePeriod.GetValueOrDefault(new SequencePeriodKey(name, date)).Last;
+    public long GetLastIssuedNumber(string name, DateOnly date, string series = "") =>
+        _lastIssuedBySequencePeriod.GetValueOrDefault(new SequencePeriodKey(name, date, series)).Last;
 
     /// <summary>
     /// Returns whether the restored cluster knows a last issued number for every sequence that the backup lacks.
@@ -67,7 +67,7 @@ internal sealed class NumberUniquenessChecker
                 OnNumbersIssued(new SequencePeriodKey(next.Name, default), execution);
                 break;
             case IssueNumbersCommand issue when IsPermanentSequence(issue.RegisterName):
-                OnNumbersIssued(new SequencePeriodKey(issue.RegisterName, issue.DocumentDate), execution);
+                OnNumbersIssued(new SequencePeriodKey(issue.RegisterName, issue.DocumentDate, issue.Series), execution);
                 break;
             case ClosePeriodCommand { IsClosed: true } close when IsPermanentSequence(close.RegisterName):
                 _closedPeriods.Add(SequencePeriodKey.ForPeriod(close.RegisterName, close.PeriodName));
@@ -102,11 +102,11 @@ internal sealed class NumberUniquenessChecker
 
             foreach (var period in backup.Registers.DescribeRegister(sequence.Name)?.Periods ?? [])
             {
-                var counter = SequencePeriodKey.ForPeriod(sequence.Name, period.Name);
+                var counter = SequencePeriodKey.ForPeriod(sequence.Name, period.Name, period.Series);
                 _periodsInBackup.Add(counter);
                 if (period.ClosedAtMs > 0)
                 {
-                    _closedPeriods.Add(counter);
+                    _closedPeriods.Add(counter with { Series = "" });
                 }
             }
         }
@@ -124,7 +124,8 @@ internal sealed class NumberUniquenessChecker
         var last = _lastIssuedBySequencePeriod[counter].Last;
         return state.Registers.DescribeRegister(counter.Name) is { } register
             ? register.Periods.Any(period =>
-                SequencePeriodKey.ForPeriod(counter.Name, period.Name) == counter && period.LastIssuedId >= last
+                SequencePeriodKey.ForPeriod(counter.Name, period.Name, period.Series) == counter
+                && period.LastIssuedId >= last
             )
             : state.Sequences.TryGet(counter.Name, out var sequence) && sequence.LastId >= last;
     }
@@ -141,7 +142,7 @@ internal sealed class NumberUniquenessChecker
             );
         }
 
-        if (_closedPeriods.Contains(counter))
+        if (_closedPeriods.Contains(counter with { Series = "" }))
         {
             throw new InvariantViolationException(
                 nameof(NumberUniquenessChecker),
@@ -153,14 +154,14 @@ internal sealed class NumberUniquenessChecker
     }
 
     /// <summary>
-    /// Identifies one counter. A plain sequence has a single counter, and a register has one for each day.
+    /// Identifies one counter. A plain sequence has a single counter, and a register has one for each day and series.
     /// </summary>
-    private readonly record struct SequencePeriodKey(string Name, DateOnly Date)
+    private readonly record struct SequencePeriodKey(string Name, DateOnly Date, string Series = "")
     {
-        public static SequencePeriodKey ForPeriod(string name, string period)
+        public static SequencePeriodKey ForPeriod(string name, string period, string series = "")
         {
             _ = PeriodRule.TryParseDate(period, out var date);
-            return new SequencePeriodKey(name, date);
+            return new SequencePeriodKey(name, date, series);
         }
     }
 }

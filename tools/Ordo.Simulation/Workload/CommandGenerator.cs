@@ -32,6 +32,7 @@ internal sealed class CommandGenerator
     /// </summary>
     public const string PermanentNamePrefix = GeneratedNamePrefix + "permanent.";
 
+    private const string SeriesRegisterKind = "series";
     private const int CommandsPerNewName = 250;
     private const int CommandsPerDocumentDate = 40;
 
@@ -108,7 +109,9 @@ internal sealed class CommandGenerator
             ),
             (5, _ => GenerateCreateRegister()),
             (8, _ => new SetFormatCommand(PickRegisterName(), PickNumberFormat())),
-            (16, _ => GenerateIssueNumbers()),
+            (2, _ => GenerateCreateExtendedRegister()),
+            (2, _ => GenerateChangeFormat()),
+            (20, _ => GenerateIssueNumbers()),
             (10, GenerateVoidLastNumberCommand),
             (3, state =>
                 GenerateRegisterPeriodCommand(state, (name, period) =>
@@ -240,7 +243,20 @@ internal sealed class CommandGenerator
         _random.NextBool(0.8) ? PickPermanentSequenceName("ids") : PickTemporarySequenceName();
 
     private string PickRegisterName() =>
-        _random.NextBool(0.75) ? PickPermanentSequenceName("register") : PickTemporarySequenceName();
+        _random.Next(5) switch
+        {
+            0 => PickTemporarySequenceName(),
+            1 => PickPermanentSequenceName(SeriesRegisterKind),
+            _ => PickPermanentSequenceName("register"),
+        };
+
+    /// <summary>Picks a series if the register needs one. Two of the series differ only by case.</summary>
+    private string PickSeries(string name) =>
+        name.StartsWith(PermanentNamePrefix + SeriesRegisterKind, StringComparison.Ordinal)
+            ? PickOneOf("N", "N", "n", "S-1")
+            : "";
+
+    private string PickSeriesFormat() => "{series}/" + PickNumberFormat() + PickOneOf("", "{luhn}", "-{mod97}");
 
     private string PickSequenceName() => _random.NextBool(0.5) ? PickPlainSequenceName() : PickRegisterName();
 
@@ -265,6 +281,25 @@ internal sealed class CommandGenerator
                 Step: PickOneOf(1, 10)
             );
 
+    private ChangeFormatCommand GenerateChangeFormat() =>
+        _random.NextBool(0.7)
+            ? new(PickPermanentSequenceName(SeriesRegisterKind), PickSeriesFormat())
+            : new(PickTemporarySequenceName(), PickNumberFormat());
+
+    private CreateRegisterCommand GenerateCreateExtendedRegister() =>
+        _random.Next(6) switch
+        {
+            0 => new(
+                PickTemporarySequenceName(),
+                "{yy}W{ww}-{id}",
+                new PeriodRule(PeriodKind.Week),
+                StartId: 7,
+                MaxLength: 7
+            ),
+            1 => new(PickTemporarySequenceName(), "{yy}Q{q}/{MM}/{id}", new PeriodRule(PeriodKind.Quarter, 401)),
+            _ => new(PickPermanentSequenceName(SeriesRegisterKind), PickSeriesFormat(), DailyPeriodRule),
+        };
+
     private CreateRegisterCommand GenerateCreateRegister()
     {
         if (_random.NextBool(0.6))
@@ -276,7 +311,7 @@ internal sealed class CommandGenerator
             );
         }
 
-        var rule = new PeriodRule(PickOneOf(Enum.GetValues<PeriodKind>()));
+        var rule = new PeriodRule(PickOneOf(PeriodKind.None, PeriodKind.Year, PeriodKind.Month, PeriodKind.Day));
         var starts = new Dictionary<string, long>
         {
             [rule.GetPeriodName(rule.GetPeriodStartDate(GetCurrentDocumentDate()))] = PickOneOf(0, 7),
@@ -313,7 +348,7 @@ internal sealed class CommandGenerator
     {
         var (name, date) = PickRegisterAndDate();
         _generatedIssueNumbersCommands.Add(
-            new IssueNumbersCommand(name, date, PickIdCount(), PickOptionalIdempotencyKey())
+            new IssueNumbersCommand(name, date, PickIdCount(), PickOptionalIdempotencyKey(), PickSeries(name))
         );
         return _generatedIssueNumbersCommands[^1];
     }
@@ -326,7 +361,10 @@ internal sealed class CommandGenerator
     {
         var (name, date) = PickRegisterAndDate();
         var register = state.Registers.DescribeRegister(name);
-        var period = register?.Periods.FirstOrDefault(candidate => candidate.Name == GetPeriodName(register, date));
+        var series = PickSeries(name);
+        var period = register?.Periods.FirstOrDefault(candidate =>
+            candidate.Series == series && candidate.Name == GetPeriodName(register, date)
+        );
         return new VoidNumberCommand(name, period?.LastFormattedNumber ?? "1", "generated");
     }
 
@@ -398,11 +436,12 @@ internal sealed class CommandGenerator
         var period = GetPeriodName(register, date);
         var format = register?.Formats.Last(candidate => string.CompareOrdinal(candidate.From, period) <= 0).Format
             ?? PickNumberFormat();
-        var last = _uniquenessChecker.GetLastIssuedNumber(name, date) + PickOneOf(0, 0, 0, 1);
-        return new ReleaseFenceCommand(name)
-        {
-            LastUsedNumbers = [NumberFormat.Parse(format, DailyPeriodRule).CreateTemplateForDate(date).Format(last)],
-        };
+        var series = PickSeries(name);
+        var template = NumberFormat
+            .Parse(format, register?.PeriodRule ?? DailyPeriodRule)
+            .CreateTemplateForDate(date, series);
+        var last = _uniquenessChecker.GetLastIssuedNumber(name, date, series) + PickOneOf(0, 0, 0, 1);
+        return new ReleaseFenceCommand(name) { LastUsedNumbers = [template.Format(last)] };
     }
 
     private ReleaseFenceCommand GenerateBulkRestoreFenceRelease(IStateView state)

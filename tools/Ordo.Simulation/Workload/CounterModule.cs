@@ -5,9 +5,8 @@ namespace Ordo.Simulation;
 
 /// <summary>A module that exists only in tests and in the simulator. It holds one counter.</summary>
 /// <remarks>
-/// The module's command requires feature level 2. No production feature needs that level yet, so tests of rolling
-/// upgrades rely on this module. The module is also a minimal example, with a command, a payload, an event, a view and
-/// a snapshot section.
+/// The module's command requires feature level 2, and tests of rolling upgrades rely on it. The module is also a
+/// minimal example, with a command, a payload, an event, a view and a snapshot section.
 /// </remarks>
 internal sealed class CounterModule(ModuleServices services) : StateModule, ICounterView
 {

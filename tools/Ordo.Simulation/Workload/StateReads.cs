@@ -37,6 +37,7 @@ internal static class StateReads
         new("IRegistersView.Summarize", (state, random) =>
             $"{state.Registers.Summarize(PickSequenceName(state, random))}"
         ),
+        new("IRegistersView.Preview", PreviewAsText),
         new("IRegistersView.ReadPage", ReadRegisterPageAsText),
         new("ITopicsView.List", (state, _) =>
             JoinWithCommas(state.Topics.List("", MaxListedNames).Select(FormatTopic))
@@ -130,6 +131,14 @@ internal static class StateReads
         state.Registers.DescribeRegister(PickSequenceName(state, random)) is { } register
             ? $"{register.PeriodRule} {JoinWithCommas(register.Formats)} {JoinWithCommas(register.Periods)}"
             : "";
+
+    private static string PreviewAsText(IStateView state, SeededRandom random)
+    {
+        var name = PickSequenceName(state, random);
+        var period = state.Registers.DescribeRegister(name)?.Periods is [.., var newest] ? newest : null;
+        var date = PeriodRule.TryParseDate(period?.Name, out var day) ? day : PeriodRule.MinDocumentDate;
+        return $"{state.Registers.Preview(name, date, period?.Series ?? "")}";
+    }
 
     private static string ReadRegisterPageAsText(IStateView state, SeededRandom random)
     {

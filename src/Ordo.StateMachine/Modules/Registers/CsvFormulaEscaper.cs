@@ -22,12 +22,17 @@ public static class CsvFormulaEscaper
     private const string CharsRequiringEscape = "=+-@'";
 
     /// <summary>Inserts an apostrophe wherever a spreadsheet could see the start of a formula.</summary>
-    public static string Escape(string text)
+    /// <param name="afterCommas">
+    /// Whether a cell can also start after a comma. Set it for a file that is separated by semicolons, which a
+    /// spreadsheet may split at commas. <see cref="Unescape"/> does not remove the apostrophes after commas.
+    /// </param>
+    public static string Escape(string text, bool afterCommas = false)
     {
         var escaped = new StringBuilder(text.Length);
         for (var i = 0; i < text.Length; i++)
         {
-            if (IsPossibleCellStart(text, i) && NeedsEscape(text.AsSpan(i)))
+            var isCellStart = IsPossibleCellStart(text, i) || (afterCommas && text[i - 1] == ',');
+            if (isCellStart && NeedsEscape(text.AsSpan(i)))
             {
                 escaped.Append(EscapePrefix);
             }

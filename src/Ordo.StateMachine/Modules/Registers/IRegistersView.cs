@@ -1,3 +1,5 @@
+using System;
+
 namespace Ordo.StateMachine;
 
 /// <summary>Read-only access to the registers.</summary>
@@ -11,6 +13,12 @@ public interface IRegistersView
 
     /// <summary>Returns the newest format and the last number of a sequence, or null if it has no register.</summary>
     (string Format, string? LastNumber)? Summarize(string name);
+
+    /// <summary>
+    /// Returns the number or the rejection that an <see cref="IssueNumbersCommand"/> for one number would get now.
+    /// Quotas are not checked. The arguments must be valid for that command.
+    /// </summary>
+    CommandResult Preview(string name, DateOnly date, string series);
 
     /// <summary>
     /// Reads one page of the register entries that match a query. Every page shows the register as it was when the

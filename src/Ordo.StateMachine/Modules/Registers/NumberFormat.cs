@@ -7,45 +7,72 @@ using System.Text;
 namespace Ordo.StateMachine;
 
 /// <summary>How the numbers of a register are printed, such as <c>INV-{yyyy}-{id:00000}</c>.</summary>
-/// <remarks>Every field except the ID has a fixed length, so a formatted number can be parsed again.</remarks>
-public sealed class NumberFormat
+/// <remarks>
+/// The text of a number determines its period, series and ID, so a format never prints two numbers alike. Only the ID
+/// and the series vary in length, and a character other than a digit stands between them. That character shows where
+/// the ID ends, whatever the series contains. The positions of all other fields follow from it.
+/// </remarks>
+public sealed partial class NumberFormat
 {
     public const int MaxPatternLength = 100;
 
-    private const int MaxPaddedIdDigits = 18; // The largest ID has 19 digits.
-    private const string AllowedPlaceholdersHint =
-        "Use {id}, {id:00000}, {yyyy}, {yy}, {MM}, {dd}, {end:yyyy} or {end:yy}.";
+    /// <summary>An upper bound for the length of a number in any format.</summary>
+    public const int MaxNumberLength = 2 * MaxPatternLength;
 
-    private static readonly Dictionary<string, FormatField> DateFieldsByPlaceholder = new(StringComparer.Ordinal)
+    private const int MaxIdDigits = 19;
+    private const string AllowedPlaceholdersHint =
+        "Use {id}, {id:00000}, {yyyy}, {yy}, {end:yyyy}, {end:yy}, {q}, {MM}, {ww}, {dd}, {series}, {luhn} or {mod97}.";
+
+    private static readonly Dictionary<string, FormatSegment> SegmentsByPlaceholder = new(StringComparer.Ordinal)
     {
-        ["yyyy"] = FormatField.Year,
-        ["yy"] = FormatField.ShortYear,
-        ["end:yyyy"] = FormatField.EndYear,
-        ["end:yy"] = FormatField.ShortEndYear,
-        ["MM"] = FormatField.Month,
-        ["dd"] = FormatField.Day,
+        ["id"] = new(FormatField.Id, 1),
+        ["yyyy"] = new(FormatField.Year, 4),
+        ["yy"] = new(FormatField.ShortYear, 2),
+        ["end:yyyy"] = new(FormatField.EndYear, 4),
+        ["end:yy"] = new(FormatField.ShortEndYear, 2),
+        ["q"] = new(FormatField.Quarter, 1),
+        ["MM"] = new(FormatField.Month, 2),
+        ["ww"] = new(FormatField.Week, 2),
+        ["dd"] = new(FormatField.Day, 2),
+        ["series"] = new(FormatField.Series, 1),
+        ["luhn"] = new(FormatField.Luhn, 1),
+        ["mod97"] = new(FormatField.Mod97, 2),
     };
 
     private readonly PeriodRule _periodRule;
-    private readonly List<FormatSegment> _prefixSegments = [];
-    private readonly List<FormatSegment> _suffixSegments = [];
+    private readonly List<FormatSegment> _segments = [];
+    private FormatField _fields;
     private int _minIdDigits;
 
     private NumberFormat(string text, PeriodRule rule) => (Pattern, _periodRule) = (text, rule);
 
+    [Flags]
     private enum FormatField
     {
-        Literal,
-        Year,
-        ShortYear,
-        EndYear,
-        ShortEndYear,
-        Month,
-        Day,
-        Id,
+        None = 0,
+        Literal = 1 << 0,
+        Id = 1 << 1,
+        Series = 1 << 2,
+        Year = 1 << 3,
+        ShortYear = 1 << 4,
+        EndYear = 1 << 5,
+        ShortEndYear = 1 << 6,
+        Quarter = 1 << 7,
+        Month = 1 << 8,
+        Week = 1 << 9,
+        Day = 1 << 10,
+        Luhn = 1 << 11,
+        Mod97 = 1 << 12,
+        AnyYear = Year | ShortYear | EndYear | ShortEndYear,
+        AnyDate = AnyYear | Quarter | Month | Week | Day,
+        AnyCheck = Luhn | Mod97,
     }
 
     public string Pattern { get; }
+
+    public bool HasSeries => HasField(FormatField.Series);
+
+    internal bool HasCheckDigits => HasField(FormatField.AnyCheck);
 
     /// <summary>
     /// Returns an error message if a format is malformed or could give two numbers the same text, and otherwise null.
@@ -59,77 +86,57 @@ public sealed class NumberFormat
             : throw new ArgumentException($"Invalid number format '{format}'.", nameof(format));
 
     /// <summary>
-    /// Fills in the date fields of the format. The resulting template needs only an ID to produce a document number.
+    /// Fills in the date fields and the series. The resulting template needs only an ID to produce a document number.
     /// </summary>
-    public NumberTemplate CreateTemplateForDate(DateOnly date)
+    public NumberTemplate CreateTemplateForDate(DateOnly date, string series = "")
     {
-        var periodStart = _periodRule.GetPeriodStartDate(date);
-        return new NumberTemplate(
-            date,
-            RenderSegments(_prefixSegments, date, periodStart),
-            _minIdDigits,
-            RenderSegments(_suffixSegments, date, periodStart)
-        );
-    }
-
-    /// <summary>Parses a formatted number. Returns false if it does not match this format.</summary>
-    /// <param name="date">
-    /// A date that agrees with the text. For <c>R-2026-00042</c>, this is a day in the period 2026.
-    /// </param>
-    public bool TryParseNumber(string text, out DateOnly date, out long id)
-    {
-        (date, id) = (default, 0);
-        var (prefixLength, suffixLength) = (GetRenderedLength(_prefixSegments), GetRenderedLength(_suffixSegments));
-        var digits = text.Length - prefixLength - suffixLength;
-        if (
-            digits < 1
-            || !long.TryParse(
-                text.AsSpan(prefixLength, digits),
-                NumberStyles.None,
-                CultureInfo.InvariantCulture,
-                out id
-            )
-            || digits != Math.Max(_minIdDigits, id.ToString(CultureInfo.InvariantCulture).Length)
-        )
+        var idIndex = IndexOf(FormatField.Id);
+        var checkIndex = HasCheckDigits ? IndexOf(FormatField.AnyCheck) : _segments.Count;
+        return new NumberTemplate(date, Render(..idIndex), _minIdDigits, Render((idIndex + 1)..checkIndex))
         {
-            return false;
-        }
-
-        var values = new int[(int)FormatField.Id];
-        return TryParseDateFieldValues(text.AsSpan(0, prefixLength), _prefixSegments, values)
-            && TryParseDateFieldValues(text.AsSpan(text.Length - suffixLength), _suffixSegments, values)
-            && TryBuildDateFromFields(values, out date);
-    }
-
-    /// <summary>
-    /// Returns whether switching between two formats could duplicate a document number. A duplicate arises if one
-    /// format prints a text in one period, and the other format prints the same text in another period.
-    /// </summary>
-    public bool CanProduceSameTextAs(NumberFormat other)
-    {
-        for (var digits = _minIdDigits; digits <= MaxPaddedIdDigits + 1; digits++)
-        {
-            var cells = GetCharacterLayout(digits);
-            var otherDigits =
-                cells.Count
-                - other.GetRenderedLength(other._prefixSegments)
-                - other.GetRenderedLength(other._suffixSegments);
-            if (
-                otherDigits >= other._minIdDigits
-                && otherDigits <= MaxPaddedIdDigits + 1
-                && CanLayoutsCollide(cells, other.GetCharacterLayout(otherDigits))
-            )
+            Series = series,
+            CheckDigitKind = (_fields & FormatField.AnyCheck) switch
             {
-                return true;
-            }
-        }
+                FormatField.Luhn => CheckDigitKind.Luhn,
+                FormatField.Mod97 => CheckDigitKind.Mod97,
+                _ => CheckDigitKind.None,
+            },
+            TextAfterCheckDigits = Render((checkIndex + 1)..),
+        };
 
-        return false;
+        string Render(Range range) =>
+            string.Concat(_segments.Take(range).Select(segment => RenderSegment(segment, date, series)));
     }
 
     public override string ToString() => Pattern;
 
+    /// <summary>Checks those rules of <see cref="Validate"/> that do not depend on the register's periods.</summary>
+    internal static string? ValidateSyntax(string? format) =>
+        ParseSyntax(format, new PeriodRule(PeriodKind.None)).Error;
+
+    /// <summary>Returns whether a format or its rule requires <see cref="FeatureLevel.ExtendedFormats"/>.</summary>
+    internal static bool IsExtended(string format, PeriodRule rule)
+    {
+        var extendedFields = FormatField.Series | FormatField.Quarter | FormatField.Week | FormatField.AnyCheck;
+        if (rule.HasFiscalYear)
+        {
+            extendedFields |= FormatField.Month | FormatField.Day;
+        }
+
+        return rule.IsExtended || ParseSyntax(format, rule).Format?.HasField(extendedFields) == true;
+    }
+
+    /// <summary>Returns an example of a number with this ID. No number with this ID is shorter.</summary>
+    internal string FormatExample(long id) =>
+        CreateTemplateForDate(PeriodRule.MinDocumentDate, HasSeries ? "A" : "").Format(id);
+
     private static (NumberFormat? Format, string? Error) ParseCore(string? text, PeriodRule rule)
+    {
+        var result = ParseSyntax(text, rule);
+        return result.Format?.ValidateDateFields() is { } error ? (null, error) : result;
+    }
+
+    private static (NumberFormat? Format, string? Error) ParseSyntax(string? text, PeriodRule rule)
     {
         if (
             text is not { Length: > 0 and <= MaxPatternLength }
@@ -146,7 +153,7 @@ public sealed class NumberFormat
         }
 
         var format = new NumberFormat(text, rule);
-        var error = format.ParsePatternIntoSegments(text) ?? format.ValidateDateFieldsForPeriodRule();
+        var error = format.ParsePatternIntoSegments(text) ?? format.ValidateFieldOrder();
         return error is null ? (format, null) : (null, error);
     }
 
@@ -163,54 +170,56 @@ public sealed class NumberFormat
         return true;
     }
 
+    private static FormatSegment? ParsePlaceholder(string name)
+    {
+        if (
+            name is ['i', 'd', ':', .. { Length: > 0 and < MaxIdDigits } zeros]
+            && !zeros.AsSpan().ContainsAnyExcept('0')
+        )
+        {
+            return new FormatSegment(FormatField.Id, zeros.Length);
+        }
+
+        return SegmentsByPlaceholder.TryGetValue(name, out var segment) ? segment : null;
+    }
+
     private string? ParsePatternIntoSegments(string text)
     {
-        var segments = _prefixSegments;
         for (var index = 0; index < text.Length; )
         {
             var next = text.AsSpan(index).IndexOfAny('{', '}') is >= 0 and var found ? index + found : text.Length;
             if (next > index)
             {
-                segments.Add(new FormatSegment(FormatField.Literal, text[index..next]));
+                _segments.Add(new FormatSegment(FormatField.Literal, next - index, text[index..next]));
             }
 
-            var end = next < text.Length && text[next] == '{' ? text.IndexOf('}', next) : -1;
             if (next == text.Length)
             {
                 break;
             }
 
+            var end = text[next] == '{' ? text.IndexOf('}', next) : -1;
             if (end < 0)
             {
                 return "The format has an unmatched brace. Use braces only around a placeholder, such as {id}.";
             }
 
             var name = text[(next + 1)..end];
-            if (
-                name == "id"
-                || (
-                    name.StartsWith("id:", StringComparison.Ordinal)
-                    && name.Length is > 3 and <= 3 + MaxPaddedIdDigits
-                    && name.AsSpan(3).Trim('0').IsEmpty
-                )
-            )
-            {
-                if (_minIdDigits > 0)
-                {
-                    return "The format contains the counter more than once. Use {id} exactly once.";
-                }
-
-                (_minIdDigits, segments) = (Math.Max(1, name.Length - 3), _suffixSegments);
-            }
-            else if (DateFieldsByPlaceholder.TryGetValue(name, out var field))
-            {
-                segments.Add(
-                    new FormatSegment(field, new string('0', name.EndsWith("yyyy", StringComparison.Ordinal) ? 4 : 2))
-                );
-            }
-            else
+            if (ParsePlaceholder(name) is not { } segment)
             {
                 return $"The format has an unknown field {{{name}}}. {AllowedPlaceholdersHint}";
+            }
+
+            if (ValidateNextField(segment.Field) is { } error)
+            {
+                return error;
+            }
+
+            _segments.Add(segment);
+            _fields |= segment.Field;
+            if (segment.Field == FormatField.Id)
+            {
+                _minIdDigits = segment.MinLength;
             }
 
             index = end + 1;
@@ -219,189 +228,106 @@ public sealed class NumberFormat
         return _minIdDigits > 0 ? null : "A format needs {id} for the counter, as in INV-{yyyy}-{id:00000}.";
     }
 
-    /// <summary>
-    /// Checks that the format has enough date fields to tell periods apart. For example, a monthly register needs the
-    /// year and the month, because its IDs restart every month.
-    /// </summary>
-    private string? ValidateDateFieldsForPeriodRule()
-    {
-        if (_periodRule.YearStartMonthDay != 101 && (HasField(FormatField.Month) || HasField(FormatField.Day)))
+    private string? ValidateNextField(FormatField field) =>
+        field switch
         {
-            return "{MM} and {dd} cannot be used when the sequence's year starts on a day other than January "
-                + "1. Remove them from the format, or start the year on 01-01.";
+            FormatField.Id when HasField(FormatField.Id) =>
+                "The format contains the counter more than once. Use {id} exactly once.",
+            FormatField.Series when HasSeries => "The format contains {series} more than once. Use it only once.",
+            FormatField.Luhn or FormatField.Mod97 when HasCheckDigits =>
+                "The format contains check digits more than once. Use either {luhn} or {mod97}, and only once.",
+            _ => null,
+        };
+
+    private string? ValidateFieldOrder()
+    {
+        if (HasCheckDigits && IndexOf(FormatField.AnyCheck) < IndexOf(FormatField.Id))
+        {
+            return "Check digits cover only the text before them. Put {luhn} or {mod97} after {id}.";
         }
 
-        var missingField =
-            _periodRule.Kind == PeriodKind.None ? null
-            : !(
-                HasField(FormatField.Year)
-                || HasField(FormatField.ShortYear)
-                || HasField(FormatField.EndYear)
-                || HasField(FormatField.ShortEndYear)
-            )
-                ? "{yyyy}"
-            : _periodRule.Kind >= PeriodKind.Month && !HasField(FormatField.Month) ? "{MM}"
-            : _periodRule.Kind == PeriodKind.Day && !HasField(FormatField.Day) ? "{dd}"
+        if (!HasSeries)
+        {
+            return null;
+        }
+
+        var (idIndex, seriesIndex) = (IndexOf(FormatField.Id), IndexOf(FormatField.Series));
+        var between = _segments.Take(Math.Min(idIndex, seriesIndex)..Math.Max(idIndex, seriesIndex));
+        return between.All(static segment => segment.Literal.All(char.IsAsciiDigit))
+            ? "The format is ambiguous, because it does not show where the series ends and the ID begins. For "
+                + "example, A11 could be ID 11 of series A or ID 1 of series A1. Put a character other than a digit "
+                + "between {series} and {id}, as in {series}-{id}."
             : null;
-        return missingField is null
-            ? null
-            : $"A sequence whose numbers restart each {_periodRule.KindText} needs {missingField} in its "
-                + "format. Otherwise, it would issue the same document number again after the numbers restart.";
     }
 
-    private bool HasField(FormatField field) =>
-        _prefixSegments.Concat(_suffixSegments).Any(segment => segment.Field == field);
+    private string? ValidateDateFields()
+    {
+        if (HasField(FormatField.Week) && _periodRule.Kind != PeriodKind.Week)
+        {
+            return "{ww} requires numbers that restart each week, because a week can span two months or years. "
+                + "Use weekly periods, or remove {ww}.";
+        }
 
-    private int GetRenderedLength(List<FormatSegment> segments) =>
-        segments.Sum(static segment => segment.LiteralOrZeroPlaceholder.Length);
-
-    private string RenderSegments(List<FormatSegment> segments, DateOnly date, DateOnly periodStart) =>
-        string.Concat(
-            segments.Select(segment =>
-                segment.Field == FormatField.Literal
-                    ? segment.LiteralOrZeroPlaceholder
-                    : GetDateFieldValue(segment.Field, date, periodStart)
-                        .ToString($"D{segment.LiteralOrZeroPlaceholder.Length}", CultureInfo.InvariantCulture)
-            )
-        );
+        return FindMissingPeriodPlaceholder(_fields) is { } missing
+            ? $"A sequence whose numbers restart each {_periodRule.KindText} needs {missing} in its "
+                + "format. Otherwise, it would issue the same document number again after the numbers restart."
+            : null;
+    }
 
     /// <summary>
-    /// Returns the value of a date field. With yearly periods, the year fields show the years in which the period
-    /// begins and ends. For a fiscal year, these can differ from the year of the document date.
+    /// Returns null if the given fields tell all periods apart, and otherwise a placeholder that is missing. For
+    /// example, a monthly register needs the year and the month.
     /// </summary>
-    private int GetDateFieldValue(FormatField field, DateOnly date, DateOnly periodStart)
+    private string? FindMissingPeriodPlaceholder(FormatField fields) =>
+        _periodRule.Kind switch
+        {
+            PeriodKind.None => null,
+            _ when (fields & FormatField.AnyYear) == FormatField.None => "{yyyy}",
+            PeriodKind.Quarter when !fields.HasFlag(FormatField.Quarter) => "{q}",
+            PeriodKind.Week when !fields.HasFlag(FormatField.Week) => "{ww}",
+            PeriodKind.Month or PeriodKind.Day when !fields.HasFlag(FormatField.Month) => "{MM}",
+            PeriodKind.Day when !fields.HasFlag(FormatField.Day) => "{dd}",
+            _ => null,
+        };
+
+    private bool HasField(FormatField anyOf) => (_fields & anyOf) != FormatField.None;
+
+    private int IndexOf(FormatField anyOf) => _segments.FindIndex(segment => anyOf.HasFlag(segment.Field));
+
+    private string RenderSegment(FormatSegment segment, DateOnly date, string series) =>
+        segment.Field switch
+        {
+            FormatField.Literal => segment.Literal,
+            FormatField.Series => series,
+            _ => GetDateFieldValue(segment.Field, date).ToString($"D{segment.MinLength}", CultureInfo.InvariantCulture),
+        };
+
+    private int GetDateFieldValue(FormatField field, DateOnly date)
     {
-        var (year, endYear) =
-            _periodRule.Kind == PeriodKind.Year
-                ? (periodStart.Year, periodStart.AddYears(1).AddDays(-1).Year)
-                : (date.Year, date.Year);
+        var year = _periodRule.GetYear(date);
+        var endYear = _periodRule.HasFiscalYear ? year + 1 : year;
         return field switch
         {
             FormatField.Year => year,
             FormatField.ShortYear => year % 100,
             FormatField.EndYear => endYear,
             FormatField.ShortEndYear => endYear % 100,
+            FormatField.Quarter => _periodRule.GetQuarter(date),
             FormatField.Month => date.Month,
+            FormatField.Week => ISOWeek.GetWeekOfYear(date),
             _ => date.Day,
         };
     }
 
-    private static bool TryParseDateFieldValues(ReadOnlySpan<char> text, List<FormatSegment> segments, int[] values)
+    /// <param name="MinLength">The printed length. Only the ID and the series can be longer.</param>
+    private readonly record struct FormatSegment(FormatField Field, int MinLength, string Literal = "")
     {
-        foreach (var segment in segments)
-        {
-            var slice = text[..segment.LiteralOrZeroPlaceholder.Length];
-            text = text[segment.LiteralOrZeroPlaceholder.Length..];
-            if (
-                segment.Field == FormatField.Literal
-                    ? !slice.SequenceEqual(segment.LiteralOrZeroPlaceholder)
-                    : !int.TryParse(
-                        slice,
-                        NumberStyles.None,
-                        CultureInfo.InvariantCulture,
-                        out values[(int)segment.Field]
-                    )
-            )
+        public int GetLength(int idDigits, int seriesLength) =>
+            Field switch
             {
-                return false;
-            }
-        }
-
-        return true;
-    }
-
-    private bool TryBuildDateFromFields(int[] values, out DateOnly date)
-    {
-        const int century = 2000;
-        // A year that does not begin on January 1 ends in the next calendar year.
-        var endYearOffset = _periodRule.Kind == PeriodKind.Year && _periodRule.YearStartMonthDay != 101 ? 1 : 0;
-        var year =
-            HasField(FormatField.Year) ? values[(int)FormatField.Year]
-            : HasField(FormatField.ShortYear) ? century + values[(int)FormatField.ShortYear]
-            : HasField(FormatField.EndYear) ? values[(int)FormatField.EndYear] - endYearOffset
-            : HasField(FormatField.ShortEndYear)
-                ? century + ((values[(int)FormatField.ShortEndYear] + 100 - endYearOffset) % 100)
-            : PeriodRule.MinDocumentDate.Year;
-        var (month, day) =
-            endYearOffset > 0
-                ? (_periodRule.YearStartMonthDay / 100, _periodRule.YearStartMonthDay % 100)
-                : (
-                    HasField(FormatField.Month) ? values[(int)FormatField.Month] : 1,
-                    HasField(FormatField.Day) ? values[(int)FormatField.Day] : 1
-                );
-        return PeriodRule.TryParseDate($"{year:D4}-{month:D2}-{day:D2}", out date)
-            && date.Year >= PeriodRule.MinDocumentDate.Year - 1
-            && date <= PeriodRule.MaxDocumentDate;
-    }
-
-    /// <summary>
-    /// Returns one entry for each character of a formatted number, assuming that the ID has the given number of digits.
-    /// For literal text, the entry's value is the character. For a date or ID field, the value is the index of the
-    /// digit within that field.
-    /// </summary>
-    private List<(FormatField Field, int Value)> GetCharacterLayout(int digits)
-    {
-        var cells = new List<(FormatField, int)>();
-        foreach (
-            var segment in _prefixSegments
-                .Append(new FormatSegment(FormatField.Id, new string('0', digits)))
-                .Concat(_suffixSegments)
-        )
-        {
-            cells.AddRange(
-                segment.LiteralOrZeroPlaceholder.Select(
-                    (letter, index) => (segment.Field, segment.Field == FormatField.Literal ? letter : index)
-                )
-            );
-        }
-
-        return cells;
-    }
-
-    /// <summary>
-    /// Returns whether two formats can print the same document number in different periods. Each list describes one
-    /// format and comes from <see cref="GetCharacterLayout"/>. The lists must have the same length.
-    /// </summary>
-    private bool CanLayoutsCollide(
-        List<(FormatField Field, int Value)> cells,
-        List<(FormatField Field, int Value)> otherCells
-    )
-    {
-        var alignedFields = new HashSet<FormatField>();
-        foreach (var (cell, other) in cells.Zip(otherCells))
-        {
-            var differs = (cell.Field, other.Field) switch
-            {
-                (FormatField.Literal, FormatField.Literal) => cell.Value != other.Value,
-                (FormatField.Literal, _) => !char.IsAsciiDigit((char)cell.Value),
-                (_, FormatField.Literal) => !char.IsAsciiDigit((char)other.Value),
-                _ => false,
+                FormatField.Id => idDigits,
+                FormatField.Series => seriesLength,
+                _ => MinLength,
             };
-            if (differs)
-            {
-                return false;
-            }
-
-            if (cell == other)
-            {
-                alignedFields.Add(cell.Field);
-            }
-        }
-
-        // If both layouts have a date field at the same position, two identical numbers must agree on that field. If
-        // the shared fields identify the period, identical numbers cannot come from different periods.
-        var sameYear = alignedFields.Overlaps([
-            FormatField.Year,
-            FormatField.ShortYear,
-            FormatField.EndYear,
-            FormatField.ShortEndYear,
-        ]);
-        return !(
-            sameYear
-            && (_periodRule.Kind < PeriodKind.Month || alignedFields.Contains(FormatField.Month))
-            && (_periodRule.Kind < PeriodKind.Day || alignedFields.Contains(FormatField.Day))
-        );
     }
-
-    private readonly record struct FormatSegment(FormatField Field, string LiteralOrZeroPlaceholder);
 }

@@ -10,6 +10,17 @@ public sealed record NumberTemplate(DateOnly DocumentDate, string Prefix, int Mi
 {
     private const string ZeroPadding = "000000000000000000";
 
+    /// <summary>Marks the encoded ID width of a template that has a series or check digits.</summary>
+    private const int ExtendedFlag = 0x80;
+
+    /// <summary>The series, or an empty string. The prefix or the suffix already contains it.</summary>
+    public string Series { get; init; } = "";
+
+    public CheckDigitKind CheckDigitKind { get; init; }
+
+    /// <summary>The text after the check digits. The check digits follow <see cref="Suffix"/>.</summary>
+    public string TextAfterCheckDigits { get; init; } = "";
+
     /// <summary>The document date in ISO 8601 format, such as 2026-12-31.</summary>
     public string DocumentDateText { get; } = DocumentDate.ToString("O", CultureInfo.InvariantCulture);
 
@@ -17,12 +28,13 @@ public sealed record NumberTemplate(DateOnly DocumentDate, string Prefix, int Mi
     {
         Span<char> number = stackalloc char[ZeroPadding.Length + 1];
         id.TryFormat(number, out var length, provider: CultureInfo.InvariantCulture);
-        return string.Concat(
+        var text = string.Concat(
             Prefix,
             ZeroPadding.AsSpan(0, Math.Max(0, MinIdDigits - length)),
             number[..length],
             Suffix
         );
+        return text + CheckDigits.Compute(CheckDigitKind, text) + TextAfterCheckDigits;
     }
 
     /// <summary>Formats a range of numbers, one per line. A format cannot contain a line break.</summary>
@@ -49,15 +61,33 @@ public sealed record NumberTemplate(DateOnly DocumentDate, string Prefix, int Mi
     {
         writer.WriteVarUInt64((ulong)DocumentDate.DayNumber);
         writer.WriteString(Prefix);
-        writer.WriteByte((byte)MinIdDigits);
+        var isExtended = Series.Length > 0 || CheckDigitKind != CheckDigitKind.None;
+        writer.WriteByte((byte)(isExtended ? MinIdDigits | ExtendedFlag : MinIdDigits));
         writer.WriteString(Suffix);
+        if (isExtended)
+        {
+            writer.WriteString(Series);
+            writer.WriteByte((byte)CheckDigitKind);
+            writer.WriteString(TextAfterCheckDigits);
+        }
     }
 
-    internal static NumberTemplate Read(ref ByteReader reader) =>
-        new(
-            DateOnly.FromDayNumber(reader.ReadBoundedVarInt32(DateOnly.MaxValue.DayNumber)),
-            reader.ReadString(),
-            reader.ReadByte(),
-            reader.ReadString()
-        );
+    internal static NumberTemplate Read(ref ByteReader reader)
+    {
+        var date = NumberFormatRow.ReadDate(ref reader);
+        var prefix = reader.ReadString();
+        var widthAndFlag = reader.ReadByte();
+        var template = new NumberTemplate(date, prefix, widthAndFlag & ~ExtendedFlag, reader.ReadString());
+        if ((widthAndFlag & ExtendedFlag) == 0)
+        {
+            return template;
+        }
+
+        return template with
+        {
+            Series = reader.ReadString(),
+            CheckDigitKind = (CheckDigitKind)reader.ReadByte(),
+            TextAfterCheckDigits = reader.ReadString(),
+        };
+    }
 }

@@ -1,5 +1,6 @@
 using System;
 using System.Collections.Generic;
+using System.Text;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
@@ -8,6 +9,10 @@ namespace Ordo.StateMachine;
 /// Holds the numbers that a register has issued in one period, such as the year 2026. Only <see cref="Register"/>
 /// changes a period.
 /// </summary>
+/// <remarks>
+/// A register with series has one instance for each series in a period. Its instance without a series issues no
+/// numbers. That instance stores what applies to all series: a custom start ID, and whether the period is closed.
+/// </remarks>
 internal sealed class Period(PeriodRow row)
 {
     // Blocks start small, because a register with daily periods has many periods with few numbers.
@@ -29,7 +34,7 @@ internal sealed class Period(PeriodRow row)
     /// <summary>The seed of the record hashes. It makes equal records of different periods hash differently.</summary>
     public ulong HashSeed { get; } =
         Hash64.Compute(
-            BitConverter.GetBytes(row.PeriodStartDate.DayNumber),
+            [.. BitConverter.GetBytes(row.PeriodStartDate.DayNumber), .. Encoding.ASCII.GetBytes(row.Series)],
             IdempotencyKeyTable.ComputeHashSeed(row.RegisterName)
         );
 
@@ -51,7 +56,7 @@ internal sealed class Period(PeriodRow row)
             return cached.Template;
         }
 
-        var template = format.CreateTemplateForDate(date);
+        var template = format.CreateTemplateForDate(date, Row.Series);
         _cachedTemplate = (format, template);
         return template;
     }

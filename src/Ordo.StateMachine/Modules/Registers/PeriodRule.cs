@@ -17,6 +17,12 @@ public enum PeriodKind
 
     /// <summary>Each day.</summary>
     Day = 3,
+
+    /// <summary>Every three months, counted from the start of the year.</summary>
+    Quarter = 4,
+
+    /// <summary>Each ISO 8601 week. A week begins on Monday, and belongs to the year of its Thursday.</summary>
+    Week = 5,
 }
 
 /// <summary>
@@ -40,14 +46,21 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
 
     private const int JanuaryFirstMonthDay = 101;
 
-    /// <summary>The kind as "year", "month" or "day", or null if the numbering never restarts.</summary>
+    /// <summary>The kind in lowercase, such as "year", or null if the numbering never restarts.</summary>
     public string? KindText => Kind == PeriodKind.None ? null : Kind.ToString().ToLowerInvariant();
 
     /// <summary>The first day of the year as month and day, such as 07-01.</summary>
     public string YearStartText => $"{YearStartMonthDay / 100:00}-{YearStartMonthDay % 100:00}";
 
+    /// <summary>Whether the year begins on a day other than January 1.</summary>
+    internal bool HasFiscalYear => YearStartMonthDay != JanuaryFirstMonthDay;
+
+    /// <summary>Whether the rule requires <see cref="FeatureLevel.ExtendedFormats"/>.</summary>
+    internal bool IsExtended =>
+        Kind is PeriodKind.Quarter or PeriodKind.Week || (Kind == PeriodKind.Month && HasFiscalYear);
+
     /// <summary>Parses a rule. Invalid input yields a rule that <see cref="Validate"/> rejects.</summary>
-    /// <param name="kind">"year", "month" or "day", or null if the numbering never restarts.</param>
+    /// <param name="kind">A kind in lowercase, such as "year", or null if the numbering never restarts.</param>
     /// <param name="yearStart">The first day of the year, such as 07-01, or null for January 1.</param>
     public static PeriodRule Parse(string? kind, string? yearStart)
     {
@@ -57,6 +70,8 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
             "year" => PeriodKind.Year,
             "month" => PeriodKind.Month,
             "day" => PeriodKind.Day,
+            "quarter" => PeriodKind.Quarter,
+            "week" => PeriodKind.Week,
             _ => (PeriodKind)(-1),
         };
         var monthDay =
@@ -71,14 +86,30 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
     public string? Validate()
     {
         var (month, day) = (YearStartMonthDay / 100, YearStartMonthDay % 100);
-        return Kind is < PeriodKind.None or > PeriodKind.Day ? "A period must be year, month or day."
-            : YearStartMonthDay == 229
-                ? "A year cannot begin on the 29th of February, which most years do not have. Use 03-01 or 02-28."
-            : !TryParseDate($"2001-{month:D2}-{day:D2}", out _)
-                ? "The start of the year must be written as MM-DD, such as 07-01 for July 1."
-            : YearStartMonthDay != JanuaryFirstMonthDay && Kind != PeriodKind.Year
-                ? "The start of the year can be set only for numbers that restart each year."
-            : null;
+        if (!Enum.IsDefined(Kind))
+        {
+            return "A period must be year, quarter, month, week or day.";
+        }
+
+        if (YearStartMonthDay == 229)
+        {
+            return "A year cannot begin on the 29th of February, which most years do not have. Use 03-01 or 02-28.";
+        }
+
+        if (!TryParseDate($"2001-{month:D2}-{day:D2}", out _))
+        {
+            return "The start of the year must be written as MM-DD, such as 07-01 for July 1.";
+        }
+
+        return Kind switch
+        {
+            PeriodKind.Quarter or PeriodKind.Month when day != 1 =>
+                $"A year that begins on {YearStartText} does not consist of whole months. For numbers that restart "
+                    + $"each {KindText}, begin the year on the first day of a month.",
+            PeriodKind.None or PeriodKind.Week or PeriodKind.Day when HasFiscalYear =>
+                "The start of the year can be set only for numbers that restart each year, quarter or month.",
+            _ => null,
+        };
     }
 
     public static string? ValidateDate(DateOnly date) =>
@@ -96,9 +127,9 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
         {
             PeriodKind.Day => date,
             PeriodKind.Month => new DateOnly(date.Year, date.Month, 1),
-            PeriodKind.Year => GetYearStartDate(
-                ((date.Month * 100) + date.Day) >= YearStartMonthDay ? date.Year : date.Year - 1
-            ),
+            PeriodKind.Week => date.AddDays(-(((int)date.DayOfWeek + 6) % 7)),
+            PeriodKind.Quarter => GetYearStartDate(GetYear(date)).AddMonths(3 * (GetQuarter(date) - 1)),
+            PeriodKind.Year => GetYearStartDate(GetYear(date)),
             _ => default,
         };
 
@@ -108,12 +139,14 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
         {
             PeriodKind.Day => periodStart.AddDays(1),
             PeriodKind.Month => periodStart.AddMonths(1),
+            PeriodKind.Week => periodStart.AddDays(7),
+            PeriodKind.Quarter => periodStart.AddMonths(3),
             _ => periodStart.AddYears(1),
         };
 
     /// <summary>
-    /// Returns the name of a period, such as 2026, 2026-12 or 2026-12-31. A yearly period is named after the calendar
-    /// year in which it begins.
+    /// Returns the name of a period, such as 2026, 2026-Q4, 2026-12, 2026-W53 or 2026-12-31. A fiscal year and its
+    /// quarters are named after the calendar year in which the fiscal year begins.
     /// </summary>
     public string GetPeriodName(DateOnly periodStart) =>
         Kind switch
@@ -121,6 +154,8 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
             PeriodKind.Day => periodStart.ToString(IsoDateFormat, CultureInfo.InvariantCulture),
             PeriodKind.Month => periodStart.ToString("yyyy-MM", CultureInfo.InvariantCulture),
             PeriodKind.Year => periodStart.ToString("yyyy", CultureInfo.InvariantCulture),
+            PeriodKind.Week => $"{GetYear(periodStart)}-W{ISOWeek.GetWeekOfYear(periodStart):D2}",
+            PeriodKind.Quarter => $"{GetYear(periodStart)}-Q{GetQuarter(periodStart)}",
             _ => NeverResettingPeriodName,
         };
 
@@ -131,6 +166,11 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
         if (Kind == PeriodKind.None)
         {
             return name == NeverResettingPeriodName;
+        }
+
+        if (Kind is PeriodKind.Quarter or PeriodKind.Week)
+        {
+            return TryParseQuarterOrWeekName(name, out periodStart);
         }
 
         var day = Kind switch
@@ -150,5 +190,57 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
         return true;
     }
 
-    internal DateOnly GetYearStartDate(int year) => new(year, YearStartMonthDay / 100, YearStartMonthDay % 100);
+    /// <summary>
+    /// Returns the year that a date belongs to. This is the calendar year in which the date's fiscal year begins. With
+    /// weekly periods, it is the year of the date's ISO week.
+    /// </summary>
+    internal int GetYear(DateOnly date)
+    {
+        if (Kind == PeriodKind.Week)
+        {
+            return ISOWeek.GetYear(date);
+        }
+
+        return (date.Month * 100) + date.Day >= YearStartMonthDay ? date.Year : date.Year - 1;
+    }
+
+    /// <summary>Returns the quarter of a date, from 1 to 4, counted from the start of the year.</summary>
+    internal int GetQuarter(DateOnly date)
+    {
+        var months = date.Month - (YearStartMonthDay / 100);
+        var wholeMonths = date.Day < YearStartMonthDay % 100 ? months - 1 : months;
+        return ((wholeMonths + 12) % 12 / 3) + 1;
+    }
+
+    /// <summary>Returns the first day for which <see cref="GetYear"/> returns a year.</summary>
+    internal DateOnly GetYearStartDate(int year) =>
+        Kind == PeriodKind.Week
+            ? ISOWeek.ToDateOnly(year, week: 1, DayOfWeek.Monday)
+            : new(year, YearStartMonthDay / 100, YearStartMonthDay % 100);
+
+    /// <summary>Returns whether a period can begin in a year.</summary>
+    internal static bool IsValidYear(int year) => year >= MinDocumentDate.Year - 1 && year <= MaxDocumentDate.Year;
+
+    private bool TryParseQuarterOrWeekName(string name, out DateOnly periodStart)
+    {
+        periodStart = default;
+        if (
+            !int.TryParse(name.Split('-')[0], NumberStyles.None, CultureInfo.InvariantCulture, out var year)
+            || !IsValidYear(year)
+        )
+        {
+            return false;
+        }
+
+        for (var start = GetYearStartDate(year); GetYear(start) == year; start = GetNextPeriodStartDate(start))
+        {
+            if (GetPeriodName(start) == name)
+            {
+                periodStart = start;
+                return true;
+            }
+        }
+
+        return false;
+    }
 }

@@ -19,13 +19,20 @@ internal sealed class Register(
 )
 {
     private readonly ByteWriter _scratch = new();
-    private readonly SortedList<DateOnly, Period> _periods = [];
+    private readonly SortedList<PeriodKey, Period> _periods = [];
     private readonly List<NumberFormatRow> _formatRows = [];
     private readonly List<NumberFormat> _parsedFormats = []; // Has the same indexes as _formatRows.
 
-    public RegisterRow Row { get; } = row;
+    private RegisterRow _row = row;
 
-    /// <summary>The periods, the earliest first.</summary>
+    public RegisterRow Row => _row;
+
+    public SeriesTable Series { get; } = new();
+
+    /// <summary>Whether every number belongs to a series. All formats of a register agree on this.</summary>
+    public bool HasSeries => _parsedFormats[0].HasSeries;
+
+    /// <summary>The periods, ordered by date and then by series.</summary>
     public IList<Period> Periods => _periods.Values;
 
     /// <summary>
@@ -53,7 +60,15 @@ internal sealed class Register(
             unchecked(sum + (period.Row.FirstRetainedId - period.Row.StartId))
         );
 
-    public Period? FindPeriod(DateOnly periodStart) => _periods.GetValueOrDefault(periodStart);
+    public Period? FindPeriod(PeriodKey key) => _periods.GetValueOrDefault(key);
+
+    /// <summary>Finds the period without a series, which stores the settings that all series share.</summary>
+    public Period? FindSharedPeriod(DateOnly periodStart) => FindPeriod(new PeriodKey(periodStart, Series: ""));
+
+    public PeriodKey GetPeriodKey(DateOnly date, string series) => new(Row.PeriodRule.GetPeriodStartDate(date), series);
+
+    /// <summary>Returns when a period was closed, in Unix milliseconds, or 0 if it is open.</summary>
+    public long GetClosedAtMs(DateOnly periodStart) => FindSharedPeriod(periodStart)?.Row.ClosedAtMs ?? 0;
 
     public NumberFormat GetFormat(DateOnly periodStart)
     {
@@ -66,40 +81,41 @@ internal sealed class Register(
         return _parsedFormats[index];
     }
 
-    public NumberTemplate GetNumberTemplate(DateOnly date)
+    public NumberTemplate GetNumberTemplate(DateOnly date, string series)
     {
-        var periodStart = Row.PeriodRule.GetPeriodStartDate(date);
-        return FindPeriod(periodStart) is { } period
-            ? period.GetNumberTemplate(date, GetFormat(periodStart))
-            : GetFormat(periodStart).CreateTemplateForDate(date);
+        var key = GetPeriodKey(date, series);
+        var format = GetFormat(key.StartDate);
+        return FindPeriod(key)?.GetNumberTemplate(date, format) ?? format.CreateTemplateForDate(date, series);
     }
 
-    /// <summary>Creates a period. By default, it starts at the start ID of the sequence.</summary>
-    public Period CreatePeriod(DateOnly periodStart, CommandContext context, long? startId = null) =>
-        AddPeriod(
-            new PeriodRow(
-                Row.RegisterName,
-                periodStart,
-                startId ?? start,
-                startId ?? start,
-                (startId ?? start) - 1,
-                default,
-                ClosedAtMs: 0
-            )
+    /// <summary>Returns the template of the numbers that were issued for an idempotency key.</summary>
+    public NumberTemplate GetNumberTemplate(RequestFingerprint request) =>
+        GetNumberTemplate(request.DocumentDate, Series.GetName(request.SeriesIndex));
+
+    /// <summary>Creates a period. The caller must have checked the series and the quota.</summary>
+    public Period CreatePeriod(PeriodKey key, CommandContext context, long? startId = null)
+    {
+        var firstId = startId ?? GetStartId(key.StartDate);
+        return AddPeriod(
+            new PeriodRow(Row.RegisterName, key.StartDate, firstId, firstId, firstId - 1, default, ClosedAtMs: 0)
             {
                 OwnerUserId = context.OwnerUserId,
+                Series = key.Series,
+                SeriesIndex = Series.GetIndex(key.Series),
             }
         );
+    }
 
     public Period AddPeriod(PeriodRow period)
     {
         var added = new Period(period);
-        _periods.Add(period.PeriodStartDate, added);
+        _periods.Add(period.Key, added);
+        Series.Add(period);
         contentHash.Add(period);
         quotas.AddUsage(
             QuotaResource.Registers,
             period.OwnerUserId,
-            RegisterFootprint.ForRegisterPeriod(Row.RegisterName.Length)
+            RegisterFootprint.ForRegisterPeriod(Row.RegisterName.Length, period.Series.Length)
         );
         return added;
     }
@@ -107,7 +123,7 @@ internal sealed class Register(
     /// <summary>
     /// Returns the last issued ID of a period. If the period has issued nothing, returns its start ID minus 1.
     /// </summary>
-    public long GetLastIssuedId(Period? period) => period?.Row.LastIssuedId ?? start - 1;
+    public long GetLastIssuedId(PeriodKey key) => FindPeriod(key)?.Row.LastIssuedId ?? GetStartId(key.StartDate) - 1;
 
     /// <summary>
     /// The day on which a new format would take effect. This is the day after the end of the last period in use, or the
@@ -145,14 +161,8 @@ internal sealed class Register(
         quotas.AddUsage(QuotaResource.Registers, next.OwnerUserId, GetMemoryFootprint(next));
     }
 
-    /// <summary>Returns whether a new format could produce the text of a number that was already issued.</summary>
-    public bool CanFormatCollideWithIssuedNumbers(string format)
-    {
-        var (next, unusedFrom) = (NumberFormat.Parse(format, Row.PeriodRule), NextUnusedPeriodStart);
-        return _formatRows
-            .Zip(_parsedFormats)
-            .Any(pair => pair.First.EffectiveFromDate < unusedFrom && next.CanProduceSameTextAs(pair.Second));
-    }
+    /// <summary>Sets <see cref="RegisterRow.IsExtended"/>.</summary>
+    public void MarkExtended() => contentHash.ReplaceRecordAndUpdateHash(ref _row, _row with { IsExtended = true });
 
     /// <summary>Issues the next numbers of a period. The caller must have checked for overflow and quota.</summary>
     public void IssueNumbers(
@@ -305,7 +315,7 @@ internal sealed class Register(
             quotas.SubtractUsage(
                 QuotaResource.Registers,
                 period.Row.OwnerUserId,
-                RegisterFootprint.ForRegisterPeriod(Row.RegisterName.Length)
+                RegisterFootprint.ForRegisterPeriod(Row.RegisterName.Length, period.Row.Series.Length)
             );
         }
 
@@ -319,47 +329,46 @@ internal sealed class Register(
         quotas.SubtractUsage(QuotaResource.Registers, owner, RegisterFootprint.ForRegister(Row.RegisterName.Length));
     }
 
+    private long GetStartId(DateOnly periodStart) => FindSharedPeriod(periodStart)?.Row.StartId ?? start;
+
     private static QuotaUsage GetMemoryFootprint(NumberFormatRow format) =>
         RegisterFootprint.ForNumberFormat(format.RegisterName.Length, format.FormatPattern.Length);
 
     private static QuotaUsage GetMemoryFootprint(VoidedNumberRow voidRow) =>
-        RegisterFootprint.ForVoidedNumber(voidRow.RegisterName.Length, voidRow.Reason.Length);
+        RegisterFootprint.ForVoidedNumber(voidRow.RegisterName.Length + voidRow.Series.Length, voidRow.Reason.Length);
 
-    /// <summary>Parses a formatted number into its ID and a date in its period.</summary>
-    public bool TryParseNumber(string text, out DateOnly date, out long id)
+    /// <summary>Parses a formatted number. Returns null if it does not match the format of its period.</summary>
+    public ParsedNumber? ParseNumber(string text)
     {
         foreach (var format in _parsedFormats)
         {
-            if (
-                format.TryParseNumber(text, out date, out id)
-                && GetFormat(Row.PeriodRule.GetPeriodStartDate(date)) == format
-            )
+            var parsed = Row.IsExtended ? format.ParseNumber(text) : format.ParseNumberAtInitialLevel(text);
+            if (parsed is { } number && GetFormat(Row.PeriodRule.GetPeriodStartDate(number.Date)) == format)
             {
-                return true;
+                return number;
             }
         }
 
-        (date, id) = (default, 0);
-        return false;
+        return null;
     }
 
     /// <summary>
     /// Finds an issued number by its formatted text, such as R-2026-00042. A plain ID such as 42 also works, provided
-    /// that only one period (year, month or day) has issued that ID.
+    /// that only one period has issued that ID, and that its format has neither a series nor check digits.
     /// </summary>
     public CommandStatus FindIssuedNumber(string number, out Period? period, out long id)
     {
-        period = null;
+        (period, id) = (null, 0);
         if (
-            TryParseNumber(number, out var date, out id)
-            && FindPeriod(Row.PeriodRule.GetPeriodStartDate(date)) is { } parsedPeriod
+            ParseNumber(number) is { } parsed
+            && FindPeriod(GetPeriodKey(parsed.Date, parsed.Series)) is { } parsedPeriod
             && (
-                !parsedPeriod.TryFindRetainedNumber(id, out var row)
-                || GetNumberTemplate(row.DocumentDate).Format(id) == number
+                !parsedPeriod.TryFindRetainedNumber(parsed.Id, out var row)
+                || GetNumberTemplate(row.DocumentDate, parsed.Series).Format(parsed.Id) == number
             )
         )
         {
-            period = parsedPeriod;
+            (period, id) = (parsedPeriod, parsed.Id);
         }
         else if (long.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var parsedId))
         {
@@ -367,7 +376,12 @@ internal sealed class Register(
                 .Values.Where(candidate => parsedId >= candidate.Row.StartId && parsedId <= candidate.Row.LastIssuedId)
                 .Take(2)
                 .ToList();
-            if (candidates.Count > 1)
+
+            // The caller may mean another series, or may have mistyped a number that consists only of digits.
+            var needsFullText = candidates.Exists(candidate =>
+                HasSeries || GetFormat(candidate.Row.PeriodStartDate).HasCheckDigits
+            );
+            if (candidates.Count > 1 || needsFullText)
             {
                 return CommandStatus.NumberAmbiguous;
             }

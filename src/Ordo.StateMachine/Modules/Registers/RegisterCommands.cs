@@ -32,6 +32,7 @@ public abstract record RegisterCommand(string RegisterName) : Command
 /// <param name="StartIdsByPeriodName">
 /// Overrides the first number of individual periods, for example to migrate a counter in the middle of a year.
 /// </param>
+/// <param name="MaxLength">The maximum length of a formatted number in UTF-16 code units, or 0 for no limit.</param>
 public sealed record CreateRegisterCommand(
     string RegisterName,
     string FormatPattern,
@@ -39,13 +40,23 @@ public sealed record CreateRegisterCommand(
     bool IsChronological = false,
     long StartId = 1,
     long? IdempotencyKeyRetentionMs = null,
-    IReadOnlyDictionary<string, long>? StartIdsByPeriodName = null
+    IReadOnlyDictionary<string, long>? StartIdsByPeriodName = null,
+    int MaxLength = 0
 ) : RegisterCommand(RegisterName)
 {
     private const int MaxPeriodStartIdCount = 1000;
 
     internal static CommandDefinition<CreateRegisterCommand> Definition { get; } =
-        new(kind: 80, Permission.Write, Read);
+        new(kind: 80, Permission.Write, static (name, ref reader) => Read(name, ref reader, isExtended: false));
+
+    /// <summary>The encoding of a command with a setting that feature level 1 does not have.</summary>
+    internal static CommandDefinition<CreateRegisterCommand> ExtendedDefinition { get; } =
+        new(kind: 86, Permission.Write, static (name, ref reader) => Read(name, ref reader, isExtended: true))
+        {
+            RequiredFeatureLevel = FeatureLevel.ExtendedFormats,
+        };
+
+    internal bool IsExtended => MaxLength != 0 || NumberFormat.IsExtended(FormatPattern, PeriodRule);
 
     public override string? Validate() =>
         SequenceRules.ValidateName(RegisterName)
@@ -58,9 +69,10 @@ public sealed record CreateRegisterCommand(
             : StartIdsByPeriodName.Count > MaxPeriodStartIdCount
                 ? $"A start value can be specified for at most {MaxPeriodStartIdCount} periods. List fewer periods."
             : StartIdsByPeriodName.Select(ValidatePeriodStartId).FirstOrDefault(static error => error is not null)
-        );
+        )
+        ?? ValidateMaxLength();
 
-    internal override CommandDefinition GetDefinition() => Definition;
+    internal override CommandDefinition GetDefinition() => IsExtended ? ExtendedDefinition : Definition;
 
     internal override void WriteFields(ByteWriter writer)
     {
@@ -81,9 +93,14 @@ public sealed record CreateRegisterCommand(
             writer.WriteString(period);
             writer.WriteVarUInt64((ulong)start);
         }
+
+        if (IsExtended)
+        {
+            writer.WriteVarUInt64((ulong)MaxLength);
+        }
     }
 
-    private static CreateRegisterCommand Read(string name, ref ByteReader reader)
+    private static CreateRegisterCommand Read(string name, ref ByteReader reader, bool isExtended)
     {
         var command = new CreateRegisterCommand(
             name,
@@ -106,7 +123,32 @@ public sealed record CreateRegisterCommand(
             }
         }
 
+        if (isExtended)
+        {
+            command = command with { MaxLength = reader.ReadBoundedVarInt32(NumberFormat.MaxNumberLength) };
+        }
+
+        if (command.IsExtended != isExtended)
+        {
+            reader.MarkFailed();
+        }
+
         return startIds.Count == 0 ? command : command with { StartIdsByPeriodName = startIds };
+    }
+
+    private string? ValidateMaxLength()
+    {
+        if (MaxLength is < 0 or > NumberFormat.MaxNumberLength)
+        {
+            return $"A maximum length must be 1 to {NumberFormat.MaxNumberLength}.";
+        }
+
+        var highestStartId = StartIdsByPeriodName?.Values.Append(StartId).Max() ?? StartId;
+        var example = NumberFormat.Parse(FormatPattern, PeriodRule).FormatExample(highestStartId);
+        return MaxLength > 0 && example.Length > MaxLength
+            ? $"A first number such as {example} has {example.Length} characters, but the maximum length is "
+                + $"{MaxLength}. Shorten the format, or raise the maximum length."
+            : null;
     }
 
     private string? ValidatePeriodStartId(KeyValuePair<string, long> start)
@@ -124,7 +166,28 @@ public sealed record CreateRegisterCommand(
 
 /// <summary>
 /// Changes the format of a register for future periods. For example, if a yearly register's last non-void number is in
-/// 2026, the new format applies from 2027.
+/// 2026, the new format applies from 2027. A later period that has only void numbers keeps its format.
+/// </summary>
+public sealed record ChangeFormatCommand(string RegisterName, string FormatPattern) : RegisterCommand(RegisterName)
+{
+    internal static CommandDefinition<ChangeFormatCommand> Definition { get; } =
+        new(kind: 87, Permission.Admin, static (name, ref reader) => new(name, reader.ReadString()))
+        {
+            RequiredFeatureLevel = FeatureLevel.ExtendedFormats,
+        };
+
+    // The required date fields depend on the register's periods, so the state machine checks them.
+    public override string? Validate() =>
+        SequenceRules.ValidateName(RegisterName) ?? NumberFormat.ValidateSyntax(FormatPattern);
+
+    internal override CommandDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer) => writer.WriteString(FormatPattern);
+}
+
+/// <summary>
+/// The format change of feature level 1. Members apply it, but propose <see cref="ChangeFormatCommand"/> instead. This
+/// command also reformats periods that have only void numbers, so a new number can get the text of a void one.
 /// </summary>
 public sealed record SetFormatCommand(string RegisterName, string FormatPattern) : RegisterCommand(RegisterName)
 {
@@ -135,7 +198,12 @@ public sealed record SetFormatCommand(string RegisterName, string FormatPattern)
     // contain that setting, so the state machine checks the date fields when it applies the command.
     public override string? Validate() =>
         SequenceRules.ValidateName(RegisterName)
-        ?? NumberFormat.Validate(FormatPattern, new PeriodRule(PeriodKind.None));
+        ?? NumberFormat.Validate(FormatPattern, new PeriodRule(PeriodKind.None))
+        ?? (
+            NumberFormat.IsExtended(FormatPattern, new PeriodRule(PeriodKind.None))
+                ? "The format has a field that requires feature level 2."
+                : null
+        );
 
     internal override CommandDefinition GetDefinition() => Definition;
 
@@ -149,11 +217,13 @@ public sealed record SetFormatCommand(string RegisterName, string FormatPattern)
 /// Issues the next numbers for one document date. The command issues either all requested numbers or none. On success,
 /// the payload is <see cref="IssuedIds"/>.
 /// </summary>
+/// <param name="Series">The series whose counter to use, or an empty string if the format has no series.</param>
 public sealed record IssueNumbersCommand(
     string RegisterName,
     DateOnly DocumentDate,
     int Count = 1,
-    string? IdempotencyKey = null
+    string? IdempotencyKey = null,
+    string Series = ""
 ) : RegisterCommand(RegisterName)
 {
     internal static CommandDefinition<IssueNumbersCommand> Definition { get; } =
@@ -161,7 +231,17 @@ public sealed record IssueNumbersCommand(
             IssueNumbersFields.Read(ref reader).ToCommand(name)
         )
         {
-            ValidateInPlace = IssueNumbersFields.IsValid,
+            ValidateInPlace = static (name, fields) => IssueNumbersFields.IsValid(name, fields, hasSeries: false),
+        };
+
+    /// <summary>The encoding of a command with a series.</summary>
+    internal static CommandDefinition<IssueNumbersCommand> SeriesDefinition { get; } =
+        new(kind: 88, Permission.Write, static (name, ref reader) =>
+            IssueNumbersFields.Read(ref reader).ToCommand(name)
+        )
+        {
+            ValidateInPlace = static (name, fields) => IssueNumbersFields.IsValid(name, fields, hasSeries: true),
+            RequiredFeatureLevel = FeatureLevel.ExtendedFormats,
         };
 
     public override string? Validate() =>
@@ -172,15 +252,17 @@ public sealed record IssueNumbersCommand(
                 ? null
                 : $"A count must be 1 to {MaxNumbersPerCommand} for formatted numbers."
         )
-        ?? (IdempotencyKey is null ? null : IdempotencyKeyRules.Validate(IdempotencyKey));
+        ?? (IdempotencyKey is null ? null : IdempotencyKeyRules.Validate(IdempotencyKey))
+        ?? SeriesRules.Validate(Series);
 
-    internal override CommandDefinition GetDefinition() => Definition;
+    internal override CommandDefinition GetDefinition() => Series.Length > 0 ? SeriesDefinition : Definition;
 
     internal override void WriteFields(ByteWriter writer)
     {
         writer.WriteVarUInt64((ulong)DocumentDate.DayNumber);
         writer.WriteVarUInt64((ulong)Count);
         writer.WriteString(IdempotencyKey ?? "");
+        SeriesRules.WriteTrailing(writer, Series);
     }
 }
 
@@ -197,7 +279,7 @@ public sealed record VoidNumberCommand(string RegisterName, string FormattedNumb
     public override string? Validate() =>
         SequenceRules.ValidateName(RegisterName)
         ?? (
-            FormattedNumberOrId is { Length: > 0 and <= 2 * NumberFormat.MaxPatternLength }
+            FormattedNumberOrId is { Length: > 0 and <= NumberFormat.MaxNumberLength }
                 ? null
                 : "The number is missing or too long. Specify the full formatted number, such as INV-2026-00017."
         )
@@ -224,7 +306,7 @@ public sealed record ClosePeriodCommand(string RegisterName, string PeriodName, 
         ?? (
             PeriodName is { Length: > 0 and <= NumberFormat.MaxPatternLength }
                 ? null
-                : "The period name is missing or too long. Specify the year, month or day that the numbers "
+                : "The period name is missing or too long. Specify the period that the numbers "
                     + "belong to, such as 2026."
         );
 
@@ -255,8 +337,7 @@ public sealed record ArchiveNumbersCommand(string RegisterName, string PeriodNam
         ?? (
             PeriodName is { Length: <= NumberFormat.MaxPatternLength }
                 ? null
-                : "The period name is too long. Specify the year, month or day that the numbers belong to, "
-                    + "such as 2026."
+                : "The period name is too long. Specify the period that the numbers belong to, " + "such as 2026."
         );
 
     internal override CommandDefinition GetDefinition() => Definition;
@@ -280,15 +361,19 @@ internal readonly ref struct IssueNumbersFields
     /// <summary>The idempotency key of the request, or empty if the request has none.</summary>
     public ReadOnlySpan<byte> IdempotencyKey { get; private init; }
 
+    /// <summary>The series, or an empty string. It is the only field that allocates.</summary>
+    public string Series { get; private init; }
+
     public static IssueNumbersFields Read(scoped ref ByteReader reader) =>
         new()
         {
             DocumentDate = NumberFormatRow.ReadDate(ref reader),
             Count = reader.ReadBoundedVarInt32(RegisterCommand.MaxNumbersPerCommand),
             IdempotencyKey = reader.ReadLengthPrefixedBytes(),
+            Series = SeriesRules.ReadTrailing(ref reader),
         };
 
-    public static bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> fields)
+    public static bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> fields, bool hasSeries)
     {
         var reader = new ByteReader(fields);
         var request = Read(ref reader);
@@ -296,9 +381,16 @@ internal readonly ref struct IssueNumbersFields
             && ResourceNameRules.IsValid(name)
             && PeriodRule.ValidateDate(request.DocumentDate) is null
             && request.Count > 0
+            && (request.Series.Length > 0) == hasSeries
             && (request.IdempotencyKey.IsEmpty || IdempotencyKeyRules.IsValid(request.IdempotencyKey));
     }
 
     public IssueNumbersCommand ToCommand(string name) =>
-        new(name, DocumentDate, Count, IdempotencyKey.IsEmpty ? null : Encoding.ASCII.GetString(IdempotencyKey));
+        new(
+            name,
+            DocumentDate,
+            Count,
+            IdempotencyKey.IsEmpty ? null : Encoding.ASCII.GetString(IdempotencyKey),
+            Series
+        );
 }

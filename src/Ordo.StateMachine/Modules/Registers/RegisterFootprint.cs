@@ -8,7 +8,12 @@ internal static class RegisterFootprint
     public static QuotaUsage ForNumberFormat(int nameLength, int formatLength) =>
         new(0, 512 + (2 * nameLength) + (8 * formatLength));
 
-    public static QuotaUsage ForRegisterPeriod(int nameLength) => new(0, 640 + (2 * nameLength));
+    /// <remarks>Each period of a series also pays for the series' entries in the register's lookup tables.</remarks>
+    public static QuotaUsage ForRegisterPeriod(int nameLength, int seriesLength = 0)
+    {
+        var seriesBytes = seriesLength == 0 ? 0 : 192 + (4 * seriesLength);
+        return new(0, 640 + (2 * nameLength) + seriesBytes);
+    }
 
     public static QuotaUsage ForIssuedNumbers(long count, int keyLength) => new(count, count * (32 + keyLength));
 

@@ -69,3 +69,36 @@ public sealed record ArchivedNumbers(int Count) : ResultPayload
 
     private static ArchivedNumbers Read(ref ByteReader reader) => new(reader.ReadBoundedVarInt32(int.MaxValue));
 }
+
+/// <summary>The payload of <see cref="CommandStatus.NumberTooLong"/>.</summary>
+public sealed record OverlongNumber(string Number, int MaxLength) : ResultPayload
+{
+    internal static ResultDefinition Definition { get; } = new(kind: 36, Read);
+
+    internal override ResultDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer)
+    {
+        writer.WriteString(Number);
+        writer.WriteVarUInt64((ulong)MaxLength);
+    }
+
+    private static OverlongNumber Read(ref ByteReader reader) =>
+        new(reader.ReadString(), reader.ReadBoundedVarInt32(NumberFormat.MaxNumberLength));
+}
+
+/// <summary>The payload of <see cref="CommandStatus.SeriesConflict"/>.</summary>
+public sealed record ConflictingSeries(string Requested, string Existing) : ResultPayload
+{
+    internal static ResultDefinition Definition { get; } = new(kind: 37, Read);
+
+    internal override ResultDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer)
+    {
+        writer.WriteString(Requested);
+        writer.WriteString(Existing);
+    }
+
+    private static ConflictingSeries Read(ref ByteReader reader) => new(reader.ReadString(), reader.ReadString());
+}

@@ -4,7 +4,7 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>The immutable settings of a register.</summary>
+/// <summary>The settings of a register.</summary>
 /// <param name="EnforcesDateOrder">
 /// Whether document dates never decrease within a period. If so, a request with an earlier date gets the date of the
 /// previous number.
@@ -12,6 +12,15 @@ namespace Ordo.StateMachine;
 internal readonly record struct RegisterRow(string RegisterName, PeriodRule PeriodRule, bool EnforcesDateOrder)
     : IStateRecord
 {
+    /// <summary>
+    /// Whether a command of <see cref="FeatureLevel.ExtendedFormats"/> has created the register or changed its format.
+    /// Other registers must behave exactly as they do at feature level 1.
+    /// </summary>
+    public bool IsExtended { get; init; }
+
+    /// <summary>The maximum length of a formatted number, or 0 for no limit.</summary>
+    public int MaxLength { get; init; }
+
     public void WriteTo(ByteWriter writer)
     {
         writer.WriteByte((byte)RegisterRecordKind.Register);
@@ -19,6 +28,10 @@ internal readonly record struct RegisterRow(string RegisterName, PeriodRule Peri
         writer.WriteByte((byte)PeriodRule.Kind);
         writer.WriteVarUInt64((ulong)PeriodRule.YearStartMonthDay);
         writer.WriteBool(EnforcesDateOrder);
+        if (IsExtended)
+        {
+            writer.WriteVarUInt64((ulong)MaxLength);
+        }
     }
 
     public static RegisterRow Read(ref ByteReader reader)
@@ -28,6 +41,11 @@ internal readonly record struct RegisterRow(string RegisterName, PeriodRule Peri
             new PeriodRule((PeriodKind)reader.ReadByte(), reader.ReadBoundedVarInt32(int.MaxValue)),
             reader.ReadBool()
         );
+        if (reader.RemainingBytes > 0)
+        {
+            row = row with { IsExtended = true, MaxLength = reader.ReadBoundedVarInt32(NumberFormat.MaxNumberLength) };
+        }
+
         if (row.PeriodRule.Validate() is not null)
         {
             reader.MarkFailed();
@@ -84,6 +102,17 @@ internal readonly record struct PeriodRow(
     /// <summary>The ID of the user whose quota the period counts against, or 0 if the period has no owner.</summary>
     public ulong OwnerUserId { get; init; }
 
+    /// <summary>The series, or an empty string.</summary>
+    public string Series { get; init; } = "";
+
+    /// <summary>
+    /// The number by which idempotency keys refer to the series, or 0 without a series. A register counts its series
+    /// from 1, in the order of their first use.
+    /// </summary>
+    public int SeriesIndex { get; init; }
+
+    public PeriodKey Key => new(PeriodStartDate, Series);
+
     public void WriteTo(ByteWriter writer)
     {
         writer.WriteByte((byte)RegisterRecordKind.RegisterPeriod);
@@ -96,6 +125,11 @@ internal readonly record struct PeriodRow(
         writer.WriteUInt32((uint)LastDocumentDate.DayNumber);
         writer.WriteUInt64((ulong)ClosedAtMs);
         writer.WriteVarUInt64(OwnerUserId);
+        if (Series.Length > 0)
+        {
+            writer.WriteString(Series);
+            writer.WriteVarUInt64((ulong)SeriesIndex);
+        }
     }
 
     public static PeriodRow Read(ref ByteReader reader)
@@ -119,6 +153,15 @@ internal readonly record struct PeriodRow(
         {
             OwnerUserId = reader.ReadVarUInt64(),
         };
+        if (reader.RemainingBytes > 0)
+        {
+            row = row with
+            {
+                Series = SeriesRules.Read(ref reader),
+                SeriesIndex = reader.ReadBoundedVarInt32(SeriesRules.MaxSeriesPerRegister),
+            };
+        }
+
         if (
             start < 0
             || last < start - 1
@@ -158,7 +201,8 @@ internal readonly record struct VoidedNumberRow(
     ulong VoidedAtLogPosition,
     long VoidedAtMs,
     string Reason,
-    ulong OwnerUserId
+    ulong OwnerUserId,
+    string Series
 ) : IStateRecord
 {
     public void WriteTo(ByteWriter writer)
@@ -171,6 +215,7 @@ internal readonly record struct VoidedNumberRow(
         writer.WriteVarUInt64((ulong)VoidedAtMs);
         writer.WriteString(Reason);
         writer.WriteVarUInt64(OwnerUserId);
+        SeriesRules.WriteTrailing(writer, Series);
     }
 
     public static VoidedNumberRow Read(ref ByteReader reader) =>
@@ -181,7 +226,8 @@ internal readonly record struct VoidedNumberRow(
             reader.ReadVarUInt64(),
             (long)reader.ReadVarUInt64(),
             reader.ReadString(),
-            reader.ReadVarUInt64()
+            reader.ReadVarUInt64(),
+            SeriesRules.ReadTrailing(ref reader)
         );
 }
 

@@ -9,24 +9,57 @@ namespace Ordo.StateMachine;
 // This file implements the read operations on registers.
 internal sealed partial class RegisterTable
 {
-    public RegisterDescription? DescribeRegister(string name) =>
-        _sequences.Find(name)?.NumberRegister is { } register
-            ? new RegisterDescription(
-                register.Row.PeriodRule,
-                register.Row.EnforcesDateOrder,
-                [
-                    .. register.FormatRows.Select(format =>
-                        (
-                            format.EffectiveFromDate == default
-                                ? ""
-                                : register.Row.PeriodRule.GetPeriodName(format.EffectiveFromDate),
-                            format.FormatPattern
-                        )
-                    ),
-                ],
-                [.. register.Periods.Select(period => DescribePeriod(register, period))]
+    /// <summary>
+    /// How many periods the description of a register with series lists. Such a register can have more periods than
+    /// fit into one response. The limit is enough for all series of the newest period.
+    /// </summary>
+    private const int MaxDescribedSeriesPeriods = SeriesRules.MaxSeriesPerRegister;
+
+    public RegisterDescription? DescribeRegister(string name)
+    {
+        if (_sequences.Find(name)?.NumberRegister is not { } register)
+        {
+            return null;
+        }
+
+        var rule = register.Row.PeriodRule;
+        var formats = register.FormatRows.Select(format =>
+            (
+                format.EffectiveFromDate == default ? "" : rule.GetPeriodName(format.EffectiveFromDate),
+                format.FormatPattern
             )
-            : null;
+        );
+        var omittedCount = register.HasSeries ? Math.Max(0, register.Periods.Count - MaxDescribedSeriesPeriods) : 0;
+        var periods = register.Periods.Skip(omittedCount).Select(period => DescribePeriod(register, period));
+        return new RegisterDescription(
+            rule,
+            register.Row.EnforcesDateOrder,
+            [.. formats],
+            [.. periods],
+            register.Row.MaxLength,
+            omittedCount
+        );
+    }
+
+    public CommandResult Preview(string name, DateOnly date, string series)
+    {
+        var sequence = _sequences.Find(name);
+        if (sequence?.NumberRegister is not { } register)
+        {
+            return CommandResult.FromStatus(
+                sequence is null ? CommandStatus.SequenceNotFound : CommandStatus.RegisterNotFound
+            );
+        }
+
+        if (CheckNextNumbers(register, date, series, count: 1) is { } rejection)
+        {
+            return rejection;
+        }
+
+        var key = register.GetPeriodKey(date, series);
+        var template = register.GetNumberTemplate(ChooseDocumentDate(register, register.FindPeriod(key), date), series);
+        return CreateSuccessResult(register.GetLastIssuedId(key) + 1, count: 1, expiresAtMs: 0, template);
+    }
 
     public (string Format, string? LastNumber)? Summarize(string name)
     {
@@ -103,7 +136,12 @@ internal sealed partial class RegisterTable
                 return (status, null);
             }
 
-            start = start with { PeriodStartDate = period!.Row.PeriodStartDate, LastNumberId = id };
+            start = start with
+            {
+                PeriodStartDate = period!.Row.PeriodStartDate,
+                Series = period.Row.Series,
+                LastNumberId = id,
+            };
         }
 
         return (CommandStatus.Ok, ScanPage(register, query, start, limit));
@@ -132,7 +170,12 @@ internal sealed partial class RegisterTable
                     return new RegisterPage(numbers, cursor);
                 }
 
-                cursor = cursor with { PeriodStartDate = period.Row.PeriodStartDate, LastNumberId = id };
+                cursor = cursor with
+                {
+                    PeriodStartDate = period.Row.PeriodStartDate,
+                    Series = period.Row.Series,
+                    LastNumberId = id,
+                };
                 if (!isNewerThanRead && query.Matches(number, isVoid: FindVoidRow(period, id, asOf) is not null))
                 {
                     numbers.Add(DescribeNumber(register, period, id, number, asOf));
@@ -150,12 +193,14 @@ internal sealed partial class RegisterTable
     )
     {
         var periods = query.IsDescending
-            ? register.Periods.Reverse().Where(period => period.Row.PeriodStartDate <= cursor.PeriodStartDate)
-            : register.Periods.Where(period => period.Row.PeriodStartDate >= cursor.PeriodStartDate);
-        return periods.Where(period =>
-            query.PeriodName.Length == 0
-            || register.Row.PeriodRule.GetPeriodName(period.Row.PeriodStartDate) == query.PeriodName
-        );
+            ? register.Periods.Reverse().Where(period => period.Row.Key.CompareTo(cursor.PeriodKey) <= 0)
+            : register.Periods.Where(period => period.Row.Key.CompareTo(cursor.PeriodKey) >= 0);
+        if (register.Row.PeriodRule.TryParsePeriodName(query.PeriodName, out var periodStart))
+        {
+            periods = periods.Where(period => period.Row.PeriodStartDate == periodStart);
+        }
+
+        return periods.Where(period => query.Series.Length == 0 || period.Row.Series == query.Series);
     }
 
     private static IEnumerable<long> GetRemainingIds(PeriodRow period, RegisterQuery query, RegisterCursor cursor)
@@ -163,11 +208,11 @@ internal sealed partial class RegisterTable
         // The lower bound is exclusive, so that no calculation exceeds the largest ID.
         var above = Math.Max(period.FirstRetainedId, query.FromId) - 1;
         var last = Math.Min(period.LastIssuedId, query.ToId);
-        if (period.PeriodStartDate == cursor.PeriodStartDate && query.IsDescending)
+        if (period.Key == cursor.PeriodKey && query.IsDescending)
         {
             last = Math.Min(last, cursor.LastNumberId - 1);
         }
-        else if (period.PeriodStartDate == cursor.PeriodStartDate)
+        else if (period.Key == cursor.PeriodKey)
         {
             above = Math.Max(above, cursor.LastNumberId);
         }
@@ -195,14 +240,16 @@ internal sealed partial class RegisterTable
                 ? null
                 : (
                     period.TryFindRetainedNumber(row.LastIssuedId, out var last)
-                        ? register.GetNumberTemplate(last.DocumentDate)
+                        ? register.GetNumberTemplate(last.DocumentDate, row.Series)
                         : register.GetNumberTemplate(
-                            row.LastDocumentDate == default ? row.PeriodStartDate : row.LastDocumentDate
+                            row.LastDocumentDate == default ? row.PeriodStartDate : row.LastDocumentDate,
+                            row.Series
                         )
                 ).Format(row.LastIssuedId),
             row.FirstRetainedId,
             period.VoidedNumbers.Count,
-            row.ClosedAtMs
+            register.GetClosedAtMs(row.PeriodStartDate),
+            row.Series
         );
     }
 
@@ -218,12 +265,13 @@ internal sealed partial class RegisterTable
         return new IssuedNumberDescription(
             register.Row.PeriodRule.GetPeriodName(period.Row.PeriodStartDate),
             id,
-            register.GetNumberTemplate(number.DocumentDate).Format(id),
+            register.GetNumberTemplate(number.DocumentDate, period.Row.Series).Format(id),
             number.AreDetailsLostInRestore ? null : number.DocumentDate,
             number.IssuedAtMs,
             Encoding.ASCII.GetString(number.IdempotencyKey),
             voidRow.VoidedAtMs,
-            voidRow.Reason
+            voidRow.Reason,
+            period.Row.Series
         );
     }
 }
@@ -232,12 +280,16 @@ internal sealed partial class RegisterTable
 /// <param name="Formats">
 /// The number formats. <c>From</c> names the period in which a format takes effect, and is empty for the first format.
 /// </param>
-/// <param name="Periods">The periods, in chronological order.</param>
+/// <param name="Periods">The periods, ordered by date and then by series.</param>
+/// <param name="MaxLength">The maximum length of a formatted number, or 0 for no limit.</param>
+/// <param name="OmittedPeriodCount">How many of the oldest periods are not listed.</param>
 public sealed record RegisterDescription(
     PeriodRule PeriodRule,
     bool IsChronological,
     IReadOnlyList<(string From, string Format)> Formats,
-    IReadOnlyList<PeriodDescription> Periods
+    IReadOnlyList<PeriodDescription> Periods,
+    int MaxLength,
+    int OmittedPeriodCount
 );
 
 /// <summary>The state of one period of a register.</summary>
@@ -252,7 +304,8 @@ public sealed record PeriodDescription(
     string? LastFormattedNumber,
     long FirstRetainedId,
     int VoidedCount,
-    long ClosedAtMs
+    long ClosedAtMs,
+    string Series = ""
 );
 
 /// <summary>One entry of a register.</summary>
@@ -273,7 +326,8 @@ public sealed record IssuedNumberDescription(
     long IssuedAtMs,
     string IdempotencyKey,
     long VoidedAtMs,
-    string? VoidReason
+    string? VoidReason,
+    string Series = ""
 );
 
 /// <summary>Selects numbers of a register by period, ID range and date range.</summary>
@@ -289,6 +343,9 @@ public sealed record RegisterQuery(
 {
     /// <summary>If not empty, selects the numbers that were issued with this key.</summary>
     public string IdempotencyKey { get; init; } = "";
+
+    /// <summary>If not empty, selects the numbers of this series.</summary>
+    public string Series { get; init; } = "";
 
     /// <summary>Selects only the void numbers, or only the others. Null selects both.</summary>
     public bool? IsVoid { get; init; }
@@ -326,5 +383,9 @@ public readonly record struct RegisterCursor(
     DateOnly PeriodStartDate,
     long LastNumberId,
     ulong AsOfLogPosition,
-    long ArchivedNumberCount
-);
+    long ArchivedNumberCount,
+    string Series = ""
+)
+{
+    internal PeriodKey PeriodKey => new(PeriodStartDate, Series);
+}

@@ -131,7 +131,8 @@ internal sealed partial class RegisterTable
         var isValid =
             register is { FormatRows.Count: > 0 }
             && register.Row.PeriodRule.GetPeriodStartDate(row.PeriodStartDate) == row.PeriodStartDate
-            && register.FindPeriod(row.PeriodStartDate) is null;
+            && register.FindPeriod(row.Key) is null
+            && register.Series.IsConsistentWith(row);
         (_lastLoadedRegister, _lastLoadedPeriod) = isValid ? (register, register!.AddPeriod(row)) : default;
         return isValid;
     }
@@ -153,14 +154,15 @@ internal sealed partial class RegisterTable
 
     private bool TryLoadSnapshotRow(in VoidedNumberRow row)
     {
+        var key = new PeriodKey(row.PeriodStartDate, row.Series);
         var register = _sequences.Find(row.RegisterName)?.NumberRegister;
         var isValid =
-            register?.FindPeriod(row.PeriodStartDate) is { } period
+            register?.FindPeriod(key) is { } period
             && period.TryFindRetainedNumber(row.NumberId, out _)
             && period.FindVoidedNumberIndex(row.NumberId) < 0;
         if (isValid)
         {
-            register!.AddVoidedNumber(register.FindPeriod(row.PeriodStartDate)!, row);
+            register!.AddVoidedNumber(register.FindPeriod(key)!, row);
         }
 
         return isValid;

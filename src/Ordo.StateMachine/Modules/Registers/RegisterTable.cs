@@ -34,7 +34,10 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
     public override void Register(ModuleRegistry registry)
     {
         registry.AddInPlaceCommand(IssueNumbersCommand.Definition, IssueNumbers);
+        registry.AddInPlaceCommand(IssueNumbersCommand.SeriesDefinition, IssueNumbers);
         registry.AddCommand(CreateRegisterCommand.Definition, CreateRegister);
+        registry.AddCommand(CreateRegisterCommand.ExtendedDefinition, CreateRegister);
+        registry.AddCommand(ChangeFormatCommand.Definition, OnExistingRegister<ChangeFormatCommand>(ChangeFormat));
         registry.AddCommand(SetFormatCommand.Definition, OnExistingRegister<SetFormatCommand>(SetFormat));
         registry.AddCommand(VoidNumberCommand.Definition, OnExistingRegister<VoidNumberCommand>(VoidNumber));
         registry.AddCommand(ClosePeriodCommand.Definition, OnExistingRegister<ClosePeriodCommand>(CloseOrReopenPeriod));
@@ -46,7 +49,9 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
             FencedPeriod.Definition,
             ClosedPeriod.Definition,
             VoidedNumber.Definition,
-            ArchivedNumbers.Definition
+            ArchivedNumbers.Definition,
+            OverlongNumber.Definition,
+            ConflictingSeries.Definition
         );
         registry.AddView<IRegistersView>(this);
     }
@@ -89,37 +94,17 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
                 : rejection;
         }
 
-        var periodStart = register.Row.PeriodRule.GetPeriodStartDate(request.DocumentDate);
-        var period = register.FindPeriod(periodStart);
-        if (period is { Row.ClosedAtMs: > 0 and var closedAtMs })
+        if (CheckNextNumbers(register, request.DocumentDate, request.Series, request.Count) is { } numberRejection)
         {
-            // A period can be both closed and blocked by a restore. Report that it is closed, because the request would
-            // still fail after an operator unblocked the period.
-            return CommandResult.FromStatus(CommandStatus.PeriodClosed, new ClosedPeriod(closedAtMs));
+            return numberRejection;
         }
 
-        var lastId = register.GetLastIssuedId(period);
-        if (
-            _sequences.RestoreFences.FindEffectiveFence(register.Row.RegisterName, periodStart) is
-            { IsActive: true } fence
-        )
-        {
-            return CommandResult.FromStatus(
-                CommandStatus.FencedAfterRestore,
-                new FencedPeriod(fence.BackupTimeMs, lastId, register.GetNumberTemplate(request.DocumentDate))
-            );
-        }
-
-        // Never issue long.MaxValue, so that computing the last issued ID plus 1 cannot overflow.
-        if (lastId >= long.MaxValue - request.Count)
-        {
-            return CommandResult.FromStatus(CommandStatus.SequenceExhausted);
-        }
-
+        var periodKey = register.GetPeriodKey(request.DocumentDate, request.Series);
+        var period = register.FindPeriod(periodKey);
         var usage = RegisterFootprint.ForIssuedNumbers(request.Count, request.IdempotencyKey.Length);
         if (period is null)
         {
-            usage = usage.Plus(RegisterFootprint.ForRegisterPeriod(command.TargetName.Length));
+            usage = usage.Plus(RegisterFootprint.ForRegisterPeriod(command.TargetName.Length, request.Series.Length));
         }
 
         if (
@@ -130,11 +115,8 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
             return quotaRejection;
         }
 
-        period ??= register.CreatePeriod(periodStart, context);
-        var date =
-            register.Row.EnforcesDateOrder && period.Row.LastDocumentDate > request.DocumentDate
-                ? period.Row.LastDocumentDate
-                : request.DocumentDate;
+        period ??= register.CreatePeriod(periodKey, context);
+        var date = ChooseDocumentDate(register, period, request.DocumentDate);
         var first = period.Row.LastIssuedId + 1;
         register.IssueNumbers(period, request.Count, date, context, context.WallClockMs, request.IdempotencyKey);
         var expiresAtMs = key is null
@@ -142,7 +124,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
             : _sequences.StoreIdempotencyKey(
                 sequence,
                 key.Value,
-                new RequestFingerprint(request.Count, date),
+                new RequestFingerprint(request.Count, date, period.Row.SeriesIndex),
                 first,
                 context
             );
@@ -151,9 +133,53 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
             first,
             request.Count,
             expiresAtMs,
-            period.GetNumberTemplate(date, register.GetFormat(periodStart))
+            period.GetNumberTemplate(date, register.GetFormat(periodKey.StartDate))
         );
     }
+
+    /// <summary>
+    /// Returns a rejection if a register cannot issue the requested numbers. This method does not check quotas.
+    /// </summary>
+    private CommandResult? CheckNextNumbers(Register register, DateOnly date, string series, int count)
+    {
+        if ((CheckSeriesPresence(register, series.Length > 0) ?? register.Series.Check(series)) is { } rejection)
+        {
+            return rejection;
+        }
+
+        var key = register.GetPeriodKey(date, series);
+        if (register.GetClosedAtMs(key.StartDate) is > 0 and var closedAtMs)
+        {
+            // A period can be both closed and blocked by a restore. Report that it is closed, because the request would
+            // still fail after an operator unblocked the period.
+            return CommandResult.FromStatus(CommandStatus.PeriodClosed, new ClosedPeriod(closedAtMs));
+        }
+
+        var lastId = register.GetLastIssuedId(key);
+        if (_sequences.RestoreFences.FindEffectiveFence(register.Row.RegisterName, key) is { IsActive: true } fence)
+        {
+            return CommandResult.FromStatus(
+                CommandStatus.FencedAfterRestore,
+                new FencedPeriod(fence.BackupTimeMs, lastId, register.GetNumberTemplate(date, series))
+            );
+        }
+
+        // Never issue long.MaxValue, so that computing the last issued ID plus 1 cannot overflow.
+        if (lastId >= long.MaxValue - count)
+        {
+            return CommandResult.FromStatus(CommandStatus.SequenceExhausted);
+        }
+
+        // The last number of a request is the longest. Without a limit, avoid the cost of formatting it.
+        return register.Row.MaxLength == 0
+            ? null
+            : CheckLength(register, register.GetNumberTemplate(date, series).Format(lastId + count));
+    }
+
+    private static DateOnly ChooseDocumentDate(Register register, Period? period, DateOnly requested) =>
+        register.Row.EnforcesDateOrder && period?.Row.LastDocumentDate > requested
+            ? period.Row.LastDocumentDate
+            : requested;
 
     private CommandResult? CheckQuota(QuotaUsage additional, CommandContext context) =>
         _quotas.CheckQuota(QuotaResource.Registers, context.User, additional);
@@ -168,11 +194,12 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
                 sequence.NumberRegister is { } register
                 && register.Row.PeriodRule == rule
                 && register.Row.EnforcesDateOrder == create.IsChronological
+                && register.Row.MaxLength == create.MaxLength
                 && row.StartId == create.StartId
                 && register.FormatRows.Any(format => format.FormatPattern == create.FormatPattern)
                 && (create.StartIdsByPeriodName ?? NoPeriodStartIds).All(start =>
                     rule.TryParsePeriodName(start.Key, out var periodStart)
-                    && register.FindPeriod(periodStart)?.Row.StartId == start.Value
+                    && register.FindSharedPeriod(periodStart)?.Row.StartId == start.Value
                 )
                 && (create.IdempotencyKeyRetentionMs ?? row.IdempotencyKeyRetentionMs) == row.IdempotencyKeyRetentionMs;
             return CommandResult.FromStatus(
@@ -211,7 +238,14 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
             context,
             out var removedNextId
         );
-        var newRegister = AddRegister(added, new RegisterRow(create.RegisterName, rule, create.IsChronological));
+        var newRegister = AddRegister(
+            added,
+            new RegisterRow(create.RegisterName, rule, create.IsChronological)
+            {
+                IsExtended = create.IsExtended,
+                MaxLength = create.MaxLength,
+            }
+        );
         newRegister.SetFormatFromPeriod(
             new NumberFormatRow(
                 create.RegisterName,
@@ -223,47 +257,10 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         foreach (var (name, start) in create.StartIdsByPeriodName ?? NoPeriodStartIds)
         {
             _ = rule.TryParsePeriodName(name, out var periodStart);
-            newRegister.CreatePeriod(periodStart, context, start);
+            newRegister.CreatePeriod(new PeriodKey(periodStart, Series: ""), context, start);
         }
 
         return CommandResult.Ok(added.GetSettings(alreadyExisted: false) with { NextIdBeforeRemoval = removedNextId });
-    }
-
-    private CommandResult SetFormat(Register register, SetFormatCommand command, CommandContext context)
-    {
-        var format = command.FormatPattern;
-        if (register.GetFormat(DateOnly.MaxValue).Pattern == format)
-        {
-            return CommandResult.Ok();
-        }
-
-        if (NumberFormat.Validate(format, register.Row.PeriodRule) is not null)
-        {
-            return CommandResult.FromStatus(CommandStatus.InvalidFormat);
-        }
-
-        if (register.Row.PeriodRule.Kind == PeriodKind.None && register.NextUnusedPeriodStart != default)
-        {
-            return CommandResult.FromStatus(CommandStatus.FormatImmutable);
-        }
-
-        if (register.CanFormatCollideWithIssuedNumbers(format))
-        {
-            return CommandResult.FromStatus(CommandStatus.FormatConflict);
-        }
-
-        if (
-            CheckQuota(RegisterFootprint.ForNumberFormat(register.Row.RegisterName.Length, format.Length), context) is
-            { } quotaRejection
-        )
-        {
-            return quotaRejection;
-        }
-
-        register.SetFormatFromPeriod(
-            new NumberFormatRow(register.Row.RegisterName, register.NextUnusedPeriodStart, format, context.OwnerUserId)
-        );
-        return CommandResult.Ok();
     }
 
     private CommandResult VoidNumber(Register register, VoidNumberCommand voidCommand, CommandContext context)
@@ -275,7 +272,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         }
 
         period!.TryFindRetainedNumber(id, out var number);
-        var template = register.GetNumberTemplate(number.DocumentDate);
+        var template = register.GetNumberTemplate(number.DocumentDate, period.Row.Series);
         if (period.FindVoidedNumberIndex(id) is >= 0 and var index)
         {
             return CommandResult.FromStatus(
@@ -286,7 +283,10 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
 
         if (
             CheckQuota(
-                RegisterFootprint.ForVoidedNumber(voidCommand.RegisterName.Length, voidCommand.Reason.Length),
+                RegisterFootprint.ForVoidedNumber(
+                    voidCommand.RegisterName.Length + period.Row.Series.Length,
+                    voidCommand.Reason.Length
+                ),
                 context
             ) is
             { } quotaRejection
@@ -324,7 +324,8 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
                 context.LogPosition,
                 context.WallClockMs,
                 voidCommand.Reason,
-                context.OwnerUserId
+                context.OwnerUserId,
+                period.Row.Series
             )
         );
         register.RecomputeLastDocumentDate(period);
@@ -345,6 +346,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
     {
         var (request, first, _) = key.ReadSequenceFields();
         return !request.IsVoided
+            && request.SeriesIndex == period.Row.SeriesIndex
             && id >= first
             && id < first + request.IdCount
             && register.Row.PeriodRule.GetPeriodStartDate(request.DocumentDate) == period.Row.PeriodStartDate;
@@ -357,7 +359,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
             return CommandResult.FromStatus(CommandStatus.PeriodNotFound);
         }
 
-        var period = register.FindPeriod(periodStart);
+        var period = register.FindSharedPeriod(periodStart);
         if (period?.Row.ClosedAtMs > 0 != close.IsClosed)
         {
             if (
@@ -370,7 +372,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
             }
 
             register.SetPeriodClosedAt(
-                period ?? register.CreatePeriod(periodStart, context),
+                period ?? register.CreatePeriod(new PeriodKey(periodStart, Series: ""), context),
                 close.IsClosed ? Math.Max(context.WallClockMs, 1) : 0
             );
         }
@@ -401,10 +403,9 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
             return CommandResult.FromStatus(CommandStatus.PeriodNotFound);
         }
 
-        var periods =
-            archive.PeriodName.Length == 0 ? register.Periods
-            : register.FindPeriod(periodStart) is { } onlyPeriod ? [onlyPeriod]
-            : [];
+        var periods = register
+            .Periods.Where(period => archive.PeriodName.Length == 0 || period.Row.PeriodStartDate == periodStart)
+            .ToList();
         if (
             periods.Any(period =>
                 period.VoidedNumbers.Exists(voidRow =>
@@ -447,26 +448,32 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
     /// ends at R-2026-00040, and the operator supplies R-2026-00042. Numbers 41 and 42 then get entries without a date
     /// or an idempotency key. The period continues at 43.
     /// </summary>
-    /// <remarks>Only the periods of these numbers are unblocked. A closed period stays closed.</remarks>
+    /// <remarks>Only the periods and series of these numbers are unblocked. A closed period stays closed.</remarks>
     internal CommandResult AdvancePeriodsAndReleaseFences(
         Register register,
         IReadOnlyList<string> numbers,
         CommandContext context
     )
     {
-        var lastUsedByPeriod = new Dictionary<DateOnly, (DateOnly Date, long Id)>();
-        foreach (var number in numbers)
+        // The order of the entries decides which index each new series gets, so it must be the same on all members.
+        var lastUsedByPeriod = new SortedList<PeriodKey, ParsedNumber>();
+        foreach (var text in numbers)
         {
-            if (!register.TryParseNumber(number, out var date, out var id) || id == long.MaxValue)
+            if (register.ParseNumber(text) is not { Id: < long.MaxValue } number)
             {
                 return CommandResult.FromStatus(CommandStatus.FormattedNumberRequired);
             }
 
-            var periodStart = register.Row.PeriodRule.GetPeriodStartDate(date);
-            lastUsedByPeriod[periodStart] =
-                lastUsedByPeriod.GetValueOrDefault(periodStart) is var previous && previous.Id > id
-                    ? previous
-                    : (date, id);
+            var key = register.GetPeriodKey(number.Date, number.Series);
+            if (number.Id >= lastUsedByPeriod.GetValueOrDefault(key).Id)
+            {
+                lastUsedByPeriod[key] = number;
+            }
+        }
+
+        if (register.Series.Check([.. lastUsedByPeriod.Keys.Select(static key => key.Series)]) is { } seriesRejection)
+        {
+            return seriesRejection;
         }
 
         // Count the numbers that were issued after the backup. Each needs a new register entry. If the entries exceed
@@ -479,13 +486,15 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
                 && period.IssuedNumbers.Count == 0
                 && period.Row.FirstRetainedId > period.Row.StartId
                     ? 0
-                    : Math.Max(0m, entry.Value.Id - (decimal)register.GetLastIssuedId(register.FindPeriod(entry.Key)))
+                    : Math.Max(0m, entry.Value.Id - (decimal)register.GetLastIssuedId(entry.Key))
         );
         var missingCount = (long)Math.Min(missing.Values.Sum(), int.MaxValue);
-        var newPeriods = lastUsedByPeriod.Keys.Count(periodStart => register.FindPeriod(periodStart) is null);
+        var newPeriods = lastUsedByPeriod.Keys.Where(key => register.FindPeriod(key) is null);
         var periods = new QuotaUsage(
             0,
-            newPeriods * RegisterFootprint.ForRegisterPeriod(register.Row.RegisterName.Length).MemoryBytes
+            newPeriods.Sum(key =>
+                RegisterFootprint.ForRegisterPeriod(register.Row.RegisterName.Length, key.Series.Length).MemoryBytes
+            )
         );
         if (
             CheckQuota(RegisterFootprint.ForIssuedNumbers(missingCount, keyLength: 0).Plus(periods), context) is
@@ -495,12 +504,12 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
             return rejection;
         }
 
-        foreach (var (periodStart, (date, id)) in lastUsedByPeriod)
+        foreach (var (key, (date, _, id)) in lastUsedByPeriod)
         {
-            var period = register.FindPeriod(periodStart) ?? register.CreatePeriod(periodStart, context);
-            register.IssueNumbers(period, (int)missing[periodStart], date, context, timeMs: 0, key: default);
+            var period = register.FindPeriod(key) ?? register.CreatePeriod(key, context);
+            register.IssueNumbers(period, (int)missing[key], date, context, timeMs: 0, key: default);
             register.SkipPastId(period, id);
-            _sequences.RestoreFences.ReleasePeriod(register.Row.RegisterName, periodStart);
+            _sequences.RestoreFences.ReleasePeriod(register.Row.RegisterName, key);
         }
 
         return CommandResult.Ok();
@@ -520,7 +529,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
             return result;
         }
 
-        var period = register.FindPeriod(register.Row.PeriodRule.GetPeriodStartDate(template.DocumentDate));
+        var period = register.FindPeriod(register.GetPeriodKey(template.DocumentDate, template.Series));
         var hasVoidedNumber =
             period is not null
             && period.VoidedNumbers.Exists(voided => voided.NumberId >= ids.FirstId && voided.NumberId <= ids.LastId);
@@ -536,7 +545,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         var (request, first, expiresAtMs) = keyRecord.ReadSequenceFields();
         return request.IdCount != count
             ? new ReusedIdempotencyKey(expiresAtMs).ToResult()
-            : CreateSuccessResult(first, count, expiresAtMs, register.GetNumberTemplate(request.DocumentDate)) with
+            : CreateSuccessResult(first, count, expiresAtMs, register.GetNumberTemplate(request)) with
             {
                 Replay = ReplaySource.IdempotencyKey,
                 Status = request.IsVoided ? CommandStatus.NumberVoided : CommandStatus.Ok,

@@ -37,8 +37,8 @@ public sealed record ReleaseFenceCommand(string SequenceName, long LastUsedId = 
 
     /// <summary>
     /// Whether to unblock only names or periods that are missing from the backup. If <see cref="SequenceName"/> is
-    /// empty, new sequence names are allowed. Otherwise, new periods of that register are allowed. Everything in the
-    /// backup stays blocked.
+    /// empty, new sequence names are allowed. Otherwise, new periods and series of that register are allowed.
+    /// Everything in the backup stays blocked.
     /// </summary>
     public bool AllowNewNamesOrPeriods { get; init; }
 
@@ -91,12 +91,12 @@ public sealed record ReleaseFenceCommand(string SequenceName, long LastUsedId = 
                 || SequenceName.Length == 0
                 || LastUsedNumbers.Count > MaxLastUsedNumberCount
                 || LastUsedNumbers.Any(static number =>
-                    number is not { Length: > 0 and <= 2 * NumberFormat.MaxPatternLength }
+                    number is not { Length: > 0 and <= NumberFormat.MaxNumberLength }
                 )
             )
                 ? "Cannot accept the document numbers in 'above'. Over HTTP, send 'above' to "
                     + "/v1/sequences/NAME/release as the only field in the body. Specify at most "
-                    + $"{MaxLastUsedNumberCount} numbers of 1 to {2 * NumberFormat.MaxPatternLength} characters."
+                    + $"{MaxLastUsedNumberCount} numbers of 1 to {NumberFormat.MaxNumberLength} characters."
                 : null
         );
 

@@ -14,27 +14,31 @@ internal readonly record struct RequestFingerprint(ulong PackedValue)
     private const int IdCountBits = 20;
     private const int DateShift = 1 + IdCountBits;
     private const int VoidedShift = DateShift + 20;
+    private const int SeriesShift = VoidedShift + 1;
     private const ulong IdCountOrDateMask = (1 << IdCountBits) - 1;
 
     /// <summary>
-    /// Creates the fingerprint of a request for document numbers. It stores the date that the numbers received. A retry
-    /// may specify a different date, and still counts as the same request.
+    /// Creates the fingerprint of a request for document numbers. It stores the date and the series that the numbers
+    /// received. A retry may specify different ones, and still counts as the same request.
     /// </summary>
-    public RequestFingerprint(int count, DateOnly date)
-        : this(((ulong)count << 1) | ((ulong)date.DayNumber << DateShift)) { }
+    public RequestFingerprint(int count, DateOnly date, int seriesIndex)
+        : this(((ulong)count << 1) | ((ulong)date.DayNumber << DateShift) | ((ulong)seriesIndex << SeriesShift)) { }
 
     public int IdCount => (int)((PackedValue >> 1) & IdCountOrDateMask);
 
     public DateOnly DocumentDate => DateOnly.FromDayNumber((int)((PackedValue >> DateShift) & IdCountOrDateMask));
 
     /// <summary>Whether one of the numbers has been voided, so that a retry must not receive them.</summary>
-    public bool IsVoided => PackedValue >> VoidedShift == 1;
+    public bool IsVoided => ((PackedValue >> VoidedShift) & 1) == 1;
+
+    /// <inheritdoc cref="PeriodRow.SeriesIndex"/>
+    public int SeriesIndex => (int)(PackedValue >> SeriesShift);
 
     public RequestFingerprint WithVoidedFlag => new(PackedValue | (1UL << VoidedShift));
 
     public bool IsValid =>
         IdCount is >= 1 and <= SequenceRules.MaxIdsPerCommand
-        && PackedValue >> VoidedShift <= 1
+        && SeriesIndex <= SeriesRules.MaxSeriesPerRegister
         && (int)((PackedValue >> DateShift) & IdCountOrDateMask) <= PeriodRule.MaxDocumentDate.DayNumber;
 }
 

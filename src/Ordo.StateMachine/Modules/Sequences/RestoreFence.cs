@@ -39,15 +39,22 @@ public enum RestoreFenceState : byte
 /// The cluster time of the backup, in Unix milliseconds. Numbers that were issued after this time are unknown. The
 /// value is 0 once the block has been removed.
 /// </param>
+/// <param name="Series">The series within the period that the fence applies to, or an empty string.</param>
 public readonly record struct RestoreFence(
     string SequenceName,
     DateOnly? PeriodStartDate,
     RestoreFenceState State,
-    long BackupTimeMs
+    long BackupTimeMs,
+    string Series = ""
 ) : IStateRecord
 {
     /// <summary>Whether requests for new numbers are rejected.</summary>
     public bool IsActive => State != RestoreFenceState.Released;
+
+    internal PeriodKey? Period => PeriodStartDate is { } date ? new PeriodKey(date, Series) : null;
+
+    internal static RestoreFence Create(string name, PeriodKey? period, RestoreFenceState state, long backupTimeMs) =>
+        new(name, period?.StartDate, state, backupTimeMs, period?.Series ?? "");
 
     void IStateRecord.WriteTo(ByteWriter writer)
     {
@@ -57,6 +64,7 @@ public readonly record struct RestoreFence(
         writer.WriteVarUInt64((ulong)PeriodStartDate.GetValueOrDefault().DayNumber);
         writer.WriteByte((byte)State);
         writer.WriteVarUInt64((ulong)BackupTimeMs);
+        SeriesRules.WriteTrailing(writer, Series);
     }
 
     internal static RestoreFence Read(ref ByteReader reader)
@@ -68,12 +76,13 @@ public readonly record struct RestoreFence(
             name,
             hasPeriod ? day : null,
             (RestoreFenceState)reader.ReadByte(),
-            (long)reader.ReadVarUInt64()
+            (long)reader.ReadVarUInt64(),
+            SeriesRules.ReadTrailing(ref reader)
         );
         var isValidScope = name.Length == 0 ? !hasPeriod : SequenceRules.ValidateName(name) is null;
         if (
             !isValidScope
-            || (!hasPeriod && day != default)
+            || (!hasPeriod && (day != default || fence.Series.Length > 0))
             || fence.State > RestoreFenceState.Inherited
             || fence.BackupTimeMs is < 0 or > CommandCodec.MaxUnixTimeMs
         )
@@ -91,6 +100,6 @@ public readonly record struct RestoreFence(
     internal static int Compare(RestoreFence x, RestoreFence y)
     {
         var byName = string.CompareOrdinal(x.SequenceName, y.SequenceName);
-        return byName != 0 ? byName : Nullable.Compare(x.PeriodStartDate, y.PeriodStartDate);
+        return byName != 0 ? byName : Nullable.Compare(x.Period, y.Period);
     }
 }

@@ -11,7 +11,8 @@ namespace Ordo.StateMachine;
 /// A backup lacks the numbers, sequences and periods that were created after it, so a restore blocks all issuing of
 /// numbers. A block is called a fence, and removing it is called a release. Fences have three levels: a period, a
 /// sequence name, and the default for all other names. The most specific entry applies. A restore creates an entry for
-/// every sequence and period in the backup.
+/// every sequence and period in the backup. Each series of a period has its own entry, so a series that is missing from
+/// the backup falls under the fence of the sequence name.
 /// </para>
 /// <para>
 /// A release normally deletes the entry. If a more general fence is still active, the entry is instead kept and marked
@@ -24,7 +25,7 @@ internal sealed class RestoreFenceTable(IncrementalStateHash contentHash)
     private const string DefaultFenceName = "";
 
     private readonly Dictionary<string, RestoreFence> _fencesBySequenceName = [];
-    private readonly Dictionary<string, Dictionary<DateOnly, RestoreFence>> _periodFences = [];
+    private readonly Dictionary<string, Dictionary<PeriodKey, RestoreFence>> _periodFences = [];
     private RestoreFence? _lastLoadedFence;
 
     public bool IsEmpty => _fencesBySequenceName.Count == 0 && _periodFences.Count == 0;
@@ -40,12 +41,12 @@ internal sealed class RestoreFenceTable(IncrementalStateHash contentHash)
     /// Returns the entry that decides whether a sequence or period is blocked. Looks for the period's entry, then the
     /// sequence's entry, and then the default entry. If none exists, the result allows issuing numbers.
     /// </summary>
-    public RestoreFence FindEffectiveFence(string name, DateOnly? period = null)
+    public RestoreFence FindEffectiveFence(string name, PeriodKey? period = null)
     {
         if (
-            period is { } periodStart
+            period is { } key
             && _periodFences.TryGetValue(name, out var periods)
-            && periods.TryGetValue(periodStart, out var periodFence)
+            && periods.TryGetValue(key, out var periodFence)
         )
         {
             return periodFence;
@@ -72,24 +73,24 @@ internal sealed class RestoreFenceTable(IncrementalStateHash contentHash)
     /// <summary>Blocks all sequences and periods from issuing numbers, as is required after a restore.</summary>
     /// <param name="knownScopes">The sequence names and periods that the backup contains.</param>
     /// <param name="backupTimeMs">The cluster time of the backup.</param>
-    public void FenceAll(IEnumerable<(string Name, DateOnly? Period)> knownScopes, long backupTimeMs)
+    public void FenceAll(IEnumerable<(string Name, PeriodKey? Period)> knownScopes, long backupTimeMs)
     {
         // Compute all new entries before storing any of them. The entry of a period or sequence depends on the previous
         // state of the more general entries.
         var fences = knownScopes
-            .Concat(AllFences.Select(fence => (Name: fence.SequenceName, Period: fence.PeriodStartDate)))
+            .Concat(AllFences.Select(fence => (Name: fence.SequenceName, Period: fence.Period)))
             .Append((Name: DefaultFenceName, Period: null))
             .Select(scope =>
                 FindEffectiveFence(scope.Name, scope.Period) is { IsActive: true } earlier
-                    ? new RestoreFence(scope.Name, scope.Period, RestoreFenceState.Inherited, earlier.BackupTimeMs)
-                    : new RestoreFence(scope.Name, scope.Period, RestoreFenceState.Fenced, backupTimeMs)
+                    ? RestoreFence.Create(scope.Name, scope.Period, RestoreFenceState.Inherited, earlier.BackupTimeMs)
+                    : RestoreFence.Create(scope.Name, scope.Period, RestoreFenceState.Fenced, backupTimeMs)
             )
             .ToList();
         fences.ForEach(AddOrReplaceFence);
     }
 
     /// <summary>Lets one period issue numbers again. The other periods of its register are not affected.</summary>
-    public void ReleasePeriod(string name, DateOnly period)
+    public void ReleasePeriod(string name, PeriodKey period)
     {
         if (FindEffectiveFence(name) is { IsActive: true } nameFence)
         {
@@ -188,9 +189,9 @@ internal sealed class RestoreFenceTable(IncrementalStateHash contentHash)
     private List<RestoreFence> GetPeriodFences(string name) =>
         _periodFences.TryGetValue(name, out var periods) ? [.. periods.Values] : [];
 
-    private void ReleaseFence(string name, DateOnly? period)
+    private void ReleaseFence(string name, PeriodKey? period)
     {
-        var released = new RestoreFence(name, period, RestoreFenceState.Released, BackupTimeMs: 0);
+        var released = RestoreFence.Create(name, period, RestoreFenceState.Released, backupTimeMs: 0);
         AddOrReplaceFence(released);
         RemoveRedundantReleasedFences([released]);
     }
@@ -203,7 +204,7 @@ internal sealed class RestoreFenceTable(IncrementalStateHash contentHash)
     {
         foreach (var fence in candidates)
         {
-            var nextLevel = FindEffectiveFence(fence.PeriodStartDate is null ? DefaultFenceName : fence.SequenceName);
+            var nextLevel = FindEffectiveFence(fence.Period is null ? DefaultFenceName : fence.SequenceName);
             if (!fence.IsActive && !nextLevel.IsActive)
             {
                 Remove(fence);
@@ -215,7 +216,7 @@ internal sealed class RestoreFenceTable(IncrementalStateHash contentHash)
     {
         Remove(fence);
         contentHash.Add(fence);
-        if (fence.PeriodStartDate is not { } periodStart)
+        if (fence.Period is not { } key)
         {
             _fencesBySequenceName.Add(fence.SequenceName, fence);
             return;
@@ -226,23 +227,20 @@ internal sealed class RestoreFenceTable(IncrementalStateHash contentHash)
             _periodFences[fence.SequenceName] = periods = [];
         }
 
-        periods.Add(periodStart, fence);
+        periods.Add(key, fence);
     }
 
     /// <summary>Removes the entry with the name and period of <paramref name="scope"/>, if there is one.</summary>
     private void Remove(RestoreFence scope)
     {
-        if (scope.PeriodStartDate is not { } periodStart)
+        if (scope.Period is not { } key)
         {
             if (_fencesBySequenceName.Remove(scope.SequenceName, out var removed))
             {
                 contentHash.Remove(removed);
             }
         }
-        else if (
-            _periodFences.TryGetValue(scope.SequenceName, out var periods)
-            && periods.Remove(periodStart, out var removed)
-        )
+        else if (_periodFences.TryGetValue(scope.SequenceName, out var periods) && periods.Remove(key, out var removed))
         {
             contentHash.Remove(removed);
             if (periods.Count == 0)

@@ -30,7 +30,7 @@ internal sealed partial class SequenceTable
     /// </summary>
     public override void OnRestore(CommandContext context)
     {
-        var knownScopes = new List<(string Name, DateOnly? Period)>();
+        var knownScopes = new List<(string Name, PeriodKey? Period)>();
         foreach (var name in _tombstones.Names)
         {
             knownScopes.Add((name, null));
@@ -41,7 +41,11 @@ internal sealed partial class SequenceTable
             knownScopes.Add((sequence.Row.Name, null));
             foreach (var period in sequence.NumberRegister?.Periods ?? [])
             {
-                knownScopes.Add((sequence.Row.Name, period.Row.PeriodStartDate));
+                // In a register with series, a period without a series issues no numbers, so it needs no fence.
+                if (period.Row.Series.Length > 0 || !sequence.NumberRegister!.HasSeries)
+                {
+                    knownScopes.Add((sequence.Row.Name, period.Row.Key));
+                }
             }
         }
 

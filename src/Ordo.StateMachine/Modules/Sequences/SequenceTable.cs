@@ -169,7 +169,10 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
                 && sequence.NumberRegister is null;
             var settings = sequence.GetSettings(alreadyExisted: true) with
             {
-                Template = sequence.NumberRegister?.GetNumberTemplate(PeriodRule.MinDocumentDate),
+                Template = sequence.NumberRegister?.GetNumberTemplate(
+                    PeriodRule.MinDocumentDate,
+                    sequence.NumberRegister.HasSeries ? "A" : ""
+                ),
             };
             return CommandResult.FromStatus(isSame ? CommandStatus.Ok : CommandStatus.ConfigurationMismatch, settings);
         }
@@ -322,7 +325,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
             ComputeLastId(step, first, request.IdCount),
             step,
             expiresAtMs,
-            sequence.NumberRegister?.GetNumberTemplate(request.DocumentDate),
+            sequence.NumberRegister?.GetNumberTemplate(request),
             request.IsVoided
         );
         return true;

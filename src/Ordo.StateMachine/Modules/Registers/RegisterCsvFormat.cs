@@ -1,0 +1,31 @@
+using System;
+using System.Buffers;
+using System.Collections.Generic;
+using System.Linq;
+
+namespace Ordo.StateMachine;
+
+/// <summary>How the REST API and the CLI write a register as CSV. Fields are quoted as in RFC 4180.</summary>
+/// <param name="UsesSemicolons">Whether semicolons separate the fields, instead of commas.</param>
+/// <param name="HasByteOrderMark">Whether the file starts with the mark by which Excel recognizes UTF-8.</param>
+public readonly record struct RegisterCsvFormat(bool UsesSemicolons, bool HasByteOrderMark)
+{
+    private static readonly SearchValues<char> CharactersThatNeedQuotes = SearchValues.Create(",;\t\"\n\r");
+
+    /// <summary>The start of the file, up to and including the first line break.</summary>
+    public string Header =>
+        (HasByteOrderMark ? "\uFEFF" : "")
+        + FormatLine(["number", "period", "id", "date", "time", "key", "voided", "reason"]);
+
+    /// <summary>Formats one line. Text that a spreadsheet could evaluate as a formula is escaped.</summary>
+    public string FormatLine(IEnumerable<string?> fields) =>
+        string.Join(UsesSemicolons ? ';' : ',', fields.Select(FormatField)) + "\n";
+
+    private string FormatField(string? field)
+    {
+        var text = CsvFormulaEscaper.Escape(field ?? "", afterCommas: UsesSemicolons);
+        return text.ContainsAny(CharactersThatNeedQuotes)
+            ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\""
+            : text;
+    }
+}

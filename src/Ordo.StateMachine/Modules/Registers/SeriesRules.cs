@@ -1,0 +1,55 @@
+using System.Linq;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>
+/// The limits of series. A series is a name that the caller chooses, such as a branch. It has its own counter in each
+/// period of a register. An empty string stands for no series.
+/// </summary>
+public static class SeriesRules
+{
+    /// <summary>The maximum length of a series. It is enough for a UUID.</summary>
+    public const int MaxLength = 40;
+
+    public const int MaxSeriesPerRegister = 10_000;
+
+    /// <summary>Returns an error message if a series is invalid, and otherwise null. An empty one is valid.</summary>
+    public static string? Validate(string series) =>
+        series is { Length: <= MaxLength } && series.All(IsAllowedCharacter)
+            ? null
+            : $"Invalid series. Use 1 to {MaxLength} ASCII letters, digits, '.', '_' or '-'.";
+
+    /// <remarks>
+    /// Spaces and accented letters are excluded, because a database may ignore spaces and accents in comparisons.
+    /// </remarks>
+    internal static bool IsAllowedCharacter(char character) =>
+        char.IsAsciiLetterOrDigit(character) || character is '.' or '_' or '-';
+
+    /// <summary>
+    /// Writes a series at the end of a command or record. Without a series, nothing is written, so that the bytes are
+    /// those of feature level 1.
+    /// </summary>
+    internal static void WriteTrailing(ByteWriter writer, string series)
+    {
+        if (series.Length > 0)
+        {
+            writer.WriteString(series);
+        }
+    }
+
+    internal static string ReadTrailing(scoped ref ByteReader reader) =>
+        reader.RemainingBytes == 0 ? "" : Read(ref reader);
+
+    /// <summary>Reads a series, and marks the reader as failed if the series is empty or invalid.</summary>
+    internal static string Read(scoped ref ByteReader reader)
+    {
+        var series = reader.ReadString();
+        if (series.Length == 0 || Validate(series) is not null)
+        {
+            reader.MarkFailed();
+        }
+
+        return series;
+    }
+}

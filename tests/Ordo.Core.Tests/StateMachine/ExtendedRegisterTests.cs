@@ -1,0 +1,210 @@
+namespace Ordo.StateMachine.Tests;
+
+/// <summary>Tests what feature level 2 adds to registers: series, maximum lengths and safe format changes.</summary>
+public sealed class ExtendedRegisterTests
+{
+    private const string Name = "invoices";
+
+    private static readonly DateOnly Date = new(2026, 12, 31);
+    private static readonly CreateRegisterCommand WithSeries = new(
+        Name,
+        "{series}-{yyyy}-{id}",
+        new PeriodRule(PeriodKind.Year)
+    );
+    private static readonly CreateRegisterCommand WithoutSeries = WithSeries with { FormatPattern = "{yyyy}-{id}" };
+
+    private StateMachineDriver _driver = new();
+
+    [Fact]
+    public void Only_new_features_require_feature_level_2()
+    {
+        var fiscal = WithoutSeries with { PeriodRule = new PeriodRule(PeriodKind.Year, 401) };
+        Command[] extended =
+        [
+            WithSeries,
+            WithoutSeries with
+            {
+                MaxLength = 16,
+            },
+            WithoutSeries with
+            {
+                FormatPattern = "{yy}{id}{luhn}",
+            },
+            fiscal with
+            {
+                FormatPattern = "{yy}{MM}{id}",
+            },
+            new IssueNumbersCommand(Name, Date, Series: "A"),
+            new ChangeFormatCommand(Name, "{yy}{id}"),
+        ];
+        Assert.All(extended, command => AssertStatus(CommandStatus.FeatureLevelTooLow, command));
+        AssertStatus(CommandStatus.Ok, fiscal);
+        AssertStatus(CommandStatus.InvalidFormat, new SetFormatCommand(Name, "{yy}{MM}{id}"));
+        Assert.Equal("2026-1", Next(""));
+    }
+
+    [Fact]
+    public void Retry_after_a_snapshot_returns_the_original_series_until_its_number_is_voided()
+    {
+        Create(WithSeries with { FormatPattern = "{series}-{yyyy}-{id}{luhn}!" });
+        var request = new SessionRequestId(_driver.OpenSession(), 1, 1);
+        var other = Next("Z");
+        var issue = new IssueNumbersCommand(Name, Date, IdempotencyKey: "order", Series: "A");
+        var original = _driver.Apply(issue, request).Ids;
+        AssertStatus(CommandStatus.Ok, new VoidNumberCommand(Name, other, "unused"));
+        Reload();
+
+        var retry = issue with { DocumentDate = Date.AddDays(1), Series = "B" };
+        Assert.All([_driver.Apply(retry), _driver.Apply(issue, request)], result =>
+            Assert.Equal((CommandStatus.Ok, original), (result.Status, result.Ids))
+        );
+        _driver.Apply(new VoidNumberCommand(Name, original.Template!.Format(1), "unused"));
+        AssertStatus(CommandStatus.NumberVoided, retry);
+        Assert.Equal(CommandStatus.NumberVoided, _driver.Apply(issue, request).Status);
+    }
+
+    [Fact]
+    public void Voiding_does_not_affect_a_key_that_was_reused_in_another_series()
+    {
+        Create(WithSeries);
+        var issue = new IssueNumbersCommand(Name, Date, IdempotencyKey: "order", Series: "A");
+        _driver.Apply(issue);
+        _driver.ClusterTimeMs += 8 * StateMachineDriver.DayMs;
+        _driver.Apply(issue with { Series = "B" });
+        AssertStatus(CommandStatus.Ok, new VoidNumberCommand(Name, "A-2026-1", "unused"));
+        AssertStatus(CommandStatus.Ok, issue);
+    }
+
+    [Fact]
+    public void Start_ID_and_closing_of_a_period_apply_to_every_series()
+    {
+        Create(WithSeries with { StartIdsByPeriodName = new Dictionary<string, long> { ["2026"] = 50 } });
+        Assert.Equal(["A-2026-50", "B-2026-50"], [Next("A"), Next("B")]);
+        _driver.Apply(new ClosePeriodCommand(Name, "2026"));
+        Assert.All(["A", "new"], series => Assert.Equal(CommandStatus.PeriodClosed, Issue(series).Status));
+        _driver.Apply(new ClosePeriodCommand(Name, "2026", IsClosed: false));
+        Assert.Equal("A-2026-51", Next("A"));
+    }
+
+    [Fact]
+    public void Pages_continue_across_series_in_both_directions()
+    {
+        Create(WithSeries);
+        Issue("B", count: 9);
+        Issue("A", count: 9);
+        var expected = "AB".SelectMany(series => Enumerable.Range(1, 9).Select(id => $"{series}-2026-{id}")).ToArray();
+        Assert.Equal(expected, Read(new RegisterQuery("2026")));
+        Assert.Equal(Enumerable.Reverse(expected), Read(new RegisterQuery { IsDescending = true }));
+        Assert.Equal(expected[9..], Read(new RegisterQuery { Series = "B" }));
+        Assert.Equal(expected[11..], Read(new RegisterQuery { AfterNumber = "B-2026-2" }));
+    }
+
+    [Fact]
+    public void Restore_fences_each_series_including_those_that_the_backup_lacks()
+    {
+        Create(WithSeries);
+        Issue("A");
+        Issue("B");
+        _driver.State.PrepareForRestoredCluster([], nowMs: 0);
+        Reload();
+        AssertStatus(
+            CommandStatus.SeriesConflict,
+            new ReleaseFenceCommand(Name) { LastUsedNumbers = ["C-2026-1", "c-2026-1"] }
+        );
+        _driver.Apply(new ReleaseFenceCommand(Name) { LastUsedNumbers = ["A-2026-3", "C-2026-7"] });
+        Assert.Equal(["A-2026-4", "C-2026-8"], [Next("A"), Next("C")]);
+        Assert.Equal(CommandStatus.FencedAfterRestore, Issue("D").Status);
+
+        _driver.Apply(new ReleaseFenceCommand(Name) { AllowNewNamesOrPeriods = true });
+        Assert.Equal("D-2026-1", Next("D"));
+        Assert.Equal(CommandStatus.FencedAfterRestore, Issue("B").Status);
+    }
+
+    [Fact]
+    public void Series_are_limited_and_count_against_the_quota_until_the_sequence_is_removed()
+    {
+        Create(WithSeries);
+        for (var index = 0; index < SeriesRules.MaxSeriesPerRegister; index++)
+        {
+            Assert.Equal(CommandStatus.Ok, Issue($"{index:D5}").Status);
+        }
+
+        Assert.Equal(CommandStatus.SeriesLimitExceeded, Issue("more").Status);
+        AssertStatus(
+            CommandStatus.Ok,
+            new IssueNumbersCommand(Name, Date.AddDays(1), IdempotencyKey: "last", Series: "09999")
+        );
+        _driver.Apply(new ArchiveNumbersCommand(Name, "", _driver.State.Position));
+        Reload();
+        var description = _driver.State.Registers.DescribeRegister(Name)!;
+        Assert.Equal((1, "2027"), (description.OmittedPeriodCount, description.Periods[^1].Name));
+        Assert.InRange(_driver.State.Quotas.GetUsage(QuotaResource.Registers).MemoryBytes, 8_000_000, 10_000_000);
+        _driver.Apply(new RemoveSequenceCommand(Name));
+        Assert.Equal(default, _driver.State.Quotas.GetUsage(QuotaResource.Registers));
+    }
+
+    [Fact]
+    public void Request_with_a_number_that_is_too_long_changes_nothing()
+    {
+        Assert.Contains("has 8 characters", (WithSeries with { MaxLength = 7 }).Validate(), StringComparison.Ordinal);
+        Create(WithSeries with { MaxLength = 8 });
+        Issue("A", count: 8);
+        Reload();
+        var hash = _driver.State.ComputeHashExcludingApplyProgress();
+        Assert.Equal(new OverlongNumber("A-2026-10", 8), Issue("A", count: 2).Payload);
+        Assert.Equal(CommandStatus.NumberTooLong, Issue("AB").Status);
+        AssertStatus(CommandStatus.NumberTooLong, new ChangeFormatCommand(Name, "{series}-{yyyy}-{id:00}"));
+        Assert.Equal(hash, _driver.State.ComputeHashExcludingApplyProgress());
+        Assert.Equal("A-2026-9", Next("A"));
+    }
+
+    [Fact]
+    public void Period_with_only_void_numbers_keeps_its_format_without_delaying_the_change()
+    {
+        Create(WithoutSeries);
+        var mistyped = new IssueNumbersCommand(Name, new DateOnly(2062, 1, 1));
+        _driver.Apply(mistyped);
+        _driver.Apply(new VoidNumberCommand(Name, "2062-1", "wrong year"));
+        AssertStatus(CommandStatus.FormatConflict, new ChangeFormatCommand(Name, "{id}-{yyyy}"));
+        AssertStatus(CommandStatus.Ok, new ChangeFormatCommand(Name, "R{yyyy}-{id}"));
+        Reload();
+        Issue("");
+        _driver.Apply(mistyped);
+        _driver.Apply(mistyped with { DocumentDate = new DateOnly(2063, 1, 1) });
+        Assert.Equal(["R2026-1", "2062-1", "2062-2", "R2063-1"], Read(new RegisterQuery()));
+    }
+
+    [Theory]
+    [InlineData("{series}-{id}", "A")]
+    [InlineData("{id}{luhn}", "")]
+    public void Plain_ID_does_not_identify_a_number_with_a_series_or_check_digit(string format, string series)
+    {
+        Create(new CreateRegisterCommand(Name, format, new PeriodRule(PeriodKind.None)));
+        Issue(series, count: 20);
+        AssertStatus(CommandStatus.NumberAmbiguous, new VoidNumberCommand(Name, "19", "unused"));
+    }
+
+    private void Create(CreateRegisterCommand command)
+    {
+        _driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.ExtendedFormats));
+        AssertStatus(CommandStatus.Ok, command);
+    }
+
+    private void Reload() =>
+        _driver = new StateMachineDriver(SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes()));
+
+    private void AssertStatus(CommandStatus expected, Command command) =>
+        Assert.Equal(expected, _driver.Apply(command).Status);
+
+    private CommandResult Issue(string series, int count = 1) =>
+        _driver.Apply(new IssueNumbersCommand(Name, Date, count, Series: series));
+
+    private string Next(string series)
+    {
+        var ids = Issue(series).Ids;
+        return ids.Template!.Format(ids.FirstId);
+    }
+
+    private IEnumerable<string> Read(RegisterQuery query) =>
+        RegisterTests.ReadAllNumbers(_driver.State, Name, query).Select(number => number.FormattedNumber);
+}
