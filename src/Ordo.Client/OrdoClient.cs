@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Ordo.Client.Connections;
+using Ordo.Client.Declarations;
 using Ordo.Client.Requests;
 using Ordo.Protocol.V1;
 
@@ -25,6 +26,9 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
     private readonly ClientSettings _settings;
     private readonly RequestPool _requestPool = new();
     private readonly CancellationTokenSource _closingTokenSource = new();
+
+    /// <summary>The token of the source above, which cannot provide it after its disposal.</summary>
+    private readonly CancellationToken _closing;
     private int _disposedFlag;
 
     /// <summary>Creates a client that connects over the network. It sends nothing before its first call.</summary>
@@ -45,15 +49,16 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
     internal OrdoClient(ClientSettings settings, IClientTransport transport, ILoggerFactory? loggerFactory = null)
     {
         _settings = settings;
+        _closing = _closingTokenSource.Token;
         Logger = (ILogger?)loggerFactory?.CreateLogger<OrdoClient>() ?? NullLogger.Instance;
-        ConnectionManager = new MemberConnectionManager(settings, transport, Logger, _closingTokenSource.Token);
-        StreamPool = new SessionStreamPool(ConnectionManager, settings, _closingTokenSource.Token);
-        UnaryInvoker = new UnaryCallInvoker(ConnectionManager, settings, _closingTokenSource.Token);
+        ConnectionManager = new MemberConnectionManager(settings, transport, Logger, _closing);
+        StreamPool = new SessionStreamPool(ConnectionManager, settings, _closing);
+        UnaryInvoker = new UnaryCallInvoker(ConnectionManager, settings, _closing);
         SessionlessInvoker = new SessionlessWriteInvoker(UnaryInvoker, settings);
         WriteInvoker = new SessionWriteInvoker(UnaryInvoker, settings.UseSessions ? null : SessionlessInvoker);
         StreamInvoker = new ServerStreamInvoker(UnaryInvoker, ConnectionManager, settings);
         LongPollInvoker = new LongPollInvoker(UnaryInvoker, settings);
-        Leases = new LeasePool(UnaryInvoker, ConnectionManager, settings, _closingTokenSource.Token);
+        Leases = new LeasePool(UnaryInvoker, ConnectionManager, settings, _closing);
         Admin = new OrdoAdmin(this);
         Tree = new TreeHandle(this);
     }
@@ -79,6 +84,9 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
     internal LongPollInvoker LongPollInvoker { get; }
 
     internal LeasePool Leases { get; }
+
+    /// <summary>The sequences and topics that the application has declared, or null if there are none.</summary>
+    internal DeclarationService? Declarations { get; init; }
 
     internal ReplicaHealthTracker Replicas { get; } = new();
 
@@ -332,6 +340,42 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
             now + _settings.CallTimeoutInTimestampTicks,
             cancellationToken
         );
+        if (Declarations?.Find(request) is { } declaration)
+        {
+            // Implicit creation would give a declared name the default definition.
+            request.MustExist = true;
+            if (!declaration.IsConfirmed && _disposedFlag == 0)
+            {
+                _ = Declarations.EnsureStartedAsync();
+                _ = SubmitAfterDeclarationAsync(request, declaration);
+                return request;
+            }
+        }
+
+        Submit(request);
+        return request;
+    }
+
+    private async Task SubmitAfterDeclarationAsync(PendingRequest request, DeclarationState declaration)
+    {
+        using var abort = CancellationTokenSource.CreateLinkedTokenSource(request.CancellationToken, _closing);
+        await declaration.WaitAsync(_settings.CallTimeout, _settings.Clock, abort.Token).ConfigureAwait(false);
+
+        // After a cancellation or disposal, Submit fails the request without sending it.
+        if (!abort.IsCancellationRequested && declaration.GetFailure() is { } failure)
+        {
+            request.SetException(failure);
+            return;
+        }
+
+        // The timeout starts again. A request that is sent just before its deadline would get an unknown outcome.
+        request.Deadline = _settings.Clock.GetTimestamp() + _settings.CallTimeoutInTimestampTicks;
+        Submit(request);
+    }
+
+    private void Submit(PendingRequest request)
+    {
+        var cancellationToken = request.CancellationToken;
         if (_disposedFlag != 0)
         {
             request.SetException(new ObjectDisposedException(typeof(OrdoClient).FullName));
@@ -353,7 +397,5 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         {
             _ = SessionlessInvoker.CompleteAsync(request);
         }
-
-        return request;
     }
 }

@@ -2,6 +2,7 @@ using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Ordo.Client;
 using Ordo.Client.Connections;
+using Ordo.Client.Declarations;
 using Ordo.Server.Embedded;
 
 namespace Ordo.Testing;
@@ -21,7 +22,12 @@ internal sealed class FaultInjectingTransport(IClientTransport inner, OrdoFaults
     /// replicas save a checkpoint after the first command, so that even a short test detects a state that cannot be
     /// serialized. A replica with such a state stops. Requests are not merged, so one fault affects exactly one call.
     /// </remarks>
-    public static OrdoClient CreateClient(InProcessTransport transport, OrdoFaults faults, TimeSpan timeout)
+    public static OrdoClient CreateClient(
+        InProcessTransport transport,
+        OrdoFaults faults,
+        TimeSpan timeout,
+        DeclarationService? declarations = null
+    )
     {
         var settings = InProcessTransport.CreateClientSettings(timeout);
         settings = settings with
@@ -32,6 +38,7 @@ internal sealed class FaultInjectingTransport(IClientTransport inner, OrdoFaults
         return new OrdoClient(settings, new FaultInjectingTransport(transport, faults))
         {
             Replicas = { IsUnderTest = true },
+            Declarations = declarations,
         };
     }
 

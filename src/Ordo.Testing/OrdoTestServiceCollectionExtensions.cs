@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Ordo.Client;
+using Ordo.Client.Declarations;
 using Ordo.Server;
 using Ordo.Server.Embedded;
 using Ordo.Server.Options;
@@ -38,7 +39,9 @@ public static class OrdoTestServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         var testOptions = OrdoTestOptions.GetValidatedOrDefault(options);
-        services.AddOrdoMember(member => ConfigureSingleMember(member, testOptions.Timeout));
+        OrdoMemberServiceCollectionExtensions.AddMemberServices(services, member =>
+            ConfigureSingleMember(member, testOptions.Timeout)
+        );
         services.Replace(
             ServiceDescriptor.Singleton<MemberHostOpener>(
                 (_, _) =>
@@ -54,7 +57,8 @@ public static class OrdoTestServiceCollectionExtensions
                 FaultInjectingTransport.CreateClient(
                     provider.GetRequiredService<EmbeddedMember>().Transport,
                     provider.GetRequiredService<OrdoFaults>(),
-                    testOptions.Timeout
+                    testOptions.Timeout,
+                    provider.GetService<DeclarationService>()
                 )
             )
         );

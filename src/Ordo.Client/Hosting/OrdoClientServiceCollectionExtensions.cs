@@ -4,6 +4,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Ordo.Client;
+using Ordo.Client.Declarations;
 using Ordo.Client.Hosting;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -12,12 +13,17 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class OrdoClientServiceCollectionExtensions
 {
     /// <summary>
-    /// Adds a singleton <see cref="IOrdoClient"/> that reads its options from the configuration section <c>Ordo</c>.
+    /// Adds a singleton <see cref="IOrdoClient"/> that reads its options from the configuration section <c>Ordo</c>
+    /// and from <c>ConnectionStrings:ordo</c>.
     /// </summary>
-    /// <remarks>If an option is invalid, the host fails to start with a message that names the option.</remarks>
+    /// <remarks>
+    /// The connection string has the form <c>URL,URL</c> or <c>Endpoints=URL,URL;Token=TOKEN</c>. If an option is
+    /// invalid or is set in both places, the host fails to start with a message that names the option.
+    /// </remarks>
     /// <param name="services">The application's services.</param>
     /// <param name="configure">A callback that overrides the configured options, or null.</param>
     /// <returns>The same services, for chaining.</returns>
+    /// <exception cref="InvalidOperationException"><c>AddOrdoMember()</c> has also been called.</exception>
     /// <example>
     /// <code>
     /// builder.Services.AddOrdoClient(options => options.Endpoints = ["ordo-1:7410", "ordo-2:7410"]);
@@ -29,8 +35,8 @@ public static class OrdoClientServiceCollectionExtensions
         Action<OrdoClientOptions>? configure = null
     )
     {
-        AddOptions(services, Options.Options.DefaultName, OrdoClientOptions.SectionName, configure);
-        services.TryAddSingleton<IOrdoClient>(provider => CreateClient(provider, Options.Options.DefaultName));
+        AddOptions(services, serviceKey: null, configure);
+        services.TryAddSingleton<IOrdoClient>(provider => CreateClient(provider, serviceKey: null));
         return services;
     }
 
@@ -39,7 +45,8 @@ public static class OrdoClientServiceCollectionExtensions
     /// </summary>
     /// <param name="services">The application's services.</param>
     /// <param name="serviceKey">
-    /// The service key. The client reads its options from the configuration section <c>Ordo:{serviceKey}</c>.
+    /// The service key. The client reads its options from the configuration section <c>Ordo:{serviceKey}</c> and from
+    /// <c>ConnectionStrings:{serviceKey}</c>.
     /// </param>
     /// <param name="configure">A callback that overrides the configured options, or null.</param>
     /// <returns>The same services, for chaining.</returns>
@@ -51,7 +58,7 @@ public static class OrdoClientServiceCollectionExtensions
     )
     {
         ArgumentException.ThrowIfNullOrEmpty(serviceKey);
-        AddOptions(services, serviceKey, $"{OrdoClientOptions.SectionName}:{serviceKey}", configure);
+        AddOptions(services, serviceKey, configure);
         services.TryAddKeyedSingleton<IOrdoClient>(serviceKey, (provider, _) => CreateClient(provider, serviceKey));
         return services;
     }
@@ -129,11 +136,7 @@ public static class OrdoClientServiceCollectionExtensions
         return builder.Add(
             new HealthCheckRegistration(
                 name,
-                provider => new OrdoHealthCheck(
-                    serviceKey is null
-                        ? provider.GetRequiredService<IOrdoClient>()
-                        : provider.GetRequiredKeyedService<IOrdoClient>(serviceKey)
-                ),
+                provider => new OrdoHealthCheck(ServiceRegistrations.GetClient(provider, serviceKey)),
                 failureStatus,
                 tags
             )
@@ -154,7 +157,7 @@ public static class OrdoClientServiceCollectionExtensions
             var logger = provider.GetRequiredService<ILoggerFactory>().CreateLogger($"Ordo.Replica.{topic}");
             var settings = (options ?? new ReplicaOptions()) with { Logger = logger };
             var replica = new Replica<TState>(
-                provider.GetRequiredService<IOrdoClient>().GetTopic(topic),
+                ServiceRegistrations.GetClient(provider).GetTopic(topic),
                 settings,
                 serializer
             );
@@ -179,28 +182,42 @@ public static class OrdoClientServiceCollectionExtensions
 
     private static void AddOptions(
         IServiceCollection services,
-        string name,
-        string section,
+        string? serviceKey,
         Action<OrdoClientOptions>? configure
     )
     {
         ArgumentNullException.ThrowIfNull(services);
-        var options = services.AddOptions<OrdoClientOptions>(name);
-        options.Configure<IServiceProvider>(
-            (clientOptions, provider) => provider.GetService<IConfiguration>()?.GetSection(section).Bind(clientOptions)
-        );
+        var source = new ClientConfiguration(serviceKey);
+        var options = services.AddOptions<OrdoClientOptions>(source.OptionsName);
+        if (ServiceRegistrations.TryAddClientSource(services, isEmbedded: false, serviceKey))
+        {
+            options.Configure<IServiceProvider>(
+                (clientOptions, provider) =>
+                {
+                    if (provider.GetService<IConfiguration>() is { } configuration)
+                    {
+                        source.Bind(configuration, clientOptions);
+                    }
+                }
+            );
+            services.AddSingleton<IValidateOptions<OrdoClientOptions>>(
+                new OrdoClientOptionsValidator(source.OptionsName, source.Section)
+            );
+            options.ValidateOnStart();
+        }
+
         if (configure is not null)
         {
             options.Configure(configure);
         }
-
-        services.AddSingleton<IValidateOptions<OrdoClientOptions>>(new OrdoClientOptionsValidator(name, section));
-        options.ValidateOnStart();
     }
 
-    private static OrdoClient CreateClient(IServiceProvider provider, string name) =>
+    private static OrdoClient CreateClient(IServiceProvider provider, string? serviceKey) =>
         new(
-            provider.GetRequiredService<IOptionsMonitor<OrdoClientOptions>>().Get(name),
+            provider.GetRequiredService<IOptionsMonitor<OrdoClientOptions>>().Get(serviceKey),
             provider.GetService<ILoggerFactory>()
-        );
+        )
+        {
+            Declarations = provider.GetKeyedService<DeclarationService>(serviceKey),
+        };
 }

@@ -129,7 +129,7 @@ public static class OrdoLeaderServiceCollectionExtensions
 
         // AddHostedService would ignore every election after the first, because they all have the same type.
         services.AddSingleton<IHostedService>(provider => new LeaderElection(
-            provider.GetRequiredService<IOrdoClient>().Lock(lockName, options),
+            ServiceRegistrations.GetClient(provider).Lock(lockName, options),
             provider.GetRequiredKeyedService<LeaderWork>(lockName),
             provider,
             provider.GetRequiredService<ILogger<LeaderElection>>()

@@ -22,7 +22,7 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
     public string SequenceOrTopicName { get; private set; } = "";
     public int RequestedIdCount { get; private set; }
     public string? IdempotencyKey { get; private set; }
-    public bool MustExist { get; private set; }
+    public bool MustExist { get; set; }
 
     /// <summary>
     /// The messages to publish, or the request for formatted numbers or a lock. Null for plain IDs.

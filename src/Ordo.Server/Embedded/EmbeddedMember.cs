@@ -2,6 +2,8 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Ordo.Client;
+using Ordo.Client.Declarations;
+using Ordo.Client.Hosting;
 using Ordo.Primitives;
 using Ordo.Replication;
 using Ordo.Server.Access;
@@ -20,7 +22,8 @@ internal sealed partial class EmbeddedMember(
     IHostEnvironment environment,
     IHostApplicationLifetime lifetime,
     MemberHostOpener openHost,
-    ILoggerFactory loggerFactory
+    ILoggerFactory loggerFactory,
+    DeclarationService? declarations = null
 ) : IHostedLifecycleService, IAsyncDisposable, IDisposable
 {
     private readonly ILogger<EmbeddedMember> _log = loggerFactory.CreateLogger<EmbeddedMember>();
@@ -41,12 +44,20 @@ internal sealed partial class EmbeddedMember(
 
     /// <summary>Creates the application's client. The member closes the client's sessions before it stops.</summary>
     public OrdoClient CreateClient() =>
-        _client = new OrdoClient(InProcessTransport.CreateClientSettings(Options.Timeout), Transport);
+        _client = new OrdoClient(InProcessTransport.CreateClientSettings(Options.Timeout), Transport)
+        {
+            Declarations = declarations,
+        };
 
     /// <summary>Opens the data directory and the configured ports, and starts the member.</summary>
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
         var options = Options;
+        if (new ClientConfiguration(serviceKey: null).FindEndpointsKey(configuration) is { } ignoredKey)
+        {
+            LogEndpointsIgnored(ignoredKey);
+        }
+
         var opensPorts = options.SelfMemberEntry.GetOpenPorts().Any();
         var address = opensPorts ? KestrelSetup.ResolveListenAddress(options) : null;
         options.Certificate = ReloadingCertificateProvider.Load(options.TlsFiles, loggerFactory);
@@ -181,6 +192,14 @@ internal sealed partial class EmbeddedMember(
         Message = "Stopping the application because member {Member} failed: {Reason}"
     )]
     private partial void LogMemberFailed(int member, string reason);
+
+    [LoggerMessage(
+        EventId = 42,
+        Level = LogLevel.Warning,
+        Message = "{Key} is set, but IOrdoClient uses the embedded member. To use the configured cluster, call "
+            + "AddOrdoClient() instead of AddOrdoMember()."
+    )]
+    private partial void LogEndpointsIgnored(string key);
 }
 
 /// <summary>A callback that changes the options after they are read from the configuration.</summary>

@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Ordo.Client;
+using Ordo.Client.Hosting;
 using Ordo.Server;
 using Ordo.Server.Embedded;
 using Ordo.Server.Options;
@@ -25,6 +26,7 @@ public static class OrdoMemberServiceCollectionExtensions
     /// </param>
     /// <returns>The same builder, so that calls can be chained.</returns>
     /// <exception cref="ArgumentNullException"><paramref name="builder"/> is null.</exception>
+    /// <exception cref="InvalidOperationException"><c>AddOrdoClient()</c> has also been called.</exception>
     /// <example>
     /// <code>
     /// var builder = WebApplication.CreateBuilder(args);
@@ -64,6 +66,7 @@ public static class OrdoMemberServiceCollectionExtensions
     /// </param>
     /// <returns>The same service collection, so that calls can be chained.</returns>
     /// <exception cref="ArgumentNullException"><paramref name="services"/> is null.</exception>
+    /// <exception cref="InvalidOperationException"><c>AddOrdoClient()</c> has also been called.</exception>
     /// <example>
     /// <code>
     /// services.AddOrdoMember(options => options.DataDirectory = "/var/lib/shop/ordo");
@@ -75,6 +78,16 @@ public static class OrdoMemberServiceCollectionExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(services);
+        ServiceRegistrations.TryAddClientSource(services, isEmbedded: true);
+        return AddMemberServices(services, configure);
+    }
+
+    /// <summary>Adds the member even if the application has a network client, which Ordo.Testing replaces.</summary>
+    internal static IServiceCollection AddMemberServices(
+        IServiceCollection services,
+        Action<OrdoMemberOptions>? configure
+    )
+    {
         if (configure is not null)
         {
             services.AddSingleton(new MemberOptionsConfigurator(configure));
@@ -87,7 +100,9 @@ public static class OrdoMemberServiceCollectionExtensions
 
         services.TryAddSingleton<MemberHostOpener>(MemberHostFactory.Open);
         services.AddSingleton<EmbeddedMember>();
-        services.AddHostedService(provider => provider.GetRequiredService<EmbeddedMember>());
+        ServiceRegistrations.AddMemberHostedService(services, provider =>
+            provider.GetRequiredService<EmbeddedMember>()
+        );
         services.AddSingleton<IOrdoClient>(provider => provider.GetRequiredService<EmbeddedMember>().CreateClient());
         return services;
     }

@@ -107,7 +107,7 @@ public sealed class ProjectReferenceTests
                 .Any(flag => flag.Value == "true")
         );
         Assert.Equal(
-            ["Ordo.DistributedLock", "Ordo.Client", "Ordo.Protocol", "Ordo.Server", "Ordo.Testing"],
+            ["Ordo.AspNetCore", "Ordo.DistributedLock", "Ordo.Client", "Ordo.Protocol", "Ordo.Server", "Ordo.Testing"],
             published.Select(project => project.Name)
         );
     }

@@ -1,0 +1,80 @@
+using Microsoft.AspNetCore.Http;
+using Ordo.Client;
+
+namespace Ordo.AspNetCore;
+
+/// <summary>What the caller of an application learns about a failed call to Ordo.</summary>
+/// <param name="Detail">
+/// A fixed text. The message of an exception is meant for operators, and can name addresses, users and other data.
+/// </param>
+internal sealed record OrdoProblem(int Status, string Code, string Detail)
+{
+    private static readonly OrdoProblem Unavailable = Create(
+        OrdoErrorCode.Unavailable,
+        "A required service is unavailable. Try again later."
+    );
+
+    private static readonly OrdoProblem OutcomeUnknown = Create(
+        OrdoErrorCode.OutcomeUnknown,
+        "The request may have taken effect. Check its result, or repeat it with the same idempotency key."
+    );
+
+    private static readonly OrdoProblem InternalError = new(
+        StatusCodes.Status500InternalServerError,
+        "internal-error",
+        "The application could not process the request. Contact its operator."
+    );
+
+    /// <summary>Returns the problem for the outermost Ordo exception, or null if there is none.</summary>
+    public static OrdoProblem? Find(Exception? exception) =>
+        exception switch
+        {
+            null => null,
+            OrdoUnavailableException => Unavailable,
+            OrdoOutcomeUnknownException or OrdoCanceledException => OutcomeUnknown,
+            OrdoRejectedException rejection => FromRejection(rejection.ErrorCode),
+            OrdoException => InternalError,
+
+            // An unknown outcome has the highest status, so a failure that had no effect cannot hide it.
+            AggregateException aggregate => aggregate.InnerExceptions.Select(Find).MaxBy(problem => problem?.Status),
+            _ => Find(exception.InnerException),
+        };
+
+    private static OrdoProblem FromRejection(OrdoErrorCode code)
+    {
+        if (DescribeCallerError(code) is { } detail)
+        {
+            return Create(code, detail);
+        }
+
+        var isQuotaExceeded = ErrorTable.Get(code).HttpStatus == StatusCodes.Status503ServiceUnavailable;
+        return isQuotaExceeded || code == OrdoErrorCode.FencedAfterRestore ? Unavailable : InternalError;
+    }
+
+    /// <summary>
+    /// Describes a rejection that the data of a request can cause. Returns null for every other code, because the
+    /// caller is not responsible for the application's credentials, names and definitions.
+    /// </summary>
+    private static string? DescribeCallerError(OrdoErrorCode code) =>
+        code switch
+        {
+            OrdoErrorCode.InvalidRequest => "A value of the request is invalid. Check the request.",
+            OrdoErrorCode.IdempotencyKeyReused =>
+                "The idempotency key was used for a different request. Repeat the original request, or use a new key.",
+            OrdoErrorCode.PeriodClosed => "The date is in a closed period. Use a date in an open period.",
+            OrdoErrorCode.PeriodNotFound => "The period does not exist. Check its name.",
+            OrdoErrorCode.NumberNotFound => "The number has not been issued. Check the number.",
+            OrdoErrorCode.NumberAmbiguous => "The ID matches several numbers. Specify the complete number.",
+            OrdoErrorCode.NumberVoided => "The number is void and can no longer be used.",
+            OrdoErrorCode.NumberArchived => "The number is archived and can no longer be changed.",
+            OrdoErrorCode.OffsetMismatch or OrdoErrorCode.NodeVersionMismatch =>
+                "The data has changed in the meantime. Read it again, and then retry.",
+            _ => null,
+        };
+
+    private static OrdoProblem Create(OrdoErrorCode code, string detail)
+    {
+        var definition = ErrorTable.Get(code);
+        return new OrdoProblem(definition.HttpStatus, definition.WireCode, detail);
+    }
+}

@@ -1,0 +1,52 @@
+namespace Ordo.Client.Declarations;
+
+/// <summary>A sequence or topic that an application has declared, with its definition.</summary>
+/// <param name="Kind"><see cref="SequenceKind"/> or <see cref="TopicKind"/>. Each kind has its own names.</param>
+internal abstract record Declaration(string Kind, string Name)
+{
+    public const string SequenceKind = "sequence";
+    public const string TopicKind = "topic";
+
+    public virtual bool HasSameDefinition(Declaration other) => this == other;
+
+    /// <summary>Creates the sequence or topic. If it exists, the cluster compares the definitions instead.</summary>
+    /// <returns>The sequence, or null for a topic.</returns>
+    public abstract Task<SequenceInfo?> ApplyAsync(IOrdoClient client, CancellationToken cancellationToken);
+}
+
+internal sealed record PlainSequenceDeclaration(string Name, long Start, long Step, TimeSpan? KeyRetention)
+    : Declaration(SequenceKind, Name)
+{
+    public override async Task<SequenceInfo?> ApplyAsync(IOrdoClient client, CancellationToken cancellationToken) =>
+        await client.GetSequence(Name).CreateAsync(Start, Step, KeyRetention, cancellationToken).ConfigureAwait(false);
+}
+
+internal sealed record RegisterDeclaration(string Name, NumberFormat Format) : Declaration(SequenceKind, Name)
+{
+    // A record compares a dictionary by reference, so the start IDs need their own comparison.
+    public override bool HasSameDefinition(Declaration other) =>
+        other is RegisterDeclaration { Format: var otherFormat }
+        && Format == otherFormat with { PeriodStartIds = Format.PeriodStartIds }
+        && Format.PeriodStartIds.ToHashSet().SetEquals(otherFormat.PeriodStartIds);
+
+    public override async Task<SequenceInfo?> ApplyAsync(IOrdoClient client, CancellationToken cancellationToken) =>
+        await client.GetSequence(Name).CreateAsync(Format, cancellationToken).ConfigureAwait(false);
+}
+
+internal sealed record TopicDeclaration(string Name, TopicRetention? Retention) : Declaration(TopicKind, Name)
+{
+    public override async Task<SequenceInfo?> ApplyAsync(IOrdoClient client, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await client.GetTopic(Name).CreateAsync(Retention, cancellationToken).ConfigureAwait(false);
+        }
+        catch (OrdoRejectedException rejection)
+            when (Retention is null && rejection.ErrorCode == OrdoErrorCode.ConfigurationMismatch)
+        {
+            // The topic exists, and the application leaves its retention to the operator.
+        }
+
+        return null;
+    }
+}
