@@ -56,7 +56,7 @@ public sealed class ProjectReferenceTests
                 .. MemberCoreProjectNames,
                 "Ordo.Simulation",
             ],
-            "samples" or "docs" => ["Ordo.Client", "Ordo.Server"],
+            "samples" or "docs" => ["Ordo.Client", "Ordo.Server", "Ordo.AspNetCore", "Ordo.EntityFrameworkCore"],
             // Test projects and the remaining tools may reference any project except a test project.
             _ => ProjectFile
                 .All.Select(other => other.Name)
@@ -107,7 +107,7 @@ public sealed class ProjectReferenceTests
                 .Any(flag => flag.Value == "true")
         );
         Assert.Equal(
-            ["Ordo.DistributedLock", "Ordo.Cli", "Ordo.Client", "Ordo.Protocol", "Ordo.Server", "Ordo.Testing"],
+["Ordo.AspNetCore", "Ordo.DistributedLock", "Ordo.EntityFrameworkCore", "Ordo.Cli", "Ordo.Client", "Ordo.Protocol", "Ordo.Server", "Ordo.Testing"],
             published.Select(project => project.Name)
         );
     }
