@@ -23,7 +23,7 @@ public sealed class EntityFrameworkCrashTests
     public async Task Every_number_is_either_saved_or_void(string provider)
     {
         await using var postgres = provider == "PostgreSQL" ? await PostgresServer.StartAsync() : null;
-        await using var cluster = await OrdoUpCluster.StartAsync();
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 3, "--processes");
         var database = postgres?.GetConnectionString("billing") ?? $"Data Source={cluster.WorkingDirectory}/billing.db";
         var endpoints = cluster.MemberClients.Select(member => member.ApiAddress).ToArray();
         await using var ordo = new OrdoClient(

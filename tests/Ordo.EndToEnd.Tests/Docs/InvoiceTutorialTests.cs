@@ -81,7 +81,7 @@ public sealed partial class InvoiceTutorialTests(ReleaseFixture release) : IAsyn
                 break;
             case "sh server":
                 _servers.Push(StartShell($"exec {text}"));
-                var readyText = text.StartsWith("dotnet", StringComparison.Ordinal) ? "Application started" : "ready";
+                var readyText = text.StartsWith("dotnet", StringComparison.Ordinal) ? "Application started" : "http://";
                 await _servers
                     .Peek()
                     .WaitForOutputLineAsync(line => line.Contains(readyText, StringComparison.Ordinal));

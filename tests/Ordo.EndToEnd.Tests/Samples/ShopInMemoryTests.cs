@@ -73,7 +73,7 @@ public sealed class ShopInMemoryTests : IDisposable
             .FirstAsync(state => state.HolderCount > 0, TestCancellationToken);
         shop.Services.GetRequiredService<OrdoFaults>().DropResponses();
         using var failed = await PostOrderAsync(http, "o-2");
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, failed.StatusCode);
+        Assert.Equal(HttpStatusCode.GatewayTimeout, failed.StatusCode);
         Assert.Equal("INV-2026-00003", await PlaceOrderAndGetInvoiceNumberAsync(http, "o-3"));
         Assert.Equal("INV-2026-00002", await PlaceOrderAndGetInvoiceNumberAsync(http, "o-2"));
     }

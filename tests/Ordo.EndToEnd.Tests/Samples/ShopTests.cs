@@ -106,7 +106,7 @@ public sealed class ShopTests : IDisposable
     }
 
     [Fact]
-    public async Task Exhausted_sequence_returns_a_conflict_without_a_retry_hint()
+    public async Task Exhausted_sequence_returns_a_server_error_without_a_retry_hint()
     {
         var port = TestPortAllocator.AllocateTcp();
         await using var cluster = SampleAppProcess.Start(
@@ -137,7 +137,7 @@ public sealed class ShopTests : IDisposable
             (await PlaceOrderAndGetInvoiceAsync(http, "o-1")).Number
         );
         using var rejected = await PostOrderAsync(http, "o-2");
-        Assert.Equal(HttpStatusCode.Conflict, rejected.StatusCode);
+        Assert.Equal(HttpStatusCode.InternalServerError, rejected.StatusCode);
         Assert.DoesNotContain(
             "again",
             await rejected.Content.ReadAsStringAsync(TestCancellationToken),
