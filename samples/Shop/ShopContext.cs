@@ -1,5 +1,4 @@
 using Microsoft.EntityFrameworkCore;
-using Ordo.EntityFrameworkCore;
 
 namespace Shop;
 

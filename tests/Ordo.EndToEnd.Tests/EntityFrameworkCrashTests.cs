@@ -6,7 +6,7 @@ using Ordo.EntityFrameworkCore.TestApp;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>Kills two instances of an application, and Ordo's leader, while they save and void numbers.</summary>
+/// <summary>Tests Ordo.EntityFrameworkCore with real processes that are killed or restored.</summary>
 public sealed class EntityFrameworkCrashTests
 {
     private const string ProgramName = "Ordo.EntityFrameworkCore.TestApp";
@@ -15,8 +15,15 @@ public sealed class EntityFrameworkCrashTests
     /// <summary>A restarted instance repeats this many orders, as clients without a response would.</summary>
     private const int RepeatedOrders = 5;
 
+    private static readonly ReconciliationOptions VoidAtOnce = new()
+    {
+        VoidMissingNumbers = true,
+        GracePeriod = TimeSpan.Zero,
+    };
+
     private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
+    /// <summary>Kills two instances of an application, and Ordo's leader, while they save and void numbers.</summary>
     [Theory]
     [InlineData("SQLite")]
     [InlineData("PostgreSQL")]
@@ -26,9 +33,7 @@ public sealed class EntityFrameworkCrashTests
         await using var cluster = await OrdoUpCluster.StartAsync(members: 3, "--processes");
         var database = postgres?.GetConnectionString("billing") ?? $"Data Source={cluster.WorkingDirectory}/billing.db";
         var endpoints = cluster.MemberClients.Select(member => member.ApiAddress).ToArray();
-        await using var ordo = new OrdoClient(
-            new OrdoClientOptions { Endpoints = endpoints, Timeout = Eventually.DefaultTimeout }
-        );
+        await using var ordo = CreateClient(endpoints);
         var sequence = ordo.GetSequence("invoices");
         await sequence.CreateAsync(new NumberFormat("{yyyy}-{id:000000}", NumberPeriod.Year), TestCancellationToken);
         await using var context = new BillingContext(BillingContext.CreateOptions(database).UseOrdo(ordo).Options);
@@ -38,8 +43,7 @@ public sealed class EntityFrameworkCrashTests
 
         // A request of a killed instance could still be on its way. Closing the year makes the register final.
         await sequence.ClosePeriodAsync("2026", TestCancellationToken);
-        var voidAtOnce = new ReconciliationOptions { VoidMissingNumbers = true, GracePeriod = TimeSpan.Zero };
-        await context.ReconcileNumbersAsync(voidAtOnce, TestCancellationToken);
+        await context.ReconcileNumbersAsync(VoidAtOnce, TestCancellationToken);
 
         var register = await sequence
             .ReadRegisterAsync(cancellationToken: TestCancellationToken)
@@ -90,6 +94,53 @@ public sealed class EntityFrameworkCrashTests
             return output;
         }
     }
+
+    [Fact]
+    public async Task Numbers_that_a_restore_of_Ordo_has_lost_are_never_voided()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        await cluster.RunOrdoAndGetOutputAsync(
+            "seq",
+            "create",
+            "invoices",
+            "--format",
+            "{yyyy}/{MM}/{id}",
+            "--period",
+            "year"
+        );
+        await cluster.RunOrdoAndGetOutputAsync("backup", "empty.backup");
+        var database = $"Data Source={cluster.WorkingDirectory}/billing.db";
+        await using var original = CreateClient(cluster.MemberClients[0].ApiAddress);
+        await using var before = new BillingContext(BillingContext.CreateOptions(database).UseOrdo(original).Options);
+        await before.Database.EnsureCreatedAsync(TestCancellationToken);
+        before.AddRange(
+            new Invoice("a") { IssuedOn = new(2026, 1, 1) },
+            new Invoice("b") { IssuedOn = new(2026, 2, 1) }
+        );
+        await before.SaveChangesAsync(TestCancellationToken);
+
+        // The restored register cannot know that the first number was 2026/01/1.
+        var basePort = MemberPorts.AllocateBasePort(1);
+        await cluster.RunOrdoAndGetOutputAsync(
+            $"restore empty.backup --data restored --members 1 --base-port {basePort} --above invoices=2026/02/2".Split(
+                ' '
+            )
+        );
+        await using var restoredCluster = TestChildProcess.StartOrdo(
+            cluster.WorkingDirectory,
+            "up",
+            "--data",
+            "restored"
+        );
+        await restoredCluster.WaitForOutputLineAsync(line => line.StartsWith("ready", StringComparison.Ordinal));
+        await using var restored = CreateClient($"127.0.0.1:{basePort + 10}");
+        await using var after = new BillingContext(BillingContext.CreateOptions(database).UseOrdo(restored).Options);
+        var discrepancy = Assert.Single(await after.ReconcileNumbersAsync(VoidAtOnce, TestCancellationToken));
+        Assert.Equal((1, DiscrepancyKind.Missing), (discrepancy.Entry.Id, discrepancy.Kind));
+    }
+
+    private static OrdoClient CreateClient(params string[] endpoints) =>
+        new(new OrdoClientOptions { Endpoints = endpoints, Timeout = Eventually.DefaultTimeout });
 
     private static bool IsAcknowledgment(string line) => line.StartsWith("saved ", StringComparison.Ordinal);
 }

@@ -34,13 +34,16 @@ await Parallel.ForEachAsync(
 
             var invoice = new Invoice($"{step.Order}");
             context.Add(invoice);
-            await using var transaction = await context.Database.BeginTransactionAsync(cancellationToken);
-            await context.SaveChangesAsync(cancellationToken);
-            if (step.Choice != 1)
+            if (step.Choice == 1)
             {
-                await transaction.CommitAsync(cancellationToken);
-                Console.WriteLine($"saved {invoice.OrderId} {invoice.Number}");
+                await using var transaction = await context.Database.BeginTransactionAsync(cancellationToken);
+                await context.SaveChangesAsync(cancellationToken);
+                await transaction.RollbackAsync(cancellationToken);
+                return;
             }
+
+            await context.SaveChangesAsync(cancellationToken);
+            Console.WriteLine($"saved {invoice.OrderId} {invoice.Number}");
         }
         catch (Exception error) when (error is OrdoException or DbUpdateException or DbException)
         {

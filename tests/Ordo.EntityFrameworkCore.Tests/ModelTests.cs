@@ -32,7 +32,7 @@ public sealed class ModelTests() : DatabaseTest(postgres: null)
         AssertFails("not part of a key", () =>
             CreateReceipts(receipt => receipt.Branch, entity => entity.HasKey(receipt => receipt.Number))
         );
-        AssertFails("has two sequences", () =>
+        AssertFails("called twice", () =>
             CreateReceipts(
                 receipt => receipt.Branch,
                 entity =>

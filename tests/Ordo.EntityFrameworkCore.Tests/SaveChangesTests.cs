@@ -170,6 +170,19 @@ public abstract class SaveChangesTests(PostgresFixture? postgres) : DatabaseTest
     }
 
     [Fact]
+    public async Task Later_interceptor_cannot_change_the_date()
+    {
+        var invoice = new Invoice("a");
+        var changeDate = new BeforeInsert(_ =>
+        {
+            invoice.IssuedOn = new DateOnly(2027, 1, 1);
+            return Task.CompletedTask;
+        });
+        await Assert.ThrowsAsync<DbUpdateException>(() => SaveAsync(invoice, changeDate));
+        Assert.Empty(await ReadSavedNumbersAsync());
+    }
+
+    [Fact]
     public async Task Save_without_a_transaction_is_rejected()
     {
         await using var context = CreateContext();
@@ -194,6 +207,8 @@ public abstract class SaveChangesTests(PostgresFixture? postgres) : DatabaseTest
         await empty.Client.GetSequence("invoices").CreateAsync(new NumberFormat("{yyyy}-{id}", NumberPeriod.Year));
         var error = await Assert.ThrowsAsync<DbUpdateException>(() => context.SaveChangesAsync());
         Assert.Contains("has lost its data", error.Message, StringComparison.Ordinal);
+        context.ChangeTracker.Clear();
+        Assert.Equal(DiscrepancyKind.KeyMismatch, Assert.Single(await context.ReconcileNumbersAsync(VoidAtOnce)).Kind);
     }
 
     private sealed class FailFirstCommit : DbTransactionInterceptor

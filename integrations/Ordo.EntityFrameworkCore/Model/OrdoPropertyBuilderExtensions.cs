@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Linq.Expressions;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Metadata;
@@ -30,7 +31,9 @@ public static class OrdoPropertyBuilderExtensions
     /// <typeparam name="TEntity">The entity type, which C# cannot infer from a property builder.</typeparam>
     /// <returns>The same builder, for chaining.</returns>
     /// <exception cref="ArgumentException">An expression does not select properties of the entity.</exception>
-    /// <exception cref="InvalidOperationException">The context's options lack <c>UseOrdo()</c>.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The context's options lack <c>UseOrdo()</c>, or the property is already configured differently.
+    /// </exception>
     /// <example>
     /// <code>
     /// modelBuilder.Entity&lt;Invoice&gt;().Property(i => i.Number)
@@ -61,23 +64,35 @@ public static class OrdoPropertyBuilderExtensions
             );
         }
 
-        // An inherited property has one configuration for the whole class hierarchy.
-        if (property[OrdoAnnotations.Sequence] is string other && other != sequence)
-        {
-            throw new InvalidOperationException(
-                $"{entityType.DisplayName()}.{property.Name} has two sequences, '{other}' and '{sequence}'. "
-                    + "Give each kind of document its own number property, or use one sequence with a series."
-            );
-        }
-
-        property[OrdoAnnotations.Sequence] = sequence;
-        property[OrdoAnnotations.KeyProperties] = key.GetMemberAccessList().Select(member => member.Name).ToArray();
-        property[OrdoAnnotations.DateProperty] = date.GetMemberAccess().Name;
-        property[OrdoAnnotations.SeriesProperty] = series?.GetMemberAccess().Name;
+        SetOnce(property, OrdoAnnotations.Sequence, sequence);
+        SetOnce(
+            property,
+            OrdoAnnotations.KeyProperties,
+            key.GetMemberAccessList().Select(member => member.Name).ToArray()
+        );
+        SetOnce(property, OrdoAnnotations.DateProperty, date.GetMemberAccess().Name);
+        SetOnce(property, OrdoAnnotations.SeriesProperty, series?.GetMemberAccess().Name);
         property.SetAfterSaveBehavior(PropertySaveBehavior.Throw);
 
         var index = entityType.FindIndex(property) ?? entityType.AddIndex(property);
         index.IsUnique = true;
         return builder.IsRequired();
+    }
+
+    /// <summary>Keeps derived types from overwriting each other's settings for a property that they inherit.</summary>
+    private static void SetOnce(IMutableProperty property, string annotation, object? value)
+    {
+        if (
+            property[annotation] is { } previous
+            && !StructuralComparisons.StructuralEqualityComparer.Equals(previous, value)
+        )
+        {
+            throw new InvalidOperationException(
+                $"HasOrdoSequence was called twice with different arguments for {property.DeclaringType.DisplayName()}."
+                    + $"{property.Name}. Give each kind of document its own number property, or use a series."
+            );
+        }
+
+        property[annotation] = value;
     }
 }

@@ -22,4 +22,9 @@ public enum DiscrepancyKind
 
     /// <summary>A document has a number that is void, for example because an operator voided it by hand.</summary>
     SavedButVoid = 3,
+
+    /// <summary>
+    /// The number was saved for another key. The database was used with another cluster, or the cluster lost its data.
+    /// </summary>
+    KeyMismatch = 4,
 }

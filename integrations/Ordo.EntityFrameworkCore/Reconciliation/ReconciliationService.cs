@@ -47,6 +47,7 @@ internal sealed partial class ReconciliationService<TContext>(
             DiscrepancyKind.Voided => "was not in the database, and is now void",
             DiscrepancyKind.Deleted => "was saved, but its row has been deleted. Restore the row",
             DiscrepancyKind.SavedButVoid => "is void, but a document has it. Check the reason in the register",
+            DiscrepancyKind.KeyMismatch => "was saved for another key. Check that this is the original cluster",
             _ => throw new UnreachableException(),
         };
 

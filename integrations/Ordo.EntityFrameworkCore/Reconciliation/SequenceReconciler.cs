@@ -37,7 +37,7 @@ internal sealed class SequenceReconciler(
         List<Discrepancy> results = [];
         foreach (var discrepancy in found)
         {
-            if (discrepancy.Kind != DiscrepancyKind.Missing || !options.VoidMissingNumbers)
+            if (!ShouldVoid(discrepancy))
             {
                 results.Add(discrepancy);
             }
@@ -50,16 +50,22 @@ internal sealed class SequenceReconciler(
         return results;
     }
 
+    /// <remarks>
+    /// An entry without a time of issue was reconstructed after a restore of Ordo. Its date is unknown, so a month or day
+    /// in its text can differ from the saved number, and a tombstone would not conflict with that number's claim.
+    /// </remarks>
+    private bool ShouldVoid(Discrepancy discrepancy) =>
+        options.VoidMissingNumbers && discrepancy is { Kind: DiscrepancyKind.Missing, Entry.IssuedAt: not null };
+
     private async Task<List<Discrepancy>> CompareAsync(RegisterEntry[] entries, CancellationToken cancellationToken)
     {
         // Read the claims first. In the opposite order, a document that commits between the queries would have a claim
         // but no row, and would look deleted.
         var numbers = entries.Select(entry => entry.Number).ToList();
-        var claimed = await NumberClaim
+        var claims = await NumberClaim
             .Query(context, sequence.Name, numbers)
             .Where(claim => !claim.IsTombstone)
-            .Select(claim => claim.Number)
-            .ToHashSetAsync(StringComparer.Ordinal, cancellationToken)
+            .ToDictionaryAsync(claim => claim.Number, StringComparer.Ordinal, cancellationToken)
             .ConfigureAwait(false);
 
         var saved = new HashSet<string>(StringComparer.Ordinal);
@@ -73,7 +79,8 @@ internal sealed class SequenceReconciler(
         List<Discrepancy> discrepancies = [];
         foreach (var entry in entries)
         {
-            if (Classify(entry, saved.Contains(entry.Number.TrimEnd()), claimed.Contains(entry.Number)) is { } kind)
+            var isSaved = saved.Contains(entry.Number.TrimEnd());
+            if (Classify(entry, isSaved, claims.GetValueOrDefault(entry.Number)) is { } kind)
             {
                 discrepancies.Add(new Discrepancy(sequence.Name, entry, kind));
             }
@@ -82,8 +89,13 @@ internal sealed class SequenceReconciler(
         return discrepancies;
     }
 
-    private DiscrepancyKind? Classify(RegisterEntry entry, bool isSaved, bool isClaimed)
+    private DiscrepancyKind? Classify(RegisterEntry entry, bool isSaved, NumberClaim? claim)
     {
+        if (claim is not null && entry.IdempotencyKey is not null && claim.IdempotencyKey != entry.IdempotencyKey)
+        {
+            return DiscrepancyKind.KeyMismatch;
+        }
+
         if (entry.VoidReason is not null)
         {
             return isSaved ? DiscrepancyKind.SavedButVoid : null;
@@ -94,7 +106,7 @@ internal sealed class SequenceReconciler(
             return null;
         }
 
-        if (isClaimed)
+        if (claim is not null)
         {
             return DiscrepancyKind.Deleted;
         }

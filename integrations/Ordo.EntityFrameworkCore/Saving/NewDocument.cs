@@ -9,15 +9,16 @@ namespace Ordo.EntityFrameworkCore;
 internal sealed class NewDocument
 {
     private readonly EntityEntry _entry;
-    private readonly DateOnly _date;
     private readonly string? _series;
     private readonly ISequence _sequence;
+    private DateOnly _date;
 
     private NewDocument(EntityEntry entry, NumberedProperty property)
     {
         _entry = entry;
         Property = property;
         Key = ReadKey();
+        Number = (string?)entry.Property(property.Name).CurrentValue ?? "";
         _date = (DateOnly)ReadRequiredValue(property.DateProperty);
         _sequence = OrdoOptionsExtension.GetSequence(entry.Context, property.Sequence);
         if (property.SeriesProperty is not null)
@@ -32,8 +33,12 @@ internal sealed class NewDocument
     /// <summary>The idempotency key.</summary>
     public string Key { get; }
 
-    /// <summary>The current value of the number property, or an empty string if it has none.</summary>
-    public string Number => (string?)_entry.Property(Property.Name).CurrentValue ?? "";
+    /// <summary>The number of the entity, or an empty string if it has none.</summary>
+    public string Number { get; private set; }
+
+    /// <summary>The values that must agree with the register, as they are once the number is assigned.</summary>
+    public (string Sequence, string Key, string Number, DateOnly Date, string? Series) RegisteredValues =>
+        (Property.Sequence, Key, Number, _date, _series);
 
     public static List<NewDocument> FindAll(IEnumerable<EntityEntry> entries) =>
         [
@@ -64,8 +69,10 @@ internal sealed class NewDocument
     /// <summary>Writes the number and its date to the entity, and adds the claim that is inserted with it.</summary>
     public NumberClaim Assign(IdRange issued)
     {
-        _entry.Property(Property.Name).CurrentValue = issued.FormattedNumbers[0];
-        _entry.Property(Property.DateProperty).CurrentValue = issued.DocumentDate;
+        Number = issued.FormattedNumbers[0];
+        _date = issued.DocumentDate!.Value;
+        _entry.Property(Property.Name).CurrentValue = Number;
+        _entry.Property(Property.DateProperty).CurrentValue = _date;
         var claim = new NumberClaim
         {
             Sequence = Property.Sequence,
@@ -92,7 +99,8 @@ internal sealed class NewDocument
 
         throw Property.CreateError(
             $"The new entity already has the number '{Number}', which Ordo does not have for the key '{Key}'. "
-                + "Leave the property empty. To import documents with their old numbers, insert them with SQL."
+                + "If the key has expired, clear the number to get a new one. To import documents with their old "
+                + "numbers, insert them with SQL."
         );
     }
 

@@ -91,12 +91,12 @@ internal sealed class NumberingOperation
         var entries = tracker.Entries();
         tracker.AutoDetectChangesEnabled = wasDetectingChanges;
 
-        var documents = NewDocument.FindAll(entries);
-        var claimed = _claims.Select(claim => (claim.Sequence, claim.Number)).ToHashSet();
-        if (!claimed.SetEquals(documents.Select(document => (document.Property.Sequence, document.Number))))
+        var current = NewDocument.FindAll(entries).ConvertAll(document => document.RegisteredValues);
+        var assigned = _documents.Select(document => document.RegisteredValues).ToHashSet();
+        if (current.Count != assigned.Count || !assigned.SetEquals(current))
         {
             throw new InvalidOperationException(
-                "An interceptor added, removed or renumbered a document after Ordo had assigned the numbers. "
+                "An interceptor added, removed or changed a document after Ordo had assigned the numbers. "
                     + "Call AddInterceptors() before UseOrdo()."
             );
         }

@@ -81,7 +81,7 @@ public sealed partial class InvoiceTutorialTests(ReleaseFixture release) : IAsyn
                 break;
             case "sh server":
                 _servers.Push(StartShell($"exec {text}"));
-                var readyText = text.StartsWith("dotnet", StringComparison.Ordinal) ? "Application started" : "http://";
+                var readyText = text.StartsWith("dotnet", StringComparison.Ordinal) ? "Application started" : "ready: ";
                 await _servers
                     .Peek()
                     .WaitForOutputLineAsync(line => line.Contains(readyText, StringComparison.Ordinal));
@@ -91,6 +91,7 @@ public sealed partial class InvoiceTutorialTests(ReleaseFixture release) : IAsyn
                 break;
             case "csharp":
                 await File.WriteAllTextAsync(_project["Program.cs"], text, TestCancellationToken);
+                await FollowStepAsync("sh", "dotnet build"); // A build can take longer than a server may take to start.
                 break;
             case "diff" when text.Split('\n') is [['-', .. var removed], ['+', .. var added]]:
                 var source = await File.ReadAllTextAsync(_project["Program.cs"], TestCancellationToken);
@@ -117,6 +118,7 @@ public sealed partial class InvoiceTutorialTests(ReleaseFixture release) : IAsyn
             new Dictionary<string, string>
             {
                 ["ORDO_SERVER"] = $"localhost:{_basePort + 10}",
+                ["Ordo__Timeout"] = "00:01:30",
                 ["NUGET_PACKAGES"] = _packageCache.Path,
                 // Build servers that outlive a command would keep its output pipe open.
                 ["MSBUILDDISABLENODEREUSE"] = "1",
