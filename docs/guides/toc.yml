@@ -2,6 +2,8 @@
   href: clients.md
 - name: .NET client
   href: ../../src/Ordo.Client/README.md
+- name: ASP.NET Core
+  href: aspnet-core.md
 - name: Document numbers
   href: document-numbers.md
 - name: Entity Framework Core

@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -85,12 +87,16 @@ public static class OrdoClientServiceCollectionExtensions
     /// builder.Services.AddOrdoClient().AddReplica&lt;Counter&gt;("counter");
     /// </code>
     /// </example>
+    /// <exception cref="InvalidOperationException">The state is already registered with another topic.</exception>
+    [RequiresUnreferencedCode(ReplicaFactory.ReflectionWarning)]
+    [RequiresDynamicCode(ReplicaFactory.ReflectionWarning)]
     public static IServiceCollection AddReplica<TState>(
         this IServiceCollection services,
         string topic,
         ReplicaOptions? options = null
     )
-        where TState : class, new() => AddReplicaCore<TState>(services, topic, serializer: null, options);
+        where TState : class, new() =>
+        AddReplicaCore<TState>(services, topic, ReplicaFactory.WithReflection<TState>(serializer: null), options);
 
     /// <summary>Adds an <see cref="IReplica{TState}"/> that saves its checkpoints with your own serializer.</summary>
     /// <inheritdoc cref="AddReplica{TState}(IServiceCollection, string, ReplicaOptions?)" path="/remarks"/>
@@ -102,6 +108,9 @@ public static class OrdoClientServiceCollectionExtensions
     /// The state, which implements <see cref="IReplicatedState{TCommand, TResult}"/>.
     /// </typeparam>
     /// <returns>The same services, for chaining.</returns>
+    /// <exception cref="InvalidOperationException">The state is already registered with another topic.</exception>
+    [RequiresUnreferencedCode(ReplicaFactory.ReflectionWarning)]
+    [RequiresDynamicCode(ReplicaFactory.ReflectionWarning)]
     public static IServiceCollection AddReplica<TState>(
         this IServiceCollection services,
         string topic,
@@ -111,8 +120,38 @@ public static class OrdoClientServiceCollectionExtensions
         where TState : class, new()
     {
         ArgumentNullException.ThrowIfNull(serializer);
-        return AddReplicaCore(services, topic, serializer, options);
+        return AddReplicaCore(services, topic, ReplicaFactory.WithReflection(serializer), options);
     }
+
+    /// <summary>
+    /// Adds an <see cref="IReplica{TState}"/> that is safe for trimming and native AOT. All replicas of the topic must
+    /// use this form, because it stores results in another format.
+    /// </summary>
+    /// <inheritdoc cref="AddReplica{TState}(IServiceCollection, string, ReplicaOptions?)" path="/remarks"/>
+    /// <typeparam name="TState">The type of the replicated state.</typeparam>
+    /// <typeparam name="TCommand">The type of its commands.</typeparam>
+    /// <typeparam name="TResult">The type of the result of a command.</typeparam>
+    /// <param name="services">The application's services.</param>
+    /// <param name="topic">The topic of the state. Ordo creates the topic if it does not exist.</param>
+    /// <param name="serializer">
+    /// Saves the whole state. The replica checks only that a restored copy produces the same bytes, so it cannot notice
+    /// a field that is never saved.
+    /// </param>
+    /// <param name="commandType">Serializes commands, in place of <see cref="ReplicaOptions.JsonOptions"/>.</param>
+    /// <param name="resultType">Serializes the results of commands that have an idempotency key.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <returns>The same services, for chaining.</returns>
+    /// <exception cref="InvalidOperationException">The state is already registered with another topic.</exception>
+    public static IServiceCollection AddReplica<TState, TCommand, TResult>(
+        this IServiceCollection services,
+        string topic,
+        IReplicaSerializer<TState> serializer,
+        JsonTypeInfo<TCommand> commandType,
+        JsonTypeInfo<TResult> resultType,
+        ReplicaOptions? options = null
+    )
+        where TState : class, IReplicatedState<TCommand, TResult>, new() =>
+        AddReplicaCore(services, topic, ReplicaFactory.WithoutReflection(serializer, commandType, resultType), options);
 
     /// <summary>
     /// Adds a health check for the client. The check passes if a member reports a leader or a healthy etcd backend. In
@@ -146,21 +185,29 @@ public static class OrdoClientServiceCollectionExtensions
     private static IServiceCollection AddReplicaCore<TState>(
         IServiceCollection services,
         string topic,
-        IReplicaSerializer<TState>? serializer,
+        Func<ITopic, ReplicaOptions, Replica<TState>> createReplica,
         ReplicaOptions? options
     )
         where TState : class, new()
     {
         ArgumentNullException.ThrowIfNull(services);
+        var conflict = ServiceRegistrations
+            .GetInstances<ReplicaRegistration>(services)
+            .Find(other => other.StateType == typeof(TState) && other.Topic != topic);
+        if (conflict is not null)
+        {
+            throw new InvalidOperationException(
+                $"The replica of {typeof(TState).Name} is registered for both '{conflict.Topic}' and '{topic}', but "
+                    + "only one of them can be injected. Give each topic its own state class."
+            );
+        }
+
+        services.AddSingleton(new ReplicaRegistration(typeof(TState), topic));
         services.AddSingleton(provider =>
         {
             var logger = provider.GetRequiredService<ILoggerFactory>().CreateLogger($"Ordo.Replica.{topic}");
             var settings = (options ?? new ReplicaOptions()) with { Logger = logger };
-            var replica = new Replica<TState>(
-                ServiceRegistrations.GetClient(provider).GetTopic(topic),
-                settings,
-                serializer
-            );
+            var replica = createReplica(ServiceRegistrations.GetClient(provider).GetTopic(topic), settings);
             return new ReplicaHostedService<TState>(replica, settings);
         });
         services.AddSingleton<IReplica<TState>>(GetReplica);
@@ -220,4 +267,6 @@ public static class OrdoClientServiceCollectionExtensions
         {
             Declarations = provider.GetKeyedService<DeclarationService>(serviceKey),
         };
+
+    private sealed record ReplicaRegistration(Type StateType, string Topic);
 }

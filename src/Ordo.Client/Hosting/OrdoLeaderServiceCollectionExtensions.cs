@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -39,11 +40,9 @@ public static class OrdoLeaderServiceCollectionExtensions
     /// builder.Services.AddOrdoClient().AddLeaderService&lt;NightlyJob&gt;("nightly");
     /// </code>
     /// </example>
-    public static IServiceCollection AddLeaderService<TService>(
-        this IServiceCollection services,
-        string name,
-        LockOptions? options = null
-    )
+    public static IServiceCollection AddLeaderService<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TService
+    >(this IServiceCollection services, string name, LockOptions? options = null)
         where TService : BackgroundService
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -87,12 +86,9 @@ public static class OrdoLeaderServiceCollectionExtensions
     /// builder.Services.AddOrdoClient().AddTopicConsumer&lt;BillingHandler&gt;("orders", "billing");
     /// </code>
     /// </example>
-    public static IServiceCollection AddTopicConsumer<THandler>(
-        this IServiceCollection services,
-        string topic,
-        string name,
-        TopicConsumerOptions? options = null
-    )
+    public static IServiceCollection AddTopicConsumer<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler
+    >(this IServiceCollection services, string topic, string name, TopicConsumerOptions? options = null)
         where THandler : class, ITopicMessageHandler
     {
         ArgumentNullException.ThrowIfNull(services);

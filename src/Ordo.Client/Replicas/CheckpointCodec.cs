@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 
 namespace Ordo.Client;
@@ -17,15 +18,24 @@ internal sealed class CheckpointCodec<TState>
 
     private readonly IReplicaSerializer<TState> _serializer;
 
+    /// <summary>Describes how a state differs from its decoded copy, or returns null.</summary>
+    private readonly Func<TState, TState, string?> _findDifference;
+
     /// <param name="serializer">The application's serializer, or null for the default.</param>
     /// <exception cref="ArgumentException">The state cannot be saved. The message names the field at fault.</exception>
+    [RequiresUnreferencedCode(ReplicaFactory.ReflectionWarning)]
+    [RequiresDynamicCode(ReplicaFactory.ReflectionWarning)]
     public CheckpointCodec(IReplicaSerializer<TState>? serializer)
+        : this(serializer ?? new DefaultSerializer(), FindFieldDifference) { }
+
+    private CheckpointCodec(IReplicaSerializer<TState> serializer, Func<TState, TState, string?> findDifference)
     {
+        _serializer = serializer;
+        _findDifference = findDifference;
         try
         {
             // Serialize a new instance as a trial, so that problems show at startup. The declared field types do not
             // reveal every problem. For example, a dictionary's comparer may have been made from a lambda.
-            _serializer = serializer ?? new DefaultSerializer();
             EncodeAndVerify(new TState(), []);
         }
         catch (NotSupportedException failure)
@@ -33,6 +43,15 @@ internal sealed class CheckpointCodec<TState>
             throw new ArgumentException($"{typeof(TState).Name} cannot be replicated. {failure.Message}", failure);
         }
     }
+
+    /// <summary>Creates a codec that compares bytes. It cannot notice a field that is never saved.</summary>
+    /// <exception cref="ArgumentException">The state cannot be saved.</exception>
+    public static CheckpointCodec<TState> CreateWithoutReflection(IReplicaSerializer<TState> serializer) =>
+        new(serializer, (state, copy) =>
+            serializer.Serialize(state).SequenceEqual(serializer.Serialize(copy))
+                ? null
+                : "the copy produced different bytes. Make the serializer restore all that it saves, in the same order."
+        );
 
     /// <summary>Creates a checkpoint, and verifies that decoding it restores an equal state.</summary>
     /// <exception cref="NotSupportedException">
@@ -43,7 +62,11 @@ internal sealed class CheckpointCodec<TState>
 
     /// <summary>Creates a checkpoint from the output of <see cref="EncodeAndVerifyState"/>.</summary>
     public static byte[] CombineStateAndResults(byte[] state, IEnumerable<StoredCommandResult> results) =>
-        [.. JsonSerializer.SerializeToUtf8Bytes(results), ResultsStateSeparator, .. state];
+        [
+            .. JsonSerializer.SerializeToUtf8Bytes([.. results], StoredResultJsonContext.Default.Results),
+            ResultsStateSeparator,
+            .. state,
+        ];
 
     /// <summary>Serializes a state, and verifies that a checkpoint with these bytes restores an equal state.</summary>
     /// <exception cref="NotSupportedException">
@@ -52,15 +75,10 @@ internal sealed class CheckpointCodec<TState>
     public byte[] EncodeAndVerifyState(TState state)
     {
         var data = _serializer.Serialize(state);
-        if (
-            ObjectGraphComparer.FindStateDifference(state, Decode(CombineStateAndResults(data, [])).State) is
-            { } difference
-        )
+        if (_findDifference(state, Decode(CombineStateAndResults(data, [])).State) is { } difference)
         {
             throw new NotSupportedException(
-                "A checkpoint would lose data. When the state was serialized and restored as a test, "
-                    + $"{difference}. Make the serializer restore this field, or mark the field [NonSerialized] "
-                    + "if it does not need to be saved."
+                $"A checkpoint would lose data. When the state was serialized and restored as a test, {difference}"
             );
         }
 
@@ -80,7 +98,10 @@ internal sealed class CheckpointCodec<TState>
                 );
             }
 
-            var results = JsonSerializer.Deserialize<StoredCommandResult[]>(checkpoint.Span[..separatorIndex]) ?? [];
+            var results = JsonSerializer.Deserialize(
+                checkpoint.Span[..separatorIndex],
+                StoredResultJsonContext.Default.Results
+            ) ?? [];
             var state = _serializer.Deserialize(checkpoint[(separatorIndex + 1)..])
                 ?? throw new JsonException("It is empty.");
             return (state, results);
@@ -91,6 +112,16 @@ internal sealed class CheckpointCodec<TState>
         }
     }
 
+    [RequiresUnreferencedCode(ReplicaFactory.ReflectionWarning)]
+    [RequiresDynamicCode(ReplicaFactory.ReflectionWarning)]
+    private static string? FindFieldDifference(TState state, TState copy) =>
+        ObjectGraphComparer.FindStateDifference(state, copy) is { } difference
+            ? $"{difference}. Make the serializer restore this field, or mark the field [NonSerialized] if it does "
+                + "not need to be saved."
+            : null;
+
+    [RequiresUnreferencedCode(ReplicaFactory.ReflectionWarning)]
+    [RequiresDynamicCode(ReplicaFactory.ReflectionWarning)]
     private sealed class DefaultSerializer : IReplicaSerializer<TState>
     {
         private readonly FieldSerializer _fieldSerializer = new(typeof(TState), typeof(TState).Assembly);

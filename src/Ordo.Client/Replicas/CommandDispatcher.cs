@@ -1,51 +1,59 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 
 namespace Ordo.Client;
 
-/// <summary>Applies commands to a state whose command and result types are known only at run time.</summary>
+/// <summary>Serializes and applies commands for a replica, which does not know the command and result types.</summary>
 internal abstract class CommandDispatcher<TState>
     where TState : class
 {
     /// <summary>Creates a dispatcher for the command and result types that the state declares.</summary>
-    public static CommandDispatcher<TState> Create()
+    [RequiresUnreferencedCode(ReplicaFactory.ReflectionWarning)]
+    [RequiresDynamicCode(ReplicaFactory.ReflectionWarning)]
+    public static CommandDispatcher<TState> Create(JsonSerializerOptions options)
     {
         var interfaces = typeof(TState)
             .GetInterfaces()
             .Where(type => type.IsGenericType && type.GetGenericTypeDefinition() == typeof(IReplicatedState<,>))
             .ToList();
-        return interfaces is [var stateInterface]
-            ? (CommandDispatcher<TState>)
-                Activator.CreateInstance(
-                    typeof(TypedDispatcher<,>).MakeGenericType([
-                        typeof(TState),
-                        .. stateInterface.GetGenericArguments(),
-                    ])
-                )!
-            : throw new ArgumentException(
+        if (interfaces is not [var stateInterface])
+        {
+            throw new ArgumentException(
                 $"{typeof(TState).Name} must implement IReplicatedState<TCommand, TResult> once, "
                     + $"not {interfaces.Count} times. To support several command types, use one base type with "
                     + $"[JsonDerivedType]."
             );
+        }
+
+        var type = typeof(ReflectionDispatcher<,>).MakeGenericType([
+            typeof(TState),
+            .. stateInterface.GetGenericArguments(),
+        ]);
+        return (CommandDispatcher<TState>)Activator.CreateInstance(type, options)!;
     }
+
+    /// <summary>Creates a dispatcher that uses no reflection.</summary>
+    public static CommandDispatcher<TState> Create<TCommand, TResult>(
+        JsonTypeInfo<TCommand> commandType,
+        JsonTypeInfo<TResult> resultType
+    ) => new TypeInfoDispatcher<TCommand, TResult>(commandType, resultType);
 
     /// <exception cref="JsonException">
     /// The JSON does not match the command type, for example because a newer application version wrote it.
     /// </exception>
-    public abstract object? DeserializeCommand(ReadOnlySpan<byte> json, JsonSerializerOptions options);
+    public abstract object? DeserializeCommand(ReadOnlySpan<byte> json);
 
     public abstract object? Apply(TState state, object? command);
 
-    public abstract Type ResultType { get; }
+    public abstract IValueSerializer CreateResultSerializer();
 
     /// <summary>Serializes a command, and verifies that deserializing the JSON produces an equal command.</summary>
-    /// <exception cref="ArgumentException">The JSON would lose data. The message names the field.</exception>
-    public byte[] SerializeAndVerifyCommand<TCommand>(TCommand command, JsonSerializerOptions options)
+    /// <exception cref="ArgumentException">The JSON would lose data.</exception>
+    public byte[] SerializeAndVerifyCommand<TCommand>(TCommand command)
     {
-        var json = JsonSerializer.SerializeToUtf8Bytes(command, options);
-        if (
-            command is not null
-            && ObjectGraphComparer.FindCommandDifference(command, DeserializeCommand(json, options)) is { } difference
-        )
+        var json = SerializeCommand(command, typeof(TCommand));
+        if (command is not null && FindDifference(command, json) is { } difference)
         {
             throw new ArgumentException(
                 $"The command would lose data: after a JSON round trip, {difference}. Use settable "
@@ -58,14 +66,58 @@ internal abstract class CommandDispatcher<TState>
         return json;
     }
 
-    private sealed class TypedDispatcher<TCommand, TResult> : CommandDispatcher<TState>
+    protected abstract byte[] SerializeCommand(object? command, Type declaredType);
+
+    /// <summary>Describes how a command differs from what its JSON restores, or returns null.</summary>
+    protected abstract string? FindDifference(object command, byte[] json);
+
+    private abstract class TypedDispatcher<TCommand, TResult> : CommandDispatcher<TState>
     {
-        public override Type ResultType => typeof(TResult);
-
-        public override object? DeserializeCommand(ReadOnlySpan<byte> json, JsonSerializerOptions options) =>
-            JsonSerializer.Deserialize<TCommand>(json, options);
-
         public override object? Apply(TState state, object? command) =>
             ((IReplicatedState<TCommand, TResult>)state).Apply((TCommand)command!);
+    }
+
+    [RequiresUnreferencedCode(ReplicaFactory.ReflectionWarning)]
+    [RequiresDynamicCode(ReplicaFactory.ReflectionWarning)]
+    private sealed class ReflectionDispatcher<TCommand, TResult>(JsonSerializerOptions options)
+        : TypedDispatcher<TCommand, TResult>
+    {
+        public override object? DeserializeCommand(ReadOnlySpan<byte> json) =>
+            JsonSerializer.Deserialize<TCommand>(json, options);
+
+        public override IValueSerializer CreateResultSerializer() =>
+            new FieldSerializer(typeof(TResult), typeof(TState).Assembly);
+
+        protected override byte[] SerializeCommand(object? command, Type declaredType) =>
+            JsonSerializer.SerializeToUtf8Bytes(command, declaredType, options);
+
+        protected override string? FindDifference(object command, byte[] json) =>
+            ObjectGraphComparer.FindCommandDifference(command, DeserializeCommand(json));
+    }
+
+    private sealed class TypeInfoDispatcher<TCommand, TResult>(
+        JsonTypeInfo<TCommand> commandType,
+        JsonTypeInfo<TResult> resultType
+    ) : TypedDispatcher<TCommand, TResult>
+    {
+        public override object? DeserializeCommand(ReadOnlySpan<byte> json) =>
+            JsonSerializer.Deserialize(json, commandType);
+
+        public override IValueSerializer CreateResultSerializer() => new JsonValueSerializer(resultType);
+
+        protected override byte[] SerializeCommand(object? command, Type declaredType) =>
+            JsonSerializer.SerializeToUtf8Bytes(command, commandType);
+
+        protected override string? FindDifference(object command, byte[] json) =>
+            json.SequenceEqual(SerializeCommand(DeserializeCommand(json), typeof(TCommand)))
+                ? null
+                : "the copy has different JSON";
+    }
+
+    private sealed class JsonValueSerializer(JsonTypeInfo type) : IValueSerializer
+    {
+        public byte[] Serialize(object? value) => JsonSerializer.SerializeToUtf8Bytes(value, type);
+
+        public object? Deserialize(ReadOnlyMemory<byte> data) => JsonSerializer.Deserialize(data.Span, type);
     }
 }

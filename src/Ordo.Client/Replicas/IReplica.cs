@@ -1,3 +1,6 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Json.Serialization.Metadata;
+
 namespace Ordo.Client;
 
 /// <summary>
@@ -183,12 +186,20 @@ public static class ReplicaExtensions
     /// </exception>
     /// <exception cref="OrdoRejectedException">Access was denied, or the stored state cannot be loaded.</exception>
     /// <exception cref="OrdoUnavailableException">No member responded in time.</exception>
+    [RequiresUnreferencedCode(ReplicaFactory.ReflectionWarning)]
+    [RequiresDynamicCode(ReplicaFactory.ReflectionWarning)]
     public static Task<IReplica<TState>> JoinAsync<TState>(
         this ITopic topic,
         ReplicaOptions? options = null,
         CancellationToken cancellationToken = default
     )
-        where TState : class, new() => JoinCoreAsync<TState>(topic, serializer: null, options, cancellationToken);
+        where TState : class, new() =>
+        JoinCoreAsync<TState>(
+            topic,
+            ReplicaFactory.WithReflection<TState>(serializer: null),
+            options,
+            cancellationToken
+        );
 
     /// <summary>
     /// Creates a replica that saves its checkpoints with your own serializer, and waits until the replica has caught
@@ -206,6 +217,8 @@ public static class ReplicaExtensions
     /// </exception>
     /// <exception cref="OrdoRejectedException">Access was denied, or the stored state cannot be loaded.</exception>
     /// <exception cref="OrdoUnavailableException">No member responded in time.</exception>
+    [RequiresUnreferencedCode(ReplicaFactory.ReflectionWarning)]
+    [RequiresDynamicCode(ReplicaFactory.ReflectionWarning)]
     public static Task<IReplica<TState>> JoinAsync<TState>(
         this ITopic topic,
         IReplicaSerializer<TState> serializer,
@@ -215,19 +228,53 @@ public static class ReplicaExtensions
         where TState : class, new()
     {
         ArgumentNullException.ThrowIfNull(serializer);
-        return JoinCoreAsync(topic, serializer, options, cancellationToken);
+        return JoinCoreAsync(topic, ReplicaFactory.WithReflection(serializer), options, cancellationToken);
     }
+
+    /// <summary>Creates a replica that is safe for trimming and native AOT, and waits until it has caught up.</summary>
+    /// <remarks>All replicas of the topic must use this form, because it stores results in another format.</remarks>
+    /// <typeparam name="TState">The type of the replicated state.</typeparam>
+    /// <typeparam name="TCommand">The type of its commands.</typeparam>
+    /// <typeparam name="TResult">The type of the result of a command.</typeparam>
+    /// <param name="topic">The topic of the state. Ordo creates the topic if it does not exist.</param>
+    /// <param name="serializer">
+    /// Saves the whole state. The replica checks only that a restored copy produces the same bytes, so it cannot notice
+    /// a field that is never saved.
+    /// </param>
+    /// <param name="commandType">Serializes commands, in place of <see cref="ReplicaOptions.JsonOptions"/>.</param>
+    /// <param name="resultType">Serializes the results of commands that have an idempotency key.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Ends the wait for the current state.</param>
+    /// <returns>The replica, which keeps up with the topic until it is disposed.</returns>
+    /// <exception cref="ArgumentException">An option is outside its limits, or a new state cannot be saved.</exception>
+    /// <exception cref="OrdoRejectedException">Access was denied, or the stored state cannot be loaded.</exception>
+    /// <exception cref="OrdoUnavailableException">No member responded in time.</exception>
+    public static Task<IReplica<TState>> JoinAsync<TState, TCommand, TResult>(
+        this ITopic topic,
+        IReplicaSerializer<TState> serializer,
+        JsonTypeInfo<TCommand> commandType,
+        JsonTypeInfo<TResult> resultType,
+        ReplicaOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+        where TState : class, IReplicatedState<TCommand, TResult>, new() =>
+        JoinCoreAsync(
+            topic,
+            ReplicaFactory.WithoutReflection(serializer, commandType, resultType),
+            options,
+            cancellationToken
+        );
 
     private static async Task<IReplica<TState>> JoinCoreAsync<TState>(
         ITopic topic,
-        IReplicaSerializer<TState>? serializer,
+        Func<ITopic, ReplicaOptions, Replica<TState>> createReplica,
         ReplicaOptions? options,
         CancellationToken cancellationToken
     )
         where TState : class, new()
     {
         ArgumentNullException.ThrowIfNull(topic);
-        var replica = new Replica<TState>(topic, options ?? new ReplicaOptions(), serializer);
+        var replica = createReplica(topic, options ?? new ReplicaOptions());
         try
         {
             await replica.JoinAsync(cancellationToken).ConfigureAwait(false);

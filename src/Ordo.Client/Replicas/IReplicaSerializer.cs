@@ -5,7 +5,8 @@ namespace Ordo.Client;
 /// Supply one to control the format, to migrate old checkpoints, or to save types that the default serializer rejects.
 /// All replicas of a topic must be able to read each other's checkpoints. Before a checkpoint is stored, the replica
 /// deserializes it and compares the result with its state, field by field. It discards a checkpoint that differs. Mark
-/// fields that are not state with <see cref="NonSerializedAttribute"/> to exclude them from the comparison.
+/// fields that are not state with <see cref="NonSerializedAttribute"/> to exclude them from the comparison. A replica
+/// that is created with <c>JsonTypeInfo</c> arguments uses no reflection, and compares the serialized bytes instead.
 /// </remarks>
 /// <typeparam name="TState">The state of the replica.</typeparam>
 public interface IReplicaSerializer<TState>

@@ -15,7 +15,8 @@ namespace Ordo.Client;
 internal sealed partial class Replica<TState>(
     ITopic topic,
     ReplicaOptions options,
-    IReplicaSerializer<TState>? serializer
+    CommandDispatcher<TState> dispatcher,
+    CheckpointCodec<TState> checkpointCodec
 ) : IReplica<TState>, IHealthCheck
     where TState : class, new()
 {
@@ -42,9 +43,10 @@ internal sealed partial class Replica<TState>(
     /// </summary>
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
-    private readonly CommandDispatcher<TState> _dispatcher = CommandDispatcher<TState>.Create();
-    private readonly CheckpointCodec<TState> _checkpointCodec = new(serializer);
-    private readonly StoredResultCache _resultCache = CreateResultCache(ValidateOptions(options));
+    private readonly StoredResultCache _resultCache = new(
+        dispatcher.CreateResultSerializer,
+        ValidateOptions(options).MaxStoredResults
+    );
     private readonly ReplicaHealthTracker? _registry = (topic as IReplicaHealthTrackerProvider)?.ReplicaHealth;
     private readonly ConcurrentDictionary<string, TaskCompletionSource<object?>> _pendingResultsByCommandId = new();
     private readonly PriorityQueue<TaskCompletionSource, long> _appliedOffsetWaiters = new();
@@ -160,7 +162,7 @@ internal sealed partial class Replica<TState>(
     )
     {
         ClientLimits.CheckIdempotencyKey(idempotencyKey);
-        var json = _dispatcher.SerializeAndVerifyCommand(command, options.JsonOptions);
+        var json = dispatcher.SerializeAndVerifyCommand(command);
         var target = fence is null ? topic : topic.WithFence(fence);
         var submitTask = idempotencyKey is null
             ? SubmitWithoutKeyAsync(target, json, cancellationToken)
@@ -191,14 +193,6 @@ internal sealed partial class Replica<TState>(
         ArgumentOutOfRangeException.ThrowIfLessThan(options.CheckpointInterval, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.CheckpointInterval, MaxCheckpointInterval);
         return options;
-    }
-
-    private static StoredResultCache CreateResultCache(ReplicaOptions options)
-    {
-        return new StoredResultCache(
-            static () => new FieldSerializer(CommandDispatcher<TState>.Create().ResultType, typeof(TState).Assembly),
-            options.MaxStoredResults
-        );
     }
 
     private (string Description, Exception? Cause)? FindHealthProblem()
@@ -466,7 +460,7 @@ internal sealed partial class Replica<TState>(
                 );
             }
 
-            var (state, results) = checkpoint is null ? (new TState(), []) : _checkpointCodec.Decode(checkpoint.State);
+            var (state, results) = checkpoint is null ? (new TState(), []) : checkpointCodec.Decode(checkpoint.State);
             ReplaceStateAndCursor(state, results, cursor);
         }
         catch (NotSupportedException failure)
@@ -557,15 +551,15 @@ internal sealed partial class Replica<TState>(
         Volatile.Write(ref _applyingSinceMs, Environment.TickCount64);
         try
         {
-            var command = _dispatcher.DeserializeCommand(message.Data.Span, options.JsonOptions);
+            var command = dispatcher.DeserializeCommand(message.Data.Span);
             lock (_lock)
             {
                 var state = _state!;
                 _state = null; // If the command throws, the partially changed state is discarded.
-                result = _dispatcher.Apply(state, command);
+                result = dispatcher.Apply(state, command);
                 if (verifyState)
                 {
-                    verifiedState = _checkpointCodec.EncodeAndVerifyState(state);
+                    verifiedState = checkpointCodec.EncodeAndVerifyState(state);
                 }
 
                 if (message.ContentType.StartsWith(KeyedCommandContentTypePrefix, StringComparison.Ordinal))
@@ -653,7 +647,7 @@ internal sealed partial class Replica<TState>(
     /// </summary>
     private byte[] EncodeCheckpoint(byte[]? verifiedState) =>
         verifiedState is null
-            ? _checkpointCodec.EncodeAndVerify(_state!, _resultCache.All)
+            ? checkpointCodec.EncodeAndVerify(_state!, _resultCache.All)
             : CheckpointCodec<TState>.CombineStateAndResults(verifiedState, _resultCache.All);
 
     /// <summary>Waits until the message at the cursor has been applied.</summary>

@@ -19,17 +19,20 @@ internal sealed record StoredCommandResult(long Offset, string KeyHash, byte[]? 
     public object? Unserialized { get; init; }
 }
 
+[JsonSerializable(typeof(StoredCommandResult[]), TypeInfoPropertyName = "Results")]
+internal sealed partial class StoredResultJsonContext : JsonSerializerContext;
+
 /// <summary>The results of the newest commands with an idempotency key. It is not thread-safe.</summary>
 /// <remarks>
 /// For each idempotency key, the cluster stores the command's offset but not its result. Every replica therefore
 /// records the results and includes them in checkpoints. A retry then gets the original result in any process. A result
 /// is serialized immediately, because it may refer to a part of the state that later commands change.
 /// </remarks>
-internal sealed class StoredResultCache(Func<FieldSerializer> createSerializer, int maxCount)
+internal sealed class StoredResultCache(Func<IValueSerializer> createSerializer, int maxCount)
 {
     private const int MaxBytes = 8 * 1024 * 1024;
 
-    private readonly Lazy<FieldSerializer> _serializer = new(createSerializer);
+    private readonly Lazy<IValueSerializer> _serializer = new(createSerializer);
     private readonly Queue<StoredCommandResult> _resultsOldestFirst = new();
     private readonly Dictionary<long, StoredCommandResult> _byOffset = [];
     private readonly Dictionary<string, (int PinCount, StoredCommandResult? Result)> _pinsByKeyHash = [];

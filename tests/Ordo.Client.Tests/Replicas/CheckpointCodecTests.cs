@@ -244,18 +244,18 @@ public sealed class CheckpointCodecTests
         var json = new ReplicaOptions().JsonOptions;
         var failure = Assert.Throws<ArgumentException>(() =>
             CommandDispatcher<NoOpState<GetOnlyState>>
-                .Create()
-                .SerializeAndVerifyCommand(new GetOnlyState { Items = { 1 } }, json)
+                .Create(json)
+                .SerializeAndVerifyCommand(new GetOnlyState { Items = { 1 } })
         );
         Assert.Contains("GetOnlyState.Items", failure.Message, StringComparison.Ordinal);
         Assert.Throws<ArgumentException>(() =>
             CommandDispatcher<NoOpState<BaseState>>
-                .Create()
-                .SerializeAndVerifyCommand<BaseState>(new DerivedState(), json)
+                .Create(json)
+                .SerializeAndVerifyCommand<BaseState>(new DerivedState())
         );
 
         var order = new Order([1, 2], ("a", 1), 5, new byte[] { 1, 2, 3 }.AsMemory(1)) { Note = "local" };
-        Assert.NotEmpty(CommandDispatcher<NoOpState<Order>>.Create().SerializeAndVerifyCommand(order, json));
+        Assert.NotEmpty(CommandDispatcher<NoOpState<Order>>.Create(json).SerializeAndVerifyCommand(order));
     }
 
     private static T RoundTripState<T>(T state)

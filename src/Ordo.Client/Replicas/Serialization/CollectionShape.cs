@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using System.Numerics;
 using System.Reflection;
 
@@ -13,6 +14,8 @@ namespace Ordo.Client;
 /// The private fields of a collection cannot be saved. They hold hash codes that differ between processes, and they
 /// change between versions of .NET.
 /// </remarks>
+[RequiresUnreferencedCode(ReplicaFactory.ReflectionWarning)]
+[RequiresDynamicCode(ReplicaFactory.ReflectionWarning)]
 internal sealed record CollectionShape
 {
     public required Type ItemType { get; init; }

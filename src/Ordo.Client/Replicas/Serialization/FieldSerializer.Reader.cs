@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 
 namespace Ordo.Client;
@@ -5,6 +6,8 @@ namespace Ordo.Client;
 internal sealed partial class FieldSerializer
 {
     /// <summary>Reads one object graph, in the order in which it was written.</summary>
+    [RequiresUnreferencedCode(ReplicaFactory.ReflectionWarning)]
+    [RequiresDynamicCode(ReplicaFactory.ReflectionWarning)]
     private sealed class ObjectGraphReader(FieldSerializer serializer)
     {
         // Double the depth limit, because each nested object can need two levels of JSON: the object and the array of

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 
 namespace Ordo.Client;
@@ -21,6 +22,8 @@ internal sealed partial class FieldSerializer
         );
 
     /// <summary>Writes one object graph.</summary>
+    [RequiresUnreferencedCode(ReplicaFactory.ReflectionWarning)]
+    [RequiresDynamicCode(ReplicaFactory.ReflectionWarning)]
     private sealed class ObjectGraphWriter(FieldSerializer serializer, Utf8JsonWriter json)
     {
         private readonly Dictionary<object, int> _objectIds = new(ReferenceEqualityComparer.Instance);

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Reflection.Metadata;
 
@@ -11,7 +12,9 @@ namespace Ordo.Client;
 /// shared references without an error. This serializer either preserves a value or throws. A checkpoint can name only
 /// the supported framework types and types from the assemblies that declare the state, so it cannot load other code.
 /// </remarks>
-internal sealed partial class FieldSerializer
+[RequiresUnreferencedCode(ReplicaFactory.ReflectionWarning)]
+[RequiresDynamicCode(ReplicaFactory.ReflectionWarning)]
+internal sealed partial class FieldSerializer : IValueSerializer
 {
     private const string IdPropertyName = "$id";
     private const string ReferencePropertyName = "$ref";

@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -10,6 +11,8 @@ namespace Ordo.Client;
 /// The comparison uses neither a serializer nor the application's <c>Equals</c>, because either could ignore a field
 /// that serialization has lost. It does not use recursion, so a deep graph cannot overflow the stack.
 /// </remarks>
+[RequiresUnreferencedCode(ReplicaFactory.ReflectionWarning)]
+[RequiresDynamicCode(ReplicaFactory.ReflectionWarning)]
 internal sealed class ObjectGraphComparer
 {
     private readonly bool _isComparingCommands;

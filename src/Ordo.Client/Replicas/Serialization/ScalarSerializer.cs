@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Numerics;
 using System.Text;
@@ -9,6 +10,8 @@ namespace Ordo.Client;
 /// <summary>
 /// Serializes simple .NET types, such as strings and dates. It writes each as one JSON value, never as a JSON object.
 /// </summary>
+[RequiresUnreferencedCode(ReplicaFactory.ReflectionWarning)]
+[RequiresDynamicCode(ReplicaFactory.ReflectionWarning)]
 internal static class ScalarSerializer
 {
     private static readonly Dictionary<string, StringComparer> StringComparersByName = new()
@@ -92,6 +95,8 @@ internal static class ScalarSerializer
         StringComparersByName.FirstOrDefault(known => known.Value.Equals(comparer)).Key
         ?? throw new NotSupportedException("Only the ordinal and invariant string comparers are supported.");
 
+    [RequiresUnreferencedCode(ReplicaFactory.ReflectionWarning)]
+    [RequiresDynamicCode(ReplicaFactory.ReflectionWarning)]
     private sealed class TextConverter<T>(Func<T, string> format, Func<string, T> parse) : JsonConverter<T>
     {
         public override T Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
@@ -105,6 +110,8 @@ internal static class ScalarSerializer
     /// Writes a string. UTF-8 cannot represent an unpaired surrogate, so a string that contains one is written as an
     /// array of UTF-16 code units.
     /// </summary>
+    [RequiresUnreferencedCode(ReplicaFactory.ReflectionWarning)]
+    [RequiresDynamicCode(ReplicaFactory.ReflectionWarning)]
     private sealed class LosslessStringConverter : JsonConverter<string>
     {
         public override string? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>

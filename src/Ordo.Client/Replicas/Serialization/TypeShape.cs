@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Collections.ObjectModel;
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
@@ -10,6 +11,8 @@ namespace Ordo.Client;
 /// <summary>
 /// Describes whether a type is serialized as a single value, as a collection of items, or field by field.
 /// </summary>
+[RequiresUnreferencedCode(ReplicaFactory.ReflectionWarning)]
+[RequiresDynamicCode(ReplicaFactory.ReflectionWarning)]
 internal sealed class TypeShape
 {
     public const BindingFlags DeclaredMemberFlags =
@@ -171,6 +174,8 @@ internal sealed class TypeShape
 
 /// <summary>A field that holds state.</summary>
 /// <param name="SerializedName">The name in a checkpoint, which is unique within the class hierarchy.</param>
+[RequiresUnreferencedCode(ReplicaFactory.ReflectionWarning)]
+[RequiresDynamicCode(ReplicaFactory.ReflectionWarning)]
 internal sealed record StateField(FieldInfo FieldInfo, string SerializedName)
 {
     /// <summary>Whether the field, or the property that it backs, has <see cref="JsonIgnoreAttribute"/>.</summary>

@@ -1,0 +1,31 @@
+using Invoices;
+using Ordo.Client;
+
+var builder = WebApplication.CreateSlimBuilder(args);
+builder.Services.AddOrdoClient();
+builder.Services.AddOrdoSequence("invoices", new NumberFormat("INV-{yyyy}-{id:00000}", NumberPeriod.Year));
+builder.Services.AddOrdoExceptionHandler();
+builder.Services.AddHealthChecks().AddOrdo();
+
+builder.Services.AddOrdoSequence("tickets", start: 1000);
+builder.Services.AddOrdoTopic("payments", new TopicRetention(MaxAge: TimeSpan.FromDays(30)));
+
+builder.Services.AddReplica("revenue", new RevenueSerializer(), AppJson.Default.Payment, AppJson.Default.Int64);
+builder.Services.AddTopicConsumer<PaymentHandler>("payments", "revenue");
+builder.Services.ConfigureHttpJsonOptions(json => json.SerializerOptions.TypeInfoResolverChain.Add(AppJson.Default));
+
+var app = builder.Build();
+app.UseExceptionHandler();
+app.MapHealthChecks("/health");
+app.MapPost("/orders/{id}/invoice", async (long id, DateOnly date, IOrdoClient ordo) =>
+{
+    var issued = await ordo.GetSequence("invoices").NextAsync(date, idempotencyKey: $"order-{id}");
+    return issued.FormattedNumbers[0];
+});
+
+app.MapPost("/tickets", async (IOrdoClient ordo) => await ordo.GetSequence("tickets").NextAsync());
+app.MapPost("/payments", async (long cents, IOrdoClient ordo) =>
+    await ordo.GetTopic("payments").PublishAsync($"{cents}")
+);
+app.MapGet("/revenue", (IReplica<Revenue> revenue) => revenue.Read(state => state.Cents));
+await app.RunAsync();
