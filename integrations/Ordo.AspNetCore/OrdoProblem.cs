@@ -67,6 +67,8 @@ internal sealed record OrdoProblem(int Status, string Code, string Detail)
             OrdoErrorCode.NumberAmbiguous => "The ID matches several numbers. Specify the complete number.",
             OrdoErrorCode.NumberVoided => "The number is void and can no longer be used.",
             OrdoErrorCode.NumberArchived => "The number is archived and can no longer be changed.",
+            OrdoErrorCode.SeriesConflict => "The series differs from another one only by case. Check its spelling.",
+            OrdoErrorCode.NumberTooLong => "The next number would exceed its maximum length, so none was issued.",
             OrdoErrorCode.OffsetMismatch or OrdoErrorCode.NodeVersionMismatch =>
                 "The data has changed in the meantime. Read it again, and then retry.",
             _ => null,

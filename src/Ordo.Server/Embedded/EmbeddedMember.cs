@@ -53,11 +53,7 @@ internal sealed partial class EmbeddedMember(
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
         var options = Options;
-        if (new ClientConfiguration(serviceKey: null).FindEndpointsKey(configuration) is { } ignoredKey)
-        {
-            LogEndpointsIgnored(ignoredKey);
-        }
-
+        WarnAboutConflictingSettings(options);
         var opensPorts = options.SelfMemberEntry.GetOpenPorts().Any();
         var address = opensPorts ? KestrelSetup.ResolveListenAddress(options) : null;
         options.Certificate = ReloadingCertificateProvider.Load(options.TlsFiles, loggerFactory);
@@ -65,7 +61,7 @@ internal sealed partial class EmbeddedMember(
         _memberHost = host;
         if (address is not null)
         {
-            _webHost = MemberWebHost.Build(host, options, address, loggerFactory, _ => { });
+            _webHost = MemberWebHost.Build(host, options, address, new InnerHostLoggerFactory(loggerFactory), _ => { });
             await _webHost.StartAsync(cancellationToken);
         }
 
@@ -154,6 +150,24 @@ internal sealed partial class EmbeddedMember(
 
     public void Dispose() => Task.Run(async () => await DisposeAsync()).GetAwaiter().GetResult();
 
+    private void WarnAboutConflictingSettings(OrdoMemberOptions options)
+    {
+        if (new ClientConfiguration(serviceKey: null).FindEndpointsKey(configuration) is { } ignoredKey)
+        {
+            LogEndpointsIgnored(ignoredKey);
+        }
+
+        // This is only a warning, because the web server can use another IP address or ignore this setting.
+        var applicationUrls = (configuration["urls"] ?? "").Split(';', StringSplitOptions.TrimEntries);
+        foreach (var (key, port) in options.SelfMemberEntry.GetOpenPorts())
+        {
+            if (applicationUrls.Any(url => url.TrimEnd('/').EndsWith($":{port}", StringComparison.Ordinal)))
+            {
+                LogPortShared(port, key);
+            }
+        }
+    }
+
     private OrdoMemberOptions LoadOptions()
     {
         var options = EmbeddedOptionsLoader.Read(configuration.GetSection(OrdoMemberOptions.SectionName));
@@ -200,6 +214,14 @@ internal sealed partial class EmbeddedMember(
             + "AddOrdoClient() instead of AddOrdoMember()."
     )]
     private partial void LogEndpointsIgnored(string key);
+
+    [LoggerMessage(
+        EventId = 43,
+        Level = LogLevel.Warning,
+        Message = "Port {Port} is both the {Key} of the embedded member and a port in the application's URLs. The "
+            + "member has its own web server, so give it another port."
+    )]
+    private partial void LogPortShared(int port, string key);
 }
 
 /// <summary>A callback that changes the options after they are read from the configuration.</summary>

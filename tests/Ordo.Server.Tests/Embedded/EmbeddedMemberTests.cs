@@ -187,6 +187,27 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Conflicting_settings_and_a_taken_port_are_each_logged_once()
+    {
+        var port = TestPortAllocator.AllocateTcp();
+        await _embeddedHostHarness.StartHostAsync(configure: options => options.ApiPort = port);
+        var log = new FakeLoggerProvider();
+        var host = _embeddedHostHarness.BuildHost(
+            new() { ["urls"] = $"http://localhost:{port}", ["ConnectionStrings:ordo"] = "ordo-1:7410" },
+            options => options.ApiPort = port,
+            hostNumber: 2,
+            services => services.AddLogging(logging => logging.AddProvider(log))
+        );
+
+        await Assert.ThrowsAsync<ServerStartException>(() => host.StartAsync(TestCancellationToken));
+
+        string[] messages = ["ConnectionStrings:ordo is set", $"Port {port} is both", "Hosting failed to start"];
+        Assert.All(messages, message =>
+            Assert.Single(log.GetEntries(), entry => entry.Text.Contains(message, StringComparison.Ordinal))
+        );
+    }
+
+    [Fact]
     public async Task Health_check_reports_whether_the_member_can_serve_requests()
     {
         // A single member becomes leader immediately. The long timeouts only give the readiness check enough time on a

@@ -14,6 +14,7 @@ public sealed class ExceptionHandlerTests
     [InlineData(OrdoErrorCode.InvalidRequest, 400, "invalid")]
     [InlineData(OrdoErrorCode.NumberNotFound, 404, "number-not-found")]
     [InlineData(OrdoErrorCode.PeriodClosed, 409, "period-closed")]
+    [InlineData(OrdoErrorCode.SeriesConflict, 409, "series-conflict")]
     [InlineData(OrdoErrorCode.OffsetMismatch, 412, "offset-mismatch")]
     [InlineData(OrdoErrorCode.IdempotencyKeyReused, 422, "key-reused")]
     [InlineData(OrdoErrorCode.KeyQuotaExceeded, 503, "unavailable")]
