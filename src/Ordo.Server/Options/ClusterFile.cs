@@ -3,7 +3,6 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Ordo.Server.Backends.Etcd;
-using Ordo.Storage;
 
 namespace Ordo.Server.Options;
 
@@ -138,7 +137,7 @@ internal sealed class ClusterFile(IEnumerable<ClusterFileMember> members)
             content.WriteTo(writer);
             writer.Flush();
             file.WriteByte((byte)'\n');
-            file.FlushToDisk();
+            file.Flush(flushToDisk: true);
         }
 
         File.Move(tempPath, path, overwrite: true);
