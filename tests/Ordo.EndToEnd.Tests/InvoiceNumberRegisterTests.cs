@@ -94,13 +94,42 @@ public sealed class InvoiceNumberRegisterTests
 
     [Theory]
     [InlineData("seq create a --format {id} --step 2", "Omit --step")]
-    [InlineData("seq create a --format {id} --period week", "year, month or day")]
+    [InlineData("seq create a --format {id} --period hour", "year, quarter, month, week or day")]
+    [InlineData("next a --preview --key k", "cannot be combined")]
+    [InlineData("next a --series A", "Add --date")]
+    [InlineData("seq register a --bom", "require --csv")]
     [InlineData("seq create a --period year", "need a format")]
     [InlineData("seq register a --from soon", "must be an ID")]
     public async Task Invalid_register_options_are_usage_errors(string command, string error)
     {
         var result = await TestChildProcess.RunOrdoAsync(Path.GetTempPath(), command.Split(' '));
         result.AssertFailedWithOneErrorLine(2, error);
+    }
+
+    [Fact]
+    public async Task Series_can_be_exported_for_Excel_archived_and_checked()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        await RunAsync("seq create receipts --format {series}-{id}");
+        await RunAsync("next receipts --series A --date 2026-12-31 --count 2");
+        await RunAsync("next receipts --series B --date 2026-12-31");
+        Assert.Matches(
+            @"number;period;.*\nB-1;all;1;[^\n]*$",
+            await RunAsync("seq register receipts --series B --csv --semicolons")
+        );
+        await RunAsync("seq register receipts --archive receipts.csv");
+
+        // Both IDs of series A are archived, but series B has never issued the ID 2.
+        await File.WriteAllTextAsync(
+            Path.Combine(cluster.WorkingDirectory, "issued.csv"),
+            "A-2\nB-1\nB-2\n",
+            TestCancellationToken
+        );
+        var check = await cluster.RunOrdoAsync("seq", "check", "receipts", "--issued", "issued.csv");
+        Assert.Matches(@"description\nB-2 +issued, but not in the register$", string.Join('\n', check.OutputLines));
+
+        async Task<string> RunAsync(string command) =>
+            string.Join('\n', await cluster.RunOrdoAndGetOutputAsync(command.Split(' ')));
     }
 
     [Fact]

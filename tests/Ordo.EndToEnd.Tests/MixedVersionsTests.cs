@@ -70,6 +70,37 @@ public sealed class MixedVersionsTests
         await AllocateIdsAndAssertConvergedAsync(cluster, history.CallCount);
     }
 
+    [Fact]
+    public async Task Registers_work_in_both_versions_and_series_wait_for_the_last_upgrade()
+    {
+        var token = TestContext.Current.CancellationToken;
+        var date = new DateOnly(2026, 12, 31);
+        var baseline = await OlderVersionBuild.GetOrBuildExecutableAsync();
+        await using var cluster = await StartMixedVersionClusterAsync(baseline, 1);
+        await using var oldClient = CreateClient(Eventually.DefaultTimeout, cluster.GetMemberClient(1));
+        await using var client = CreateClient(Eventually.DefaultTimeout, cluster.GetMemberClient(2));
+        var receipts = client.GetSequence("receipts");
+        await receipts.CreateAsync(
+            new NumberFormat("{yy}/{end:yy}-{id}", NumberPeriod.Year) { YearStart = "04-01" },
+            token
+        );
+        await receipts.NextAsync(date, "order", cancellationToken: token);
+        await receipts.VoidNumberAsync("26/27-1", "unused", token);
+        await oldClient.GetSequence("receipts").SetFormatAsync("R{yyyy}-{id}", token);
+        await AllocateIdsAndAssertConvergedAsync(cluster, ids: 0);
+
+        var early = await cluster
+            .GetMemberClient(2)
+            .SendAsync(HttpMethod.Post, "v1/sequences/branches/next?date=2026-12-31&series=A");
+        Assert.Contains("feature level 2", early.BodyJson.GetProperty("detail").GetString(), StringComparison.Ordinal);
+
+        await RestartMemberWithExecutableAsync(cluster, member: 1, Repository.OrdoExecutablePath);
+        var branch = client.GetSequence("branches").WithSeries("A");
+        await branch.CreateAsync(new NumberFormat("{series}-{id}"), token);
+        Assert.Equal(["A-1"], (await branch.NextAsync(date, cancellationToken: token)).FormattedNumbers);
+        await AllocateIdsAndAssertConvergedAsync(cluster, ids: 3);
+    }
+
     private static Task<OrdoServeCluster> StartMixedVersionClusterAsync(string baseline, params int[] oldMembers) =>
         OrdoServeCluster.StartAsync(3, prepare: cluster =>
             Array.ForEach(oldMembers, member => cluster.SetMemberExecutable(baseline, member))

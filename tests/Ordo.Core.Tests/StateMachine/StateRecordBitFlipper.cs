@@ -166,9 +166,11 @@ internal static class StateRecordBitFlipper
             byte number => (byte)(number ^ (1 << (bit % 8))),
             TopicRetention retention => FlipBitInField(retention, bit * 7),
             bool flag => !flag,
+            int number => number ^ (1 << (bit % 32)),
             long number => number ^ (1L << bit),
             ulong number => number ^ (1UL << bit),
             Primitives.MemberId member => new Primitives.MemberId(member.Value ^ (1 << (bit % 32))),
+            "" => "\0", // An empty string can be damaged only in its length.
             string text => string.Create(text.Length, text, (span, source) =>
             {
                 source.CopyTo(span);

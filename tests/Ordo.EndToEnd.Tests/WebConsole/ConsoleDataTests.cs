@@ -51,6 +51,35 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
     }
 
     [Fact]
+    public async Task Series_can_be_previewed_filtered_and_exported_for_Excel()
+    {
+        await CallAsync("PUT sequences/receipts", """{"format":"{series}-{yy}Q{q}-{id}","period":"quarter"}""");
+        await CallAsync("POST sequences/receipts/next?date=2026-05-01&series=BER&count=2");
+        await CallAsync("POST sequences/receipts/next?date=2026-05-01&series=MUC");
+        await using var console = await OpenAsync("sequences/receipts");
+        await console.Button("Preview").ClickAsync();
+        await console.Dialog.GetByLabel("Document date").FillAsync("2026-06-30");
+        await console.Dialog.GetByLabel("Series").FillAsync("BER");
+        await console.SubmitAsync();
+        await Expect(console.Dialog).ToContainTextAsync("BER-26Q2-3");
+        await console.Page.ReloadAsync();
+
+        await console.Link("BER").ClickAsync();
+        await console.ListsAsync("BER-26Q2-2", "BER-26Q2-1");
+        await console.Button("Export CSV").ClickAsync();
+        await console.Dialog.GetByLabel("Byte order mark").CheckAsync();
+        await console.Dialog.GetByLabel("Semicolons").CheckAsync();
+        var download = await console.Page.RunAndWaitForDownloadAsync(() => console.SubmitAsync());
+        var csv = System.Text.Encoding.UTF8.GetString(File.ReadAllBytes(await download.PathAsync()));
+        Assert.Matches("^\uFEFFnumber;.*\nBER-26Q2-1;.*\nBER-26Q2-2;.*\n$", csv);
+
+        await console.Main.GetByLabel("Series").SelectOptionAsync("");
+        await console.ListsAsync("MUC-26Q2-1", "BER-26Q2-2", "BER-26Q2-1");
+        await console.SearchAsync("BER-26Q2-1");
+        await console.ListsAsync("BER-26Q2-1");
+    }
+
+    [Fact]
     public async Task Register_can_be_paged_searched_voided_exported_and_checked()
     {
         await CallAsync("POST sequences/plain/next");

@@ -155,6 +155,79 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
         );
     }
 
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Series_have_their_own_counters_and_share_idempotency_keys(Transport transport)
+    {
+        var token = TestCancellationToken;
+        var receipts = clients.GetClient(transport).GetSequence($"series-{transport}");
+        await receipts.CreateAsync(new NumberFormat("{series}-{yy}Q{q}-{id}", NumberPeriod.Quarter), token);
+        var (north, south) = (receipts.WithSeries("N"), receipts.WithSeries("S"));
+        var first = await north.NextAsync(LastDayOfYear, "order", cancellationToken: token);
+        var retry = await south.NextAsync(LastDayOfYear.AddDays(1), "order", cancellationToken: token);
+        Assert.Equal(("N-26Q4-1", "N"), (first.FormattedNumbers.Single(), first.Series));
+        Assert.Equal(first with { IsReplayed = true }, retry);
+        Assert.Equal(retry, await receipts.GetByIdempotencyKeyAsync("order", cancellationToken: token));
+
+        var preview = await south.PreviewAsync(LastDayOfYear, cancellationToken: token);
+        Assert.Equal(preview, await south.NextAsync(LastDayOfYear, cancellationToken: token));
+        await receipts.VoidNumberAsync("S-26Q4-1", "unused", token);
+        var all = await ReadAsync(receipts);
+        Assert.Equal([("N", null), ("S", "unused")], all.Entries.Select(entry => (entry.Series, entry.VoidReason)));
+        Assert.Equal([all.Entries[1]], (await ReadAsync(receipts, new RegisterFilter { Number = "S-26Q4-1" })).Entries);
+
+        // The position of a partial read must not allow archiving the other series.
+        var onlyNorth = await ReadAsync(north);
+        Assert.Equal((all.Entries[0], 0UL), (onlyNorth.Entries.Single(), onlyNorth.Position));
+
+        ValueTask<RegisterEntryPage> ReadAsync(ISequence sequence, RegisterFilter? filter = null) =>
+            sequence.ReadRegisterAsync(filter, cancellationToken: token).SingleAsync(token);
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Rejects_a_bad_series_and_a_different_maximum_length(Transport transport)
+    {
+        var token = TestCancellationToken;
+        var receipts = clients.GetClient(transport).GetSequence($"bad-series-{transport}");
+        var format = new NumberFormat("{series}-{id}") { MaxLength = 5 };
+        await receipts.CreateAsync(format, token);
+        Assert.Equal(5, (await receipts.CreateAsync(format, token)).Register!.MaxLength);
+        Assert.Equal(
+            OrdoErrorCode.ConfigurationMismatch,
+            await GetRejectionCodeAsync(() => receipts.CreateAsync(format with { MaxLength = null }, token))
+        );
+        Assert.Equal(
+            OrdoErrorCode.SeriesMismatch,
+            await GetRejectionCodeAsync(() => receipts.SetFormatAsync("{id}", token))
+        );
+        await receipts.WithSeries("BER").NextAsync(LastDayOfYear, cancellationToken: token);
+
+        await AssertRejectedAsync(OrdoErrorCode.SeriesMismatch, receipts);
+        await AssertRejectedAsync(OrdoErrorCode.SeriesConflict, receipts.WithSeries("ber"));
+        await AssertRejectedAsync(OrdoErrorCode.NumberTooLong, receipts.WithSeries("BERN"));
+        var withoutSeries = await CreateFormattedSequenceAsync(transport, "no-series");
+        await AssertRejectedAsync(OrdoErrorCode.SeriesMismatch, withoutSeries.WithSeries("BER"));
+        Assert.Throws<ArgumentException>(() => receipts.WithSeries("BER "));
+        await Assert.ThrowsAsync<InvalidOperationException>(async () =>
+            await receipts.WithSeries("BER").NextAsync(token)
+        );
+
+        async Task AssertRejectedAsync(OrdoErrorCode code, ISequence sequence)
+        {
+            Assert.Equal(
+                code,
+                await GetRejectionCodeAsync(() => sequence.PreviewAsync(LastDayOfYear, cancellationToken: token))
+            );
+            Assert.Equal(
+                code,
+                await GetRejectionCodeAsync(async () =>
+                    await sequence.NextAsync(LastDayOfYear, cancellationToken: token)
+                )
+            );
+        }
+    }
+
     private async Task<ISequence> CreateFormattedSequenceAsync(Transport transport, string name)
     {
         var invoices = clients.GetClient(transport).GetSequence($"{name}-{transport}");

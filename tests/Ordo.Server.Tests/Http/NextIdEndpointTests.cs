@@ -7,7 +7,7 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
 {
     private const string IdempotencyKeyHeaderName = "Idempotency-Key";
     private const string InvalidBodyMessage =
-        "The body is not a valid JSON object. Send an object with the fields count, create, key, date.";
+        "The body is not a valid JSON object. Send an object with the fields count, create, key, date, series.";
 
     private readonly TestApiClient _api = member.Api;
 
@@ -382,7 +382,7 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
     [InlineData("""{"count":"3"}""", "Invalid count '\"3\"'. Use a whole number from 1 to 100000.")]
     [InlineData("""{"count":[3]}""", "Invalid count '[3]'. Use a whole number from 1 to 100000.")]
     [InlineData("""{"count":3,"count":3}""", "The field 'count' is repeated. Send it once.")]
-    [InlineData("""{"number":3}""", "Unknown field 'number'. Allowed fields: count, create, key, date.")]
+    [InlineData("""{"number":3}""", "Unknown field 'number'. Allowed fields: count, create, key, date, series.")]
     [InlineData("""{"key":"\ud800"}""", InvalidBodyMessage)]
     [InlineData("3", InvalidBodyMessage)]
     [InlineData("{", InvalidBodyMessage)]

@@ -83,6 +83,33 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
         Assert.EndsWith(",\"no, \"\"paid\"\"\"\n", csv.BodyText, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Series_can_be_previewed_issued_and_exported_for_Excel()
+    {
+        const string path = "/v1/sequences/weekly";
+        const string expected =
+            """{"name":"weekly","first":1,"last":1,"text":"A-2653-1","date":"2027-01-01","series":"A"}""";
+        var created = await _api.PutAsync(
+            path,
+            """{"format":"{series}-{yy}{ww}-{id}","period":"week","maxLength":8}"""
+        );
+        Assert.Equal(8, (int?)created.BodyJson["maxLength"]);
+        Assert.Equal(expected, (await _api.GetAsync($"{path}/preview?date=2027-01-01&series=A")).BodyText);
+        Assert.Equal(
+            expected,
+            (await PostNextNumberAsync("""{"date":"2027-01-01","series":"A"}""", "weekly")).BodyText
+        );
+        Assert.Equal(HttpStatusCode.OK, (await _api.PostAsync($"{path}/next?date=2027-01-01&series=B")).Status);
+        Assert.Equal("invalid", (await _api.PostAsync($"{path}/next?date=2027-01-01&series=%C3%84")).ErrorCode);
+        Assert.Equal("invalid", (await _api.PostAsync("/v1/sequences/undated/next?series=A")).ErrorCode);
+        await _api.SendAsync("POST", $"{path}/void", """{"number":"A-2653-1","reason":"a;b,=1"}""");
+
+        var csv = await _api.GetAsync($"{path}/register?series=A&bom=true&semicolons=true");
+        var bytes = await csv.RawResponse.Content.ReadAsByteArrayAsync(TestContext.Current.CancellationToken);
+        Assert.Equal("\uFEFFnumber;"u8.ToArray(), bytes[..10]);
+        Assert.Matches("reason\nA-2653-1;2026-W53;1;2027-01-01;.*;\"a;b,'=1\"\n$", csv.BodyText);
+    }
+
     [Theory]
     [InlineData("equals", "=1+1")]
     [InlineData("plus", "+1")]
@@ -204,7 +231,7 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
     [Theory]
     [InlineData("""{"format":"INV-{yyyy}"}""", "needs {id}")]
     [InlineData("""{"format":"INV-{id}","period":"year"}""", "needs {yyyy}")]
-    [InlineData("""{"format":"INV-{id}","period":"week"}""", "year, month or day")]
+    [InlineData("""{"format":"INV-{id}","period":"hour"}""", "year, quarter, month, week or day")]
     [InlineData("""{"format":"{yyyy}-{id}","period":"year","yearBegins":"02-29"}""", "29th of February")]
     [InlineData("""{"format":"{yyyy}-{id}","period":"year","starts":{"2026-12":5}}""", "Invalid period '2026-12'")]
     [InlineData("""{"format":"{id}","step":10}""", "leave out step")]

@@ -109,11 +109,14 @@ public sealed class RestRouteTests(SingleMemberFixture member) : IClassFixture<S
     }
 
     [Theory]
-    [InlineData("?cuont=5", "Unknown query parameter 'cuont'. Allowed parameters: count, create, date.")]
-    [InlineData("?count=2&Creat=false", "Unknown query parameter 'Creat'. Allowed parameters: count, create, date.")]
+    [InlineData("?cuont=5", "Unknown query parameter 'cuont'. Allowed parameters: count, create, date, series.")]
+    [InlineData(
+        "?count=2&Creat=false",
+        "Unknown query parameter 'Creat'. Allowed parameters: count, create, date, series."
+    )]
     [InlineData("?count=2&COUNT=3", "The query parameter 'COUNT' is repeated. Send it once.")]
-    [InlineData("?=1", "Unknown query parameter ''. Allowed parameters: count, create, date.")]
-    [InlineData("?%01%22", "Unknown query parameter '\u0001\"'. Allowed parameters: count, create, date.")]
+    [InlineData("?=1", "Unknown query parameter ''. Allowed parameters: count, create, date, series.")]
+    [InlineData("?%01%22", "Unknown query parameter '\u0001\"'. Allowed parameters: count, create, date, series.")]
     public async Task Rejected_request_has_no_effect(string query, string detail)
     {
         AssertBadRequest(await _api.PostAsync($"/v1/sequences/untouched/next{query}"), detail);

@@ -10,7 +10,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
 {
     private const string InvalidBodyMessage =
         "The body is not a valid JSON object. Send an object with the fields start, step, keyRetentionMs, format, "
-        + "period, yearBegins, chronological, starts.";
+        + "period, yearBegins, chronological, starts, maxLength.";
 
     private readonly TestApiClient _api = member.Api;
 
@@ -78,7 +78,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
     [InlineData(
         """{"begin":1}""",
         "Unknown field 'begin'. Allowed fields: start, step, keyRetentionMs, format, period, "
-            + "yearBegins, chronological, starts."
+            + "yearBegins, chronological, starts, maxLength."
     )]
     [InlineData("""{"start":1,"start":1}""", "The field 'start' is repeated. Send it once.")]
     [InlineData("""{"start":1,}""")]

@@ -16,7 +16,11 @@ internal readonly record struct RegisterRow(string RegisterName, PeriodRule Peri
     /// Whether a command of <see cref="FeatureLevel.ExtendedFormats"/> has created the register or changed its format.
     /// Other registers must behave exactly as they do at feature level 1.
     /// </summary>
-    public bool IsExtended { get; init; }
+    public bool IsExtended
+    {
+        get => field || MaxLength != 0;
+        init;
+    }
 
     /// <summary>The maximum length of a formatted number, or 0 for no limit.</summary>
     public int MaxLength { get; init; }
@@ -125,7 +129,7 @@ internal readonly record struct PeriodRow(
         writer.WriteUInt32((uint)LastDocumentDate.DayNumber);
         writer.WriteUInt64((ulong)ClosedAtMs);
         writer.WriteVarUInt64(OwnerUserId);
-        if (Series.Length > 0)
+        if (Series.Length > 0 || SeriesIndex != 0)
         {
             writer.WriteString(Series);
             writer.WriteVarUInt64((ulong)SeriesIndex);

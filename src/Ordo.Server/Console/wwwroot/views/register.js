@@ -46,7 +46,10 @@ export function Registers(props) {
 export function Register({ name, query, permissions }) {
   const periods = useSequence(name).data?.periods ?? [];
   const page = useQuery(signal => loadPage(name, query, signal), [query], 5000);
-  const periodChoices = [['', 'All periods'], ...periods.map(({ period }) => [period, period]).reverse()];
+  const distinctChoices = field =>
+    [...new Set(periods.map(row => row[field]).filter(Boolean))].sort().map(value => [value, value]);
+  const periodChoices = [['', 'All periods'], ...distinctChoices('period').reverse()];
+  const seriesChoices = [['', 'All series'], ...distinctChoices('series')];
   const actions = [
     linkButton('Periods and settings', link(['sequences', name])),
     button('Check against a list', () => checkRegister(registerPath(name), query.period)),
@@ -66,6 +69,7 @@ export function Register({ name, query, permissions }) {
         <div class="filters">
           <${Search} label="Search by exact number, ID or key" value=${query.search} />
           ${filter('Period', 'period', periodChoices, query)}
+          ${seriesChoices.length > 1 && filter('Series', 'series', seriesChoices, query)}
           ${filter('Status', 'voided', statusChoices, query)}
         </div>
         ${loaded(page, render)}
@@ -82,8 +86,8 @@ function filter(label, parameter, choices, query) {
 }
 
 /** Returns the matching numbers, newest first. It returns more than a page if another page follows. */
-async function loadPage(name, { search, period, voided, after }, signal) {
-  const common = { period, voided, after, descending: true, limit: pageSize + 1 };
+async function loadPage(name, { search, period, series, voided, after }, signal) {
+  const common = { period, series, voided, after, descending: true, limit: pageSize + 1 };
   const read = async parameters => (await get(registerPath(name), { ...common, ...parameters }, signal)).numbers;
   if (!search) {
     return read({});
@@ -93,8 +97,8 @@ async function loadPage(name, { search, period, voided, after }, signal) {
   const readByNumber = async () => {
     const [entry] = await read({ number: search }).catch(ignoreMissingNumber);
     // A lookup by number ignores the filters and the page, so read the same entry again by its ID.
-    const isInPeriod = entry && (!period || period === entry.period);
-    return isInPeriod ? read({ period: entry.period, from: entry.id, to: entry.id }) : [];
+    const isSelected = entry && (!period || period === entry.period) && (!series || series === entry.series);
+    return isSelected ? read({ period: entry.period, series: entry.series, from: entry.id, to: entry.id }) : [];
   };
   const isId = /^\d{1,18}$/.test(search);
   const byNumber = await readByNumber();
@@ -103,7 +107,13 @@ async function loadPage(name, { search, period, voided, after }, signal) {
   }
   const matches = await Promise.all([byNumber, isId ? read({ from: search, to: search }) : [], read({ key: search })]);
   const distinct = new Map(matches.flat().map(entry => [entry.number, entry]));
-  return [...distinct.values()].sort((a, b) => b.period.localeCompare(a.period) || (a.id < b.id ? 1 : -1));
+  return [...distinct.values()].sort(compareDescending);
+}
+
+/** Orders entries as a descending read of the API does, so that the next page can continue after the last one. */
+function compareDescending(a, b) {
+  const field = ['period', 'series', 'id'].find(name => a[name] !== b[name]);
+  return a[field] < b[field] ? 1 : -1;
 }
 
 function ignoreMissingNumber(error) {
@@ -146,17 +156,22 @@ function voidNumber(name, number) {
   });
 }
 
-function exportCsv(name, { period, voided }) {
+function exportCsv(name, { period, series, voided }) {
   const status = { true: 'void', false: 'valid' }[voided];
+  const scope = `${period ?? 'all periods'}${series ? ` in the series ${series}` : ''}`;
   openDialog({
     title: 'Export as CSV',
-    description: `The file lists all ${status ?? 'valid and void'} numbers of ${period ?? 'all periods'}.`,
+    description: `The file lists all ${status ?? 'valid and void'} numbers of ${scope}.`,
+    fields: {
+      bom: { label: 'Byte order mark', type: 'checkbox', hint: 'Makes Excel read the file as UTF-8.' },
+      semicolons: { label: 'Semicolons', type: 'checkbox', hint: 'For Excel in regions with a decimal comma.' },
+    },
     submitText: 'Export',
     isCancelable: true,
-    run: async (_, { signal, showProgress }) => {
-      const file = `${[name, period, status].filter(Boolean).join('-')}.csv`;
+    run: async ({ bom, semicolons }, { signal, showProgress }) => {
+      const file = `${[name, period, series, status].filter(Boolean).join('-')}.csv`;
       await download(registerPath(name), file, {
-        query: { period, voided },
+        query: { period, series, voided, bom, semicolons },
         headers: { Accept: 'text/csv' },
         signal,
         onBytes: bytes => showProgress(formatBytes(bytes)),

@@ -23,6 +23,8 @@ export const sequencePath = name => `v1/sequences/${segment(name)}`;
 
 export const useSequence = name => useQuery(signal => get(sequencePath(name), {}, signal), [name]);
 
+export const hasSeries = sequence => sequence?.format?.includes('{series}') ?? false;
+
 function lastNumber({ format, lastText, last, start }) {
   const isUsed = format ? lastText : last >= start;
   return isUsed ? html`<code>${lastText ?? last}</code>` : html`<span class="muted">none yet</span>`;
@@ -52,6 +54,7 @@ export function Sequence({ name, query, permissions }) {
   const isAdmin = permissions.has('admin', name);
   const actions = result.data && [
     result.data.format && linkButton('Open register', link(['registers', name])),
+    result.data.format && button('Preview', () => previewNumber(result.data)),
     isAdmin && button('Edit', () => editSequence(result.data)),
   ];
   const render = sequence => html`
@@ -74,21 +77,31 @@ const summary = sequence =>
     Restarts: sequence.period && `every ${sequence.period}`,
     'Year begins': sequence.yearBegins !== '01-01' && sequence.yearBegins,
     Dates: sequence.chronological && 'never go backward',
+    'Maximum length': sequence.maxLength,
+    'Earlier periods not shown': sequence.omittedPeriods,
     'First ID': sequence.start,
     Step: sequence.step,
     'Keys kept for': formatDuration(sequence.keyRetentionMs),
   });
 
-function periods({ name, periods }, after, isAdmin) {
+/** Identifies a row of the table of periods. The keys sort in the order in which the API lists the rows. */
+const periodKey = ({ period, series }) => (series ? `${period} ${series}` : period);
+
+function periods(sequence, after, isAdmin) {
+  const { name, periods } = sequence;
   if (periods.length === 0) {
     const today = new Date().toISOString().slice(0, 10);
-    return empty('A period begins with its first number:', `ordo next ${name} --date ${today}`);
+    const seriesOption = hasSeries(sequence) ? ' --series A' : '';
+    return empty('A period begins with its first number:', `ordo next ${name} --date ${today}${seriesOption}`);
   }
-  const remaining = periods.filter(({ period }) => !after || period < after).reverse();
+  const remaining = periods.filter(row => !after || periodKey(row) < after).reverse();
   const toggle = row => button(row.closed ? 'Reopen' : 'Close', () => togglePeriod(name, row), { subject: row.period });
+  const seriesLink = ({ period, series }) =>
+    series ? html`<a href=${link(['registers', name], { period, series })}>${series}</a>` : 'any new series';
   return [
-    table(remaining.slice(0, pageSize), row => row.period, [
+    table(remaining.slice(0, pageSize), periodKey, [
       ['Period', ({ period }) => html`<a href=${link(['registers', name], { period })}>${period}</a>`],
+      hasSeries(sequence) && ['Series', seriesLink],
       ['Status', row => (row.closed ? badge('closed') : badge('open', 'good'))],
       ['Last number', row => html`<code>${row.lastText}</code>`],
       ['Issued', row => formatCount(BigInt(row.last) - BigInt(row.start) + 1n), 'number'],
@@ -96,12 +109,13 @@ function periods({ name, periods }, after, isAdmin) {
       ['Archived', row => formatCount(BigInt(row.keptFrom) - BigInt(row.start)), 'number'],
       isAdmin && ['Actions', toggle, 'buttons'],
     ]),
-    pager(after, remaining.length > pageSize && remaining[pageSize - 1].period),
+    pager(after, remaining.length > pageSize && periodKey(remaining[pageSize - 1])),
   ];
 }
 
 function createSequence(prefix) {
-  const periodChoices = [['', 'Never'], ...['year', 'month', 'day'].map(period => [period, `Every ${period}`])];
+  const kinds = ['year', 'quarter', 'month', 'week', 'day'];
+  const periodChoices = [['', 'Never'], ...kinds.map(period => [period, `Every ${period}`])];
   openDialog({
     title: 'Create a sequence',
     fields: {
@@ -112,6 +126,7 @@ function createSequence(prefix) {
       },
       period: { label: 'Numbering restarts', type: 'select', choices: periodChoices },
       yearBegins: { label: 'Fiscal year begins', hint: 'Optional. The month and the day, such as 04-01.' },
+      maxLength: { label: 'Maximum length', type: 'integer', hint: 'Optional. Longer numbers are rejected.' },
       start: { label: 'First ID', type: 'integer', value: 1 },
       step: { label: 'Step', type: 'integer', value: 1 },
     },
@@ -131,6 +146,22 @@ function createSequence(prefix) {
         </p>
       `;
       return removedNext ? warning : `Created ${name}.`;
+    },
+  });
+}
+
+function previewNumber(sequence) {
+  openDialog({
+    title: 'Preview the next number',
+    description: 'The number is neither consumed nor reserved.',
+    fields: {
+      date: { label: 'Document date', required: true, hint: 'Such as 2026-12-31.' },
+      ...(hasSeries(sequence) && { series: { label: 'Series', required: true } }),
+    },
+    submitText: 'Preview',
+    run: async (query, { signal }) => {
+      const { text } = await get(`${sequencePath(sequence.name)}/preview`, query, signal);
+      return html`<p>The next number is <code>${text}</code>.</p>`;
     },
   });
 }
@@ -163,10 +194,11 @@ function editSequence({ name, format, keyRetentionMs }) {
   });
 }
 
-function togglePeriod(name, { period, closed }) {
+function togglePeriod(name, { period, series, closed }) {
+  const scope = series ? ' for all series' : '';
   const action = closed ? 'Reopen' : 'Close';
   openDialog({
-    title: `${action} the period ${period}`,
+    title: `${action} the period ${period}${scope}`,
     description: `The sequence ${name} will ${closed ? 'again' : 'no longer'} issue numbers for dates in this period.`,
     confirmText: period,
     submitText: `${action} period`,
