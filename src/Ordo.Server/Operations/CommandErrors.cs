@@ -496,8 +496,8 @@ internal static class CommandErrors
 
         if (command is CreateRegisterCommand)
         {
-            return $"The sequence '{name}' already exists, but with another format, period, maximum length, first ID or "
-                + $"retention time for idempotency keys. Run 'ordo seq show {name}' to see its settings.";
+            return $"The sequence '{name}' already exists, but with another format, period, maximum length, first ID "
+                + $"or retention time for idempotency keys. Run 'ordo seq show {name}' to see its settings.";
         }
 
         var settings = result.GetPayload<SequenceSettings>();
