@@ -12,6 +12,8 @@
   href: tree.md
 - name: Embedding a member
   href: embedding.md
+- name: Aspire
+  href: aspire.md
 - name: Testing your application
   href: ../../src/Ordo.Testing/README.md
 - name: DistributedLock provider

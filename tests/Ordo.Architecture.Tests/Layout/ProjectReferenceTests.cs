@@ -56,6 +56,7 @@ public sealed class ProjectReferenceTests
                 .. MemberCoreProjectNames,
                 "Ordo.Simulation",
             ],
+            "samples" when project.Name == "Shop.AppHost" => ["Ordo.Aspire.Hosting", "Ordo.Cli", "Shop"],
             "samples" or "docs" => ["Ordo.Client", "Ordo.Server", "Ordo.AspNetCore", "Ordo.EntityFrameworkCore"],
             // Test projects and the remaining tools may reference any project except a test project.
             _ => ProjectFile
@@ -107,7 +108,7 @@ public sealed class ProjectReferenceTests
                 .Any(flag => flag.Value == "true")
         );
         Assert.Equal(
-["Ordo.AspNetCore", "Ordo.DistributedLock", "Ordo.EntityFrameworkCore", "Ordo.Cli", "Ordo.Client", "Ordo.Protocol", "Ordo.Server", "Ordo.Testing"],
+["Ordo.AspNetCore", "Ordo.Aspire.Hosting", "Ordo.DistributedLock", "Ordo.EntityFrameworkCore", "Ordo.Cli", "Ordo.Client", "Ordo.Protocol", "Ordo.Server", "Ordo.Testing"],
             published.Select(project => project.Name)
         );
     }

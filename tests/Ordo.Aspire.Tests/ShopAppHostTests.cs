@@ -1,0 +1,146 @@
+using System.Net.Http.Json;
+using System.Text.Json;
+using Aspire.Hosting.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace Ordo.Aspire.Tests;
+
+/// <summary>Runs <c>samples/Shop.AppHost</c> with real processes.</summary>
+[Tier(TestTier.Integration)]
+public sealed class ShopAppHostTests : IDisposable
+{
+    private readonly TemporaryFolder _data = new();
+    private readonly CancellationTokenSource _timeout = new(TimeSpan.FromMinutes(10));
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
+    private readonly int _basePort = TestPortAllocator.AllocateTcpRange(40);
+    private readonly int _shopPort = TestPortAllocator.AllocateTcp();
+
+    public void Dispose()
+    {
+        _http.Dispose();
+        _timeout.Dispose();
+        _data.Dispose();
+    }
+
+    [Fact]
+    public async Task The_cluster_issues_invoice_numbers_and_keeps_them_across_a_restart()
+    {
+        string number;
+        await using (var app = await StartAsync(_ => { }))
+        {
+            await WaitUntilHealthyAsync(app, "shop");
+            number = await PlaceOrderAsync();
+
+            var urls = Enumerable.Range(1, 3).Select(id => $"http://localhost:{_basePort + (10 * id)}");
+            Assert.Equal(string.Join(',', urls), await app.GetConnectionStringAsync("ordo", _timeout.Token));
+            var cluster = await WaitUntilHealthyAsync(app, "ordo");
+            var console = Assert.Single(cluster.Urls, url => url.DisplayProperties.DisplayName == "Console");
+            Assert.Equal(_basePort + 10, new Uri(console.Url).Port);
+            await StopAsync(app, "ordo", "shop");
+        }
+
+        await using (var app = await StartAsync(ReplaceShopWithSecondCluster))
+        {
+            await WaitUntilHealthyAsync(app, "ordo");
+            await WaitUntilHealthyAsync(app, "audit");
+
+            var register = new Uri(app.GetEndpoint("ordo", "member-1"), "/v1/sequences/invoices/register");
+            var entries = await SendUntilAvailableAsync(() => _http.GetAsync(register, _timeout.Token));
+            Assert.Contains(number, entries, StringComparison.Ordinal);
+            await StopAsync(app, "ordo", "audit");
+        }
+    }
+
+    private void ReplaceShopWithSecondCluster(IDistributedApplicationBuilder builder)
+    {
+        builder.Resources.Remove(builder.Resources.Single(resource => resource.Name == "shop"));
+        builder.AddOrdo(
+            "audit",
+            members: 1,
+            basePort: TestPortAllocator.AllocateTcpRange(20),
+            dataDirectory: _data["audit"],
+            programPath: Repository.OrdoExecutablePath
+        );
+    }
+
+    private async Task<DistributedApplication> StartAsync(Action<IDistributedApplicationBuilder> configure)
+    {
+        string[] arguments =
+        [
+            $"--DataDirectory={_data.Path}",
+            $"--BasePort={_basePort}",
+            $"--ShopPort={_shopPort}",
+            "--DcpPublisher:RandomizePorts=false",
+            // Aspire's default timeouts for starting its orchestrator are too short for a busy machine.
+            "--DcpPublisher:DependencyCheckTimeout=300",
+            "--DcpPublisher:KubernetesConfigReadRetryCount=3000",
+        ];
+        var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.Shop_AppHost>(arguments, _timeout.Token);
+        builder.Services.AddLogging(logging => logging.AddFilter("Microsoft.Extensions.Diagnostics", LogLevel.None));
+        configure(builder);
+        var app = await builder.BuildAsync(_timeout.Token);
+        try
+        {
+            await app.StartAsync(_timeout.Token);
+            return app;
+        }
+        catch
+        {
+            await app.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Stops the AppHost, and checks that it leaves no process of the given resources behind.</summary>
+    private async Task StopAsync(DistributedApplication app, params string[] resources)
+    {
+        var processIds = new List<int>();
+        foreach (var resource in resources)
+        {
+            var snapshot = await WaitUntilHealthyAsync(app, resource);
+            processIds.Add((int)snapshot.Properties.Single(property => property.Name == "executable.pid").Value!);
+        }
+
+        Assert.DoesNotContain(processIds, UnixProcess.HasExited);
+        await app.StopAsync(_timeout.Token);
+        await Eventually.TrueAsync("the resources' processes have exited", () => processIds.All(UnixProcess.HasExited));
+    }
+
+    private async Task<CustomResourceSnapshot> WaitUntilHealthyAsync(DistributedApplication app, string resource)
+    {
+        var healthy = await app.ResourceNotifications.WaitForResourceHealthyAsync(
+            resource,
+            WaitBehavior.StopOnResourceUnavailable,
+            _timeout.Token
+        );
+        return healthy.Snapshot;
+    }
+
+    private async Task<string> PlaceOrderAsync()
+    {
+        var order = new { id = "o-1", customer = "Ada", cents = 1250 };
+        var invoice = await SendUntilAvailableAsync(() =>
+            _http.PostAsJsonAsync($"http://localhost:{_shopPort}/orders", order, _timeout.Token)
+        );
+        var number = JsonElement.Parse(invoice).GetProperty("number").GetString()!;
+        Assert.Matches(@"^INV-\d{4}-00001$", number);
+        return number;
+    }
+
+    /// <summary>Repeats an idempotent request, because a busy machine can cause an election at any time.</summary>
+    private async Task<string> SendUntilAvailableAsync(Func<Task<HttpResponseMessage>> send)
+    {
+        var body = "";
+        await Eventually.TrueAsync(
+            () => $"the request succeeds; the last response was: {body}",
+            async () =>
+            {
+                using var response = await send();
+                body = await response.Content.ReadAsStringAsync(_timeout.Token);
+                return response.IsSuccessStatusCode;
+            }
+        );
+        return body;
+    }
+}
