@@ -113,6 +113,7 @@ internal static class UpCommand
                 Environment.SetEnvironmentVariable(ZooKeeperSuperUserOption.VariableName, credentials);
             }
 
+            await PreviousRun.WaitForExitAsync(parsed.GetRequiredValue(data), PreviousRun.ExitTimeout);
             using var folder = LocalClusterDirectory.OpenOrCreate(
                 parsed.GetRequiredValue(data),
                 (int?)parsed.GetValue(members),
