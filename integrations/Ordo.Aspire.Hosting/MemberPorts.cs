@@ -96,7 +96,7 @@ internal sealed class MemberPorts
                     );
                 }
 
-                await Task.Delay(PollInterval, cancellationToken);
+                await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
             }
         }
     }

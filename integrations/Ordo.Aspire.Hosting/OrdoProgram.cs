@@ -65,15 +65,16 @@ internal sealed record OrdoProgram(string Command, string[] Arguments, string? E
         var isListed = ToolManifestPaths
             .Select(manifest => Path.Combine(directory, manifest))
             .Where(File.Exists)
-            .Any(manifest => File.ReadAllText(manifest).Contains($"\"{ToolPackage}\"", StringComparison.OrdinalIgnoreCase));
+            .Any(manifest =>
+                File.ReadAllText(manifest).Contains($"\"{ToolPackage}\"", StringComparison.OrdinalIgnoreCase)
+            );
         return isListed || (Path.GetDirectoryName(directory) is { } parent && HasLocalTool(parent));
     }
 
     private static string? FindInstalledExecutable()
     {
         // The directory of the global tools is often missing from PATH, especially in an IDE.
-        var home =
-            Environment.GetEnvironmentVariable("DOTNET_CLI_HOME")
+        var home = Environment.GetEnvironmentVariable("DOTNET_CLI_HOME")
             ?? Environment.GetFolderPath(Environment.SpecialFolder.UserProfile);
         var fileName = OperatingSystem.IsWindows() ? $"{CommandName}.exe" : CommandName;
         return (Environment.GetEnvironmentVariable("PATH") ?? "")

@@ -61,7 +61,7 @@ public static class OrdoResourceBuilderExtensions
                 async (_, _, cancellationToken) =>
                 {
                     program.EnsureFound();
-                    await ports.WaitUntilFreeAsync(cancellationToken);
+                    await ports.WaitUntilFreeAsync(cancellationToken).ConfigureAwait(false);
                 }
             );
         AddMemberEndpoints(cluster, ports);
@@ -73,7 +73,7 @@ public static class OrdoResourceBuilderExtensions
         var connectionString = new ReferenceExpressionBuilder();
         foreach (var (index, port) in ports.ApiPorts.Index())
         {
-            // A proxy would have no effect, because clients learn the members' own addresses from the cluster.
+            // The members listen on these fixed ports themselves, so Aspire must not put its proxy there.
             var endpoint = $"member-{index + 1}";
             cluster.WithHttpEndpoint(port: port, targetPort: port, name: endpoint, isProxied: false);
             cluster.WithHttpHealthCheck("/health/ready", endpointName: endpoint);
@@ -92,7 +92,10 @@ public static class OrdoResourceBuilderExtensions
     /// <summary>
     /// Adds only a connection string to the model. The returned resource forwards to it and is not published itself.
     /// </summary>
-    private static IResourceBuilder<OrdoResource> AddDeployedCluster(IDistributedApplicationBuilder builder, string name)
+    private static IResourceBuilder<OrdoResource> AddDeployedCluster(
+        IDistributedApplicationBuilder builder,
+        string name
+    )
     {
         var supplied = builder.AddConnectionString(name).Resource;
         return builder.CreateResourceBuilder(

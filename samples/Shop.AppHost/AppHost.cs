@@ -14,12 +14,16 @@ var ordo = builder.AddOrdo(
     programPath: RepositoryBuild.OrdoPath
 );
 
-builder
+var shop = builder
     .AddProject<Projects.Shop>("shop")
     .WithReference(ordo)
     .WaitFor(ordo)
-    .WithEnvironment("ConnectionStrings__shop", $"Data Source={Path.Combine(data, "shop.db")}")
     .WithHttpEndpoint(builder.Configuration.GetValue("ShopPort", 5080), isProxied: false)
     .WithHttpHealthCheck("/health");
+
+if (builder.ExecutionContext.IsRunMode)
+{
+    shop.WithEnvironment("ConnectionStrings__shop", $"Data Source={Path.Combine(data, "shop.db")}");
+}
 
 await builder.Build().RunAsync();

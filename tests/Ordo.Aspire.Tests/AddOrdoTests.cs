@@ -47,7 +47,11 @@ public sealed class AddOrdoTests : IDisposable
     {
         var cluster = CreateBuilder().AddOrdo("ordo", programPath: "../missing");
 
-        Assert.Contains($"not found at '{_folder["missing"]}'", await GetStartErrorAsync(cluster), StringComparison.Ordinal);
+        Assert.Contains(
+            $"not found at '{_folder["missing"]}'",
+            await GetStartErrorAsync(cluster),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -56,7 +60,8 @@ public sealed class AddOrdoTests : IDisposable
         var port = TestPortAllocator.AllocateTcp();
         using var listener = new TcpListener(IPAddress.Loopback, port);
         listener.Start();
-        var cluster = CreateBuilder().AddOrdo("ordo", members: 1, basePort: port - 10, programPath: Environment.ProcessPath);
+        var cluster = CreateBuilder()
+            .AddOrdo("ordo", members: 1, basePort: port - 10, programPath: Environment.ProcessPath);
 
         Assert.Contains($"port {port} is in use", await GetStartErrorAsync(cluster), StringComparison.Ordinal);
     }

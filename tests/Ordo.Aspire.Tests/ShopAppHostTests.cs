@@ -76,7 +76,10 @@ public sealed class ShopAppHostTests : IDisposable
             "--DcpPublisher:DependencyCheckTimeout=300",
             "--DcpPublisher:KubernetesConfigReadRetryCount=3000",
         ];
-        var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.Shop_AppHost>(arguments, _timeout.Token);
+        var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.Shop_AppHost>(
+            arguments,
+            _timeout.Token
+        );
         builder.Services.AddLogging(logging => logging.AddFilter("Microsoft.Extensions.Diagnostics", LogLevel.None));
         configure(builder);
         var app = await builder.BuildAsync(_timeout.Token);
@@ -119,7 +122,12 @@ public sealed class ShopAppHostTests : IDisposable
 
     private async Task<string> PlaceOrderAsync()
     {
-        var order = new { id = "o-1", customer = "Ada", cents = 1250 };
+        var order = new
+        {
+            id = "o-1",
+            customer = "Ada",
+            cents = 1250,
+        };
         var invoice = await SendUntilAvailableAsync(() =>
             _http.PostAsJsonAsync($"http://localhost:{_shopPort}/orders", order, _timeout.Token)
         );

@@ -108,7 +108,17 @@ public sealed class ProjectReferenceTests
                 .Any(flag => flag.Value == "true")
         );
         Assert.Equal(
-["Ordo.AspNetCore", "Ordo.Aspire.Hosting", "Ordo.DistributedLock", "Ordo.EntityFrameworkCore", "Ordo.Cli", "Ordo.Client", "Ordo.Protocol", "Ordo.Server", "Ordo.Testing"],
+            [
+                "Ordo.AspNetCore",
+                "Ordo.Aspire.Hosting",
+                "Ordo.DistributedLock",
+                "Ordo.EntityFrameworkCore",
+                "Ordo.Cli",
+                "Ordo.Client",
+                "Ordo.Protocol",
+                "Ordo.Server",
+                "Ordo.Testing",
+            ],
             published.Select(project => project.Name)
         );
     }
