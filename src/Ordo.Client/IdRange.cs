@@ -59,8 +59,7 @@ public readonly record struct IdRange(long First, long Last, long Step = 1) : IR
     }
 
     /// <summary>
-    /// Gets the series of the formatted numbers, or null if the format has none. A retry with the same idempotency key
-    /// reports the original series, even if it requested another one.
+    /// Gets the series of the formatted numbers, or null if the format has none.
     /// </summary>
     public string? Series { get; init; }
 

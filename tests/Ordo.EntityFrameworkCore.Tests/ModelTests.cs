@@ -93,7 +93,8 @@ public sealed class ModelTests() : DatabaseTest(postgres: null)
 
         context.ChangeTracker.Clear();
         context.Add(new Receipt { Branch = "HAM", Reference = "1" });
-        AssertFails("make Branch part of the key", () => context.SaveChanges());
+        var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(() => context.SaveChangesAsync());
+        Assert.Equal(OrdoErrorCode.IdempotencyKeyReused, rejection.ErrorCode);
 
         context.ChangeTracker.Clear();
         Assert.Equal(

@@ -49,22 +49,10 @@ internal sealed class NewDocument
         ];
 
     /// <summary>Gets the document's number from Ordo. This does not change the entity.</summary>
-    public async Task<IdRange> RequestNumberAsync(CancellationToken cancellationToken)
-    {
-        var issued =
-            Number.Length == 0
-                ? await _sequence.NextAsync(_date, Key, count: 1, cancellationToken).ConfigureAwait(false)
-                : await ConfirmExistingNumberAsync(cancellationToken).ConfigureAwait(false);
-        if (issued.Series != _series)
-        {
-            throw Property.CreateError(
-                $"The key '{Key}' already has the number {issued.FormattedNumbers[0]}, which is not in the series "
-                    + $"'{_series}'. If each series has its own keys, make {Property.SeriesProperty} part of the key."
-            );
-        }
-
-        return issued;
-    }
+    public async Task<IdRange> RequestNumberAsync(CancellationToken cancellationToken) =>
+        Number.Length == 0
+            ? await _sequence.NextAsync(_date, Key, count: 1, cancellationToken).ConfigureAwait(false)
+            : await ConfirmExistingNumberAsync(cancellationToken).ConfigureAwait(false);
 
     /// <summary>Writes the number and its date to the entity, and adds the claim that is inserted with it.</summary>
     public NumberClaim Assign(IdRange issued)
@@ -92,7 +80,7 @@ internal sealed class NewDocument
         var stored = await _sequence
             .GetByIdempotencyKeyAsync(Key, cancellationToken: cancellationToken)
             .ConfigureAwait(false);
-        if (stored is { FormattedNumbers: [var number] } issued && number == Number)
+        if (stored is { FormattedNumbers: [var number] } issued && number == Number && issued.Series == _series)
         {
             return issued;
         }

@@ -124,9 +124,15 @@ internal sealed partial class DeclarationService(
         var (kind, name) = state.Declaration;
         try
         {
+            if (kind == Declaration.SequenceKind)
+            {
+                await ThrowIfRemovedAsync(client.GetSequence(name)).ConfigureAwait(false);
+            }
+
             var sequence = await state.Declaration.ApplyAsync(client, _stopping.Token).ConfigureAwait(false);
             if (sequence?.RemovedSequenceNextId is { } removedNextId)
             {
+                // The sequence was removed between the two calls.
                 LogRecreated(name, sequence.Start, removedNextId);
             }
 
@@ -138,6 +144,22 @@ internal sealed partial class DeclarationService(
             var level = failure is OrdoRejectedException ? LogLevel.Error : LogLevel.Warning;
             LogFailed(level, kind, name, failure.Message);
             state.RecordFailure(failure);
+        }
+    }
+
+    /// <summary>Keeps a restart from recreating a sequence that an operator removed, which would repeat its IDs.</summary>
+    private async Task ThrowIfRemovedAsync(ISequence sequence)
+    {
+        try
+        {
+            // A preview is the read that distinguishes a removed sequence from an unknown one. The date does not matter.
+            await sequence
+                .PreviewAsync(new DateOnly(2001, 1, 1), cancellationToken: _stopping.Token)
+                .ConfigureAwait(false);
+        }
+        catch (OrdoRejectedException rejection) when (rejection.ErrorCode != OrdoErrorCode.SequenceRemoved)
+        {
+            // The declaration itself reports any other problem.
         }
     }
 

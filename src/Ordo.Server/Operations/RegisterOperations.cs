@@ -78,6 +78,7 @@ internal static class RegisterOperations
         Errors =
         [
             SequenceNotFound,
+            SequenceRemoved,
             NotARegister,
             SequenceExhausted,
             FencedAfterRestore,

@@ -19,7 +19,9 @@ public static class FileFlush
         FlushFile(stream.SafeFileHandle, stream.Name);
     }
 
-    internal static void FlushFile(SafeFileHandle file, string name)
+    /// <summary>Flushes a file to disk. The name is used in the error message.</summary>
+    /// <exception cref="IOException">The flush failed, so the data may not be on disk.</exception>
+    public static void FlushFile(SafeFileHandle file, string name)
     {
         if (!Libc.IsAvailable)
         {

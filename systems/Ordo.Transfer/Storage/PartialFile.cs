@@ -1,4 +1,5 @@
 using Microsoft.Win32.SafeHandles;
+using Ordo.Storage;
 
 namespace Ordo.Transfer.Storage;
 
@@ -78,7 +79,7 @@ internal sealed class PartialFile : IDisposable
         }
     }
 
-    public void FlushToDisk() => RandomAccess.FlushToDisk(_handle);
+    public void FlushToDisk() => FileFlush.FlushFile(_handle, "the received file");
 
     public void Delete()
     {

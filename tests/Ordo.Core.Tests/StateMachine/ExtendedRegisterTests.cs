@@ -44,7 +44,15 @@ public sealed class ExtendedRegisterTests
     }
 
     [Fact]
-    public void Retry_after_a_snapshot_returns_the_original_series_until_its_number_is_voided()
+    public void New_format_must_fit_the_longest_series()
+    {
+        Create(WithSeries with { MaxLength = 14 });
+        Assert.Equal("BERLIN-2026-1", Next("BERLIN"));
+        AssertStatus(CommandStatus.NumberTooLong, new ChangeFormatCommand(Name, "{series}/{yyyy}/{id:000}"));
+    }
+
+    [Fact]
+    public void Retry_after_a_snapshot_returns_the_original_number_until_it_is_voided()
     {
         Create(WithSeries with { FormatPattern = "{series}-{yyyy}-{id}{luhn}!" });
         var request = new SessionRequestId(_driver.OpenSession(), 1, 1);
@@ -54,7 +62,8 @@ public sealed class ExtendedRegisterTests
         AssertStatus(CommandStatus.Ok, new VoidNumberCommand(Name, other, "unused"));
         Reload();
 
-        var retry = issue with { DocumentDate = Date.AddDays(1), Series = "B" };
+        var retry = issue with { DocumentDate = Date.AddDays(1) };
+        AssertStatus(CommandStatus.IdempotencyKeyReused, retry with { Series = "Z" });
         Assert.All([_driver.Apply(retry), _driver.Apply(issue, request)], result =>
             Assert.Equal((CommandStatus.Ok, original), (result.Status, result.Ids))
         );
@@ -72,7 +81,7 @@ public sealed class ExtendedRegisterTests
         _driver.ClusterTimeMs += 8 * StateMachineDriver.DayMs;
         _driver.Apply(issue with { Series = "B" });
         AssertStatus(CommandStatus.Ok, new VoidNumberCommand(Name, "A-2026-1", "unused"));
-        AssertStatus(CommandStatus.Ok, issue);
+        AssertStatus(CommandStatus.Ok, issue with { Series = "B" });
     }
 
     [Fact]

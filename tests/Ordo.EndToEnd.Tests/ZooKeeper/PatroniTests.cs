@@ -1,4 +1,3 @@
-using Ordo.EndToEnd.Tests.Docs;
 using Ordo.ZooKeeper.TestKit;
 using static Ordo.EndToEnd.Tests.ZooKeeper.ZooKeeperTesting;
 

@@ -61,6 +61,23 @@ public sealed class DeclarationTests : IAsyncDisposable
         Assert.Equal(OrdoErrorCode.TopicNotFound, failure.ErrorCode);
     }
 
+    [Theory]
+    [InlineData("tickets")]
+    [InlineData("invoices")]
+    public async Task Removed_sequence_is_not_created_again(string name)
+    {
+        await _cluster.StartMemberAsync(1);
+        using var first = BuildHost(services => Declare(services).AddOrdoClient());
+        await first.StartAsync(Cancellation);
+        var sequence = GetClient(first).GetSequence(name);
+        Assert.True(await sequence.RemoveAsync(Cancellation));
+
+        using var second = BuildHost(services => Declare(services).AddOrdoClient());
+        var failure = await Assert.ThrowsAsync<OrdoRejectedException>(() => second.StartAsync(Cancellation));
+        Assert.Contains("was removed", failure.Message, StringComparison.Ordinal);
+        Assert.Null(await sequence.GetAsync(cancellationToken: Cancellation));
+    }
+
     [Fact]
     public async Task Requests_wait_for_the_declaration_even_before_the_host_and_the_cluster_start()
     {

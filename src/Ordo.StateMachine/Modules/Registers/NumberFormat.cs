@@ -127,8 +127,8 @@ public sealed partial class NumberFormat
     }
 
     /// <summary>Returns an example of a number with this ID. No number with this ID is shorter.</summary>
-    internal string FormatExample(long id) =>
-        CreateTemplateForDate(PeriodRule.MinDocumentDate, HasSeries ? "A" : "").Format(id);
+    internal string FormatExample(long id, string? series = null) =>
+        CreateTemplateForDate(PeriodRule.MinDocumentDate, HasSeries ? series ?? "A" : "").Format(id);
 
     private static (NumberFormat? Format, string? Error) ParseCore(string? text, PeriodRule rule)
     {

@@ -29,7 +29,7 @@ internal sealed partial class RegisterTable
         }
 
         var format = NumberFormat.Parse(pattern, rule);
-        var example = format.FormatExample(_sequences.Find(name)!.Row.StartId);
+        var example = format.FormatExample(_sequences.Find(name)!.Row.StartId, register.Series.LongestName);
         if ((CheckSeriesPresence(register, format.HasSeries) ?? CheckLength(register, example)) is { } rejection)
         {
             return rejection;

@@ -46,9 +46,9 @@ internal sealed partial class RegisterTable
         var sequence = _sequences.Find(name);
         if (sequence?.NumberRegister is not { } register)
         {
-            return CommandResult.FromStatus(
-                sequence is null ? CommandStatus.SequenceNotFound : CommandStatus.RegisterNotFound
-            );
+            return sequence is null
+                ? _sequences.DescribeMissing(name)
+                : CommandResult.FromStatus(CommandStatus.RegisterNotFound);
         }
 
         if (CheckNextNumbers(register, date, series, count: 1) is { } rejection)

@@ -84,7 +84,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
             && TryFindIdempotencyRecord(sequence, key, context.ClusterTimeMs, out var keyRecord)
         )
         {
-            return CreateReplayedResult(existingRegister, keyRecord, request.Count);
+            return CreateReplayedResult(existingRegister, keyRecord, request.Count, request.Series);
         }
 
         if (sequence?.NumberRegister is not { } register)
@@ -540,10 +540,17 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
     /// Returns the result that is stored for an idempotency key, or a rejection if one of the key's numbers has been
     /// voided.
     /// </summary>
-    private static CommandResult CreateReplayedResult(Register register, IdempotencyRecord keyRecord, int count)
+    private static CommandResult CreateReplayedResult(
+        Register register,
+        IdempotencyRecord keyRecord,
+        int count,
+        string series
+    )
     {
         var (request, first, expiresAtMs) = keyRecord.ReadSequenceFields();
-        return request.IdCount != count
+
+        // The date can differ, as in a retry after midnight. Another series suggests another document with the same key.
+        return request.IdCount != count || register.Series.GetName(request.SeriesIndex) != series
             ? new ReusedIdempotencyKey(expiresAtMs).ToResult()
             : CreateSuccessResult(first, count, expiresAtMs, register.GetNumberTemplate(request)) with
             {

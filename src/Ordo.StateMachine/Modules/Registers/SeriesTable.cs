@@ -1,5 +1,6 @@
 using System;
 using System.Collections.Generic;
+using System.Linq;
 
 namespace Ordo.StateMachine;
 
@@ -11,6 +12,9 @@ internal sealed class SeriesTable
 {
     private readonly Dictionary<string, int> _indexesByName = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<int, string> _namesByIndex = [];
+
+    /// <summary>The longest series, or null if there is none. All members choose the same one in a tie.</summary>
+    public string? LongestName => _namesByIndex.Values.Order(StringComparer.Ordinal).MaxBy(static name => name.Length);
 
     /// <summary>Returns the series with a <see cref="PeriodRow.SeriesIndex"/>, or an empty string for 0.</summary>
     public string GetName(int index) => _namesByIndex.GetValueOrDefault(index, "");

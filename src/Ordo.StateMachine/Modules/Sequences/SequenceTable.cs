@@ -155,6 +155,12 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         return rejection.Status == CommandStatus.None;
     }
 
+    /// <summary>Returns the rejection for a sequence that does not exist, which says whether it was removed.</summary>
+    internal CommandResult DescribeMissing(string name) =>
+        _tombstones.TryFind(name, out var tombstone)
+            ? CommandResult.FromStatus(CommandStatus.SequenceRemoved, new RemovedSequence(tombstone.NextId))
+            : CommandResult.FromStatus(CommandStatus.SequenceNotFound);
+
     /// <summary>Creates a sequence, or checks that the existing one has the requested settings.</summary>
     private CommandResult Declare(CreateSequenceCommand request, CommandContext context)
     {
