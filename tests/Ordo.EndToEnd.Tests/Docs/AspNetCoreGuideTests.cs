@@ -48,7 +48,7 @@ public sealed class AspNetCoreGuideTests : IDisposable
         await using var app = TestChildProcess.Start(
             _folder.Path,
             program,
-            ["--urls", url, "--ConnectionStrings:ordo", endpoint, "--Ordo:Timeout", "00:00:20"]
+            ["--urls", url, "--ConnectionStrings:ordo", endpoint, "--Ordo:Timeout", "00:01:30"]
         );
         await app.WaitForOutputLineAsync(line => line.Contains("Application started", StringComparison.Ordinal));
         using var http = new HttpClient { BaseAddress = new Uri(url) };

@@ -164,7 +164,13 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
         await receipts.CreateAsync(new NumberFormat("{series}-{yy}Q{q}-{id}", NumberPeriod.Quarter), token);
         var (north, south) = (receipts.WithSeries("N"), receipts.WithSeries("S"));
         var first = await north.NextAsync(LastDayOfYear, "order", cancellationToken: token);
-        var retry = await south.NextAsync(LastDayOfYear.AddDays(1), "order", cancellationToken: token);
+        Assert.Equal(
+            OrdoErrorCode.IdempotencyKeyReused,
+            await GetRejectionCodeAsync(() =>
+                south.NextAsync(LastDayOfYear, "order", cancellationToken: token).AsTask()
+            )
+        );
+        var retry = await north.NextAsync(LastDayOfYear.AddDays(1), "order", cancellationToken: token);
         Assert.Equal(("N-26Q4-1", "N"), (first.FormattedNumbers.Single(), first.Series));
         Assert.Equal(first with { IsReplayed = true }, retry);
         Assert.Equal(retry, await receipts.GetByIdempotencyKeyAsync("order", cancellationToken: token));
