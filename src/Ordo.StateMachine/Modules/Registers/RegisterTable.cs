@@ -84,7 +84,11 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
             && TryFindIdempotencyRecord(sequence, key, context.ClusterTimeMs, out var keyRecord)
         )
         {
-            return CreateReplayedResult(existingRegister, keyRecord, request.Count, request.Series);
+            // The date can differ, as in a retry after midnight. Another series suggests another document.
+            var (stored, _, keyExpiresAtMs) = keyRecord.ReadSequenceFields();
+            return existingRegister.Series.GetName(stored.SeriesIndex) == request.Series
+                ? CreateReplayedResult(existingRegister, keyRecord, request.Count)
+                : new ReusedIdempotencyKey(keyExpiresAtMs).ToResult();
         }
 
         if (sequence?.NumberRegister is not { } register)
@@ -540,17 +544,10 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
     /// Returns the result that is stored for an idempotency key, or a rejection if one of the key's numbers has been
     /// voided.
     /// </summary>
-    private static CommandResult CreateReplayedResult(
-        Register register,
-        IdempotencyRecord keyRecord,
-        int count,
-        string series
-    )
+    private static CommandResult CreateReplayedResult(Register register, IdempotencyRecord keyRecord, int count)
     {
         var (request, first, expiresAtMs) = keyRecord.ReadSequenceFields();
-
-        // The date can differ, as in a retry after midnight. Another series suggests another document with the same key.
-        return request.IdCount != count || register.Series.GetName(request.SeriesIndex) != series
+        return request.IdCount != count
             ? new ReusedIdempotencyKey(expiresAtMs).ToResult()
             : CreateSuccessResult(first, count, expiresAtMs, register.GetNumberTemplate(request)) with
             {
