@@ -69,13 +69,13 @@ internal sealed partial class RegisterTable
                 out var record
             )
             || sequence.NumberRegister is not { } register
-            || record.ReadSequenceFields().Request.IdCount != issue.Count
+            || !IsSameRequest(register, record, issue.Count, issue.Series)
         )
         {
             return null;
         }
 
-        return CreateReplayedResult(register, record, issue.Count) with
+        return CreateReplayedResult(register, record) with
         {
             Replay = ReplaySource.None,
         };
