@@ -171,8 +171,13 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
             )
         );
         var fenced = south.WithFence(new LockFence("not-held", 1));
-Assert.Equal(OrdoErrorCode.StaleFencingToken, await GetRejectionCodeAsync(() => fenced.NextAsync(LastDayOfYear, "order", cancellationToken: token).AsTask()));
-var retry = await north.NextAsync(LastDayOfYear.AddDays(1), "order", cancellationToken: token);
+        Assert.Equal(
+            OrdoErrorCode.StaleFencingToken,
+            await GetRejectionCodeAsync(() =>
+                fenced.NextAsync(LastDayOfYear, "order", cancellationToken: token).AsTask()
+            )
+        );
+        var retry = await north.NextAsync(LastDayOfYear.AddDays(1), "order", cancellationToken: token);
         Assert.Equal(("N-26Q4-1", "N"), (first.FormattedNumbers.Single(), first.Series));
         Assert.Equal(first with { IsReplayed = true }, retry);
         Assert.Equal(retry, await receipts.GetByIdempotencyKeyAsync("order", cancellationToken: token));

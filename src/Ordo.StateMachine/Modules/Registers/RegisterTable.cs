@@ -85,7 +85,8 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         )
         {
             return IsSameRequest(existingRegister, keyRecord, request.Count, request.Series)
-? CreateReplayedResult(existingRegister, keyRecord) : new ReusedIdempotencyKey(keyRecord.ReadSequenceFields().ExpiresAtMs).ToResult();
+                ? CreateReplayedResult(existingRegister, keyRecord)
+                : new ReusedIdempotencyKey(keyRecord.ReadSequenceFields().ExpiresAtMs).ToResult();
         }
 
         if (sequence?.NumberRegister is not { } register)
@@ -538,27 +539,27 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
     }
 
     /// <summary>
-/// Returns whether a request repeats the one that first used its key. The date may differ, as in a retry after
-/// midnight. Another series suggests another document, such as order 1 of another branch.
-/// </summary>
-private static bool IsSameRequest(Register register, IdempotencyRecord keyRecord, int count, string series)
-{
-var stored = keyRecord.ReadSequenceFields().Request;
-return stored.IdCount == count && register.Series.GetName(stored.SeriesIndex) == series;
-}
+    /// Returns whether a request repeats the one that first used its key. The date may differ, as in a retry after
+    /// midnight. Another series suggests another document, such as order 1 of another branch.
+    /// </summary>
+    private static bool IsSameRequest(Register register, IdempotencyRecord keyRecord, int count, string series)
+    {
+        var stored = keyRecord.ReadSequenceFields().Request;
+        return stored.IdCount == count && register.Series.GetName(stored.SeriesIndex) == series;
+    }
 
-/// <summary>
+    /// <summary>
     /// Returns the result that is stored for an idempotency key, or a rejection if one of the key's numbers has been
     /// voided.
     /// </summary>
     private static CommandResult CreateReplayedResult(Register register, IdempotencyRecord keyRecord)
-{
-var (request, first, expiresAtMs) = keyRecord.ReadSequenceFields();
-return CreateSuccessResult(first, request.IdCount, expiresAtMs, register.GetNumberTemplate(request)) with
-            {
-                Replay = ReplaySource.IdempotencyKey,
-                Status = request.IsVoided ? CommandStatus.NumberVoided : CommandStatus.Ok,
-            };
+    {
+        var (request, first, expiresAtMs) = keyRecord.ReadSequenceFields();
+        return CreateSuccessResult(first, request.IdCount, expiresAtMs, register.GetNumberTemplate(request)) with
+        {
+            Replay = ReplaySource.IdempotencyKey,
+            Status = request.IsVoided ? CommandStatus.NumberVoided : CommandStatus.Ok,
+        };
     }
 
     private static CommandResult CreateSuccessResult(
