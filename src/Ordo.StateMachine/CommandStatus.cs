@@ -185,6 +185,9 @@ public enum CommandStatus
     /// <summary>A number would exceed the maximum length. The payload is <see cref="OverlongNumber"/>.</summary>
     NumberTooLong = 67,
 
+    /// <summary>A register with series has reached <see cref="SeriesRules.MaxFormatsPerRegister"/>.</summary>
+    FormatLimitExceeded = 68,
+
     /// <summary>The topic does not exist.</summary>
     TopicNotFound = 80,
 

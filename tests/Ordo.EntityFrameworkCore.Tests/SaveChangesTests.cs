@@ -156,6 +156,9 @@ public abstract class SaveChangesTests(PostgresFixture? postgres) : DatabaseTest
         var invoice = await context.Invoices.SingleAsync();
         invoice.Customer = "Grace";
         Assert.Equal(1, await context.SaveChangesAsync());
+        invoice.IssuedOn = new DateOnly(2030, 1, 1);
+        await Assert.ThrowsAsync<InvalidOperationException>(() => context.SaveChangesAsync());
+        await context.Entry(invoice).ReloadAsync();
         invoice.Number = "2026-7";
         await Assert.ThrowsAsync<InvalidOperationException>(() => context.SaveChangesAsync());
     }
@@ -179,6 +182,34 @@ public abstract class SaveChangesTests(PostgresFixture? postgres) : DatabaseTest
             return Task.CompletedTask;
         });
         await Assert.ThrowsAsync<DbUpdateException>(() => SaveAsync(invoice, changeDate));
+        Assert.Empty(await ReadSavedNumbersAsync());
+    }
+
+    [Fact]
+    public async Task Nested_save_in_a_later_interceptor_does_not_bypass_numbering()
+    {
+        var depth = 0;
+        var saveAndAdd = new BeforeInsert(async context =>
+        {
+            if (depth++ == 0)
+            {
+                await context.SaveChangesAsync();
+                context.Add(new Invoice("late"));
+            }
+        });
+        await Assert.ThrowsAsync<DbUpdateException>(() => SaveAsync(new Invoice("a"), saveAndAdd));
+        Assert.Equal(["2026-1"], await ReadSavedNumbersAsync());
+    }
+
+    [Fact]
+    public async Task Document_is_not_saved_without_its_claim()
+    {
+        var detachClaim = new BeforeInsert(context =>
+        {
+            context.ChangeTracker.Entries<NumberClaim>().Single().State = EntityState.Detached;
+            return Task.CompletedTask;
+        });
+        await Assert.ThrowsAsync<DbUpdateException>(() => SaveAsync(new Invoice("a"), detachClaim));
         Assert.Empty(await ReadSavedNumbersAsync());
     }
 

@@ -63,7 +63,8 @@ public sealed class PostgresServer : IAsyncDisposable
     {
         if (_serverProcess is not null)
         {
-            // A graceful shutdown releases the shared memory. Unlike SIGTERM, SIGINT does not wait for pooled connections.
+            // A graceful shutdown releases the shared memory. Unlike SIGTERM, SIGINT does not wait for pooled
+            // connections.
             UnixProcess.Interrupt(_serverProcess.ProcessId);
             await _serverProcess.ExitCodeTask.WaitAsync(Eventually.DefaultTimeout, CancellationToken.None);
             await _serverProcess.DisposeAsync();

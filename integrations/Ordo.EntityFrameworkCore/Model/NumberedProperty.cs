@@ -46,10 +46,16 @@ internal sealed class NumberedProperty(IReadOnlyProperty property)
         }
 
         Array.ForEach(KeyProperties, ValidateKeyProperty);
-        GetMappedProperty(DateProperty);
+    }
+
+    /// <summary>Returns the properties of the number, the date and the series, which must match the register.</summary>
+    public IEnumerable<IReadOnlyProperty> GetRegisteredProperties()
+    {
+        yield return property;
+        yield return GetMappedProperty(DateProperty);
         if (SeriesProperty is not null)
         {
-            GetMappedProperty(SeriesProperty);
+            yield return GetMappedProperty(SeriesProperty);
         }
     }
 

@@ -1,10 +1,14 @@
+using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Metadata.Builders;
 using Microsoft.EntityFrameworkCore.Metadata.Conventions;
 using Microsoft.EntityFrameworkCore.Metadata.Conventions.Infrastructure;
 
 namespace Ordo.EntityFrameworkCore;
 
-/// <summary>Adds the claims table to a new model, and validates the numbered properties of the finished one.</summary>
+/// <summary>
+/// Adds the claims table to a new model. When the model is complete, validates its numbered properties, and makes the
+/// values that the register records read-only.
+/// </summary>
 internal sealed class NumberingConvention
     : IConventionSetPlugin,
         IModelInitializedConvention,
@@ -36,6 +40,10 @@ internal sealed class NumberingConvention
         foreach (var property in NumberedProperty.FindAll(modelBuilder.Metadata))
         {
             property.Validate();
+            foreach (var registered in property.GetRegisteredProperties())
+            {
+                ((IConventionProperty)registered).Builder.AfterSave(PropertySaveBehavior.Throw);
+            }
         }
     }
 }

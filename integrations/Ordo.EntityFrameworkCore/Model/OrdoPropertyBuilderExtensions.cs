@@ -12,9 +12,9 @@ public static class OrdoPropertyBuilderExtensions
 {
     /// <summary>Assigns a number from Ordo to this property when a new entity is saved.</summary>
     /// <remarks>
-    /// The property becomes required, gets a unique index, and cannot be changed after the insert. If Ordo returns no
-    /// number, <c>SaveChanges</c> throws an <see cref="Ordo.Client.OrdoException"/> and saves nothing. If the document
-    /// was saved before, it throws <see cref="NumberAlreadySavedException"/>.
+    /// The property becomes required and gets a unique index. The number, date and series cannot be changed after the
+    /// insert. If Ordo returns no number, <c>SaveChanges</c> throws an <see cref="Ordo.Client.OrdoException"/> and
+    /// saves nothing. If the document was saved before, it throws <see cref="NumberAlreadySavedException"/>.
     /// </remarks>
     /// <param name="builder">A string property that is not part of a primary or alternate key.</param>
     /// <param name="sequence">The name of an existing sequence with a format.</param>
@@ -72,7 +72,6 @@ public static class OrdoPropertyBuilderExtensions
         );
         SetOnce(property, OrdoAnnotations.DateProperty, date.GetMemberAccess().Name);
         SetOnce(property, OrdoAnnotations.SeriesProperty, series?.GetMemberAccess().Name);
-        property.SetAfterSaveBehavior(PropertySaveBehavior.Throw);
 
         var index = entityType.FindIndex(property) ?? entityType.AddIndex(property);
         index.IsUnique = true;

@@ -51,8 +51,8 @@ internal sealed class SequenceReconciler(
     }
 
     /// <remarks>
-    /// An entry without a time of issue was reconstructed after a restore of Ordo. Its date is unknown, so a month or day
-    /// in its text can differ from the saved number, and a tombstone would not conflict with that number's claim.
+    /// An entry without a time of issue was reconstructed after a restore of Ordo. Its date is unknown, so a month or
+    /// day in its text can differ from the saved number, and a tombstone would not conflict with that number's claim.
     /// </remarks>
     private bool ShouldVoid(Discrepancy discrepancy) =>
         options.VoidMissingNumbers && discrepancy is { Kind: DiscrepancyKind.Missing, Entry.IssuedAt: not null };

@@ -32,11 +32,14 @@ internal sealed class NumberingInterceptor : SaveChangesInterceptor, IDbCommandI
         InterceptionResult<DbCommand> result
     )
     {
-        if (
-            eventData.CommandSource == CommandSource.SaveChanges
-            && _operations.TryGetValue(eventData.Context!, out var operation)
-        )
+        if (eventData.CommandSource == CommandSource.SaveChanges)
         {
+            // There is no operation if a later interceptor has called SaveChanges itself. That nested call has ended
+            // the operation, so the outer call has no claims and must insert no documents.
+            var operation = _operations.GetValue(eventData.Context!, static context => new NumberingOperation(
+                context,
+                documents: []
+            ));
             operation.VerifyClaims();
         }
 
@@ -86,8 +89,9 @@ internal sealed class NumberingInterceptor : SaveChangesInterceptor, IDbCommandI
             return null;
         }
 
-        var operation = new NumberingOperation(eventData.Context!);
-        _operations.Add(eventData.Context!, operation);
+        var context = eventData.Context!;
+        var operation = new NumberingOperation(context, NewDocument.FindAll(context.ChangeTracker.Entries()));
+        _operations.Add(context, operation);
         return operation;
     }
 

@@ -13,11 +13,11 @@ internal sealed class NumberingOperation
     private readonly List<NumberClaim> _claims = [];
     private bool _areClaimsVerified;
 
-    /// <summary>Validates all documents first, so that a missing value in one consumes no number for another.</summary>
-    public NumberingOperation(DbContext context)
+    /// <summary>Checks that the documents can be saved together, before any number is requested.</summary>
+    public NumberingOperation(DbContext context, List<NewDocument> documents)
     {
         _context = context;
-        _documents = NewDocument.FindAll(context.ChangeTracker.Entries());
+        _documents = documents;
 
         var keys = new HashSet<(string Sequence, string Key)>();
         foreach (var document in _documents)
@@ -89,11 +89,14 @@ internal sealed class NumberingOperation
         var wasDetectingChanges = tracker.AutoDetectChangesEnabled;
         tracker.AutoDetectChangesEnabled = false;
         var entries = tracker.Entries();
+        var addedClaimCount = tracker
+            .Entries<NumberClaim>()
+            .Count(entry => entry is { State: EntityState.Added, Entity.IsTombstone: false });
         tracker.AutoDetectChangesEnabled = wasDetectingChanges;
 
         var current = NewDocument.FindAll(entries).ConvertAll(document => document.RegisteredValues);
         var assigned = _documents.Select(document => document.RegisteredValues).ToHashSet();
-        if (current.Count != assigned.Count || !assigned.SetEquals(current))
+        if (addedClaimCount != assigned.Count || current.Count != assigned.Count || !assigned.SetEquals(current))
         {
             throw new InvalidOperationException(
                 "An interceptor added, removed or changed a document after Ordo had assigned the numbers. "

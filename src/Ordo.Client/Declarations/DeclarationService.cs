@@ -147,12 +147,13 @@ internal sealed partial class DeclarationService(
         }
     }
 
-    /// <summary>Keeps a restart from recreating a sequence that an operator removed, which would repeat its IDs.</summary>
+    /// <summary>Keeps a restart from recreating a removed sequence, which would repeat its IDs.</summary>
     private async Task ThrowIfRemovedAsync(ISequence sequence)
     {
         try
         {
-            // A preview is the read that distinguishes a removed sequence from an unknown one. The date does not matter.
+            // A preview is the read that distinguishes a removed sequence from an unknown one. The date does not
+            // matter.
             await sequence
                 .PreviewAsync(new DateOnly(2001, 1, 1), cancellationToken: _stopping.Token)
                 .ConfigureAwait(false);

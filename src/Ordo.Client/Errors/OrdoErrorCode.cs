@@ -148,7 +148,7 @@ public enum OrdoErrorCode
 
     /// <summary>
     /// The format cannot be changed, because the numbering of this sequence never restarts. A new format can take
-    /// effect only at the start of a new period.
+    /// effect only at the start of a new period. A sequence with series is also limited to 16 formats.
     /// </summary>
     FormatImmutable = 39,
 

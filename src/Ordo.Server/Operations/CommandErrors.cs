@@ -280,6 +280,11 @@ internal static class CommandErrors
                     + "earlier formats. Choose a clearly different format, for example one that starts with "
                     + "other letters."
             ),
+            CommandStatus.FormatLimitExceeded => new(
+                OrdoErrorCode.FormatImmutable,
+                $"The sequence '{name}' has used {SeriesRules.MaxFormatsPerRegister} formats, which is the limit for a "
+                    + "sequence with series. Create another sequence with the new format."
+            ),
             CommandStatus.FormatImmutable => new(
                 OrdoErrorCode.FormatImmutable,
                 $"The format of '{name}' cannot be changed. A new format takes effect when numbering restarts in a "

@@ -45,7 +45,7 @@ public sealed class ServerLayerTests
 
         // Front ends may use only these types from Ordo.StateMachine. The list deliberately contains no commands,
         // command results or state types.
-        string[] allowed = ["AccessUser", "CsvFormulaEscaper", "Permission"];
+        string[] allowed = ["AccessUser", "Permission", "RegisterCsvFormat"];
         Assert.Empty(
             used.Where(type => IsInNamespace(type, "Ordo.StateMachine")).Select(type => type.Name).Except(allowed)
         );

@@ -193,6 +193,45 @@ public sealed class ExtendedRegisterTests
         AssertStatus(CommandStatus.NumberAmbiguous, new VoidNumberCommand(Name, "19", "unused"));
     }
 
+    [Theory]
+    [InlineData("{yy}/{MM}/{id}", PeriodKind.Year, 401, "99/02/2")]
+    [InlineData("{yy}{ww}{dd}-{id}", PeriodKind.Week, 101, "995302-1")]
+    public void State_stays_loadable_at_the_limits_of_the_valid_dates(
+        string format,
+        PeriodKind kind,
+        int yearStart,
+        string numberIn2100
+    )
+    {
+        Create(new CreateRegisterCommand(Name, format, new PeriodRule(kind, yearStart)) { IsChronological = true });
+        AssertStatus(
+            CommandStatus.FormattedNumberRequired,
+            new ReleaseFenceCommand(Name) { LastUsedNumbers = [numberIn2100] }
+        );
+        foreach (var date in (DateOnly[])[PeriodRule.MinDocumentDate, PeriodRule.MaxDocumentDate])
+        {
+            var ids = _driver.Apply(new IssueNumbersCommand(Name, date, IdempotencyKey: $"{date.Year}")).Ids;
+            AssertStatus(CommandStatus.Ok, new VoidNumberCommand(Name, ids.Template!.Format(1), "unused"));
+        }
+
+        AssertStatus(CommandStatus.Ok, new ChangeFormatCommand(Name, $"X{format}"));
+        Reload();
+    }
+
+    [Fact]
+    public void Register_with_series_has_a_limited_number_of_formats()
+    {
+        Create(WithSeries);
+        for (var count = 1; count <= SeriesRules.MaxFormatsPerRegister; count++)
+        {
+            AssertStatus(CommandStatus.Ok, new IssueNumbersCommand(Name, Date.AddYears(count), Series: "A"));
+            AssertStatus(
+                count < SeriesRules.MaxFormatsPerRegister ? CommandStatus.Ok : CommandStatus.FormatLimitExceeded,
+                new ChangeFormatCommand(Name, $"{count}/{WithSeries.FormatPattern}")
+            );
+        }
+    }
+
     private void Create(CreateRegisterCommand command)
     {
         _driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.ExtendedFormats));

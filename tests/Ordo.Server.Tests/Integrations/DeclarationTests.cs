@@ -302,7 +302,7 @@ public sealed class DeclarationTests : IAsyncDisposable
         return builder.Build();
     }
 
-    /// <summary>Fails the startup unless the declared names exist when the application's first service starts.</summary>
+    /// <summary>Fails the startup unless the declared names exist when the first service starts.</summary>
     private sealed class StartupProbe(IOrdoClient client) : IHostedService
     {
         public Task StartAsync(CancellationToken cancellationToken) => AssertDeclaredAsync(client);

@@ -106,7 +106,11 @@ public sealed partial class NumberFormat
         var end = _periodRule.GetYearStartDate(year + 1);
         for (var date = _periodRule.GetYearStartDate(year); date < end; date = date.AddDays(1))
         {
-            if (values.All(field => GetDateFieldValue(field.Key, date) == field.Value))
+            // A fiscal or ISO year can reach beyond the valid dates, and a snapshot with such a date does not load.
+            if (
+                PeriodRule.ValidateDate(date) is null
+                && values.All(field => GetDateFieldValue(field.Key, date) == field.Value)
+            )
             {
                 return date;
             }

@@ -47,8 +47,14 @@ internal sealed partial class RegisterTable
             .Where(date => date < effectiveFrom)
             .Concat(voidPeriods)
             .Select(register.GetFormat)
-            .DistinctBy(static remaining => remaining.Pattern);
-        if (remainingFormats.Any(remaining => format.CanProduceSameTextAs(remaining, ignoreCase: isExtended)))
+            .DistinctBy(static remaining => remaining.Pattern)
+            .ToList();
+        if (register.HasSeries && remainingFormats.Count >= SeriesRules.MaxFormatsPerRegister)
+        {
+            return CommandResult.FromStatus(CommandStatus.FormatLimitExceeded);
+        }
+
+        if (remainingFormats.Exists(remaining => format.CanProduceSameTextAs(remaining, ignoreCase: isExtended)))
         {
             return CommandResult.FromStatus(CommandStatus.FormatConflict);
         }

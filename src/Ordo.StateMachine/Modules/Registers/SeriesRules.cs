@@ -14,6 +14,12 @@ public static class SeriesRules
 
     public const int MaxSeriesPerRegister = 10_000;
 
+    /// <summary>
+    /// The most formats that a register with series can have. The state machine compares a new format with every
+    /// earlier one for each length of a series, and all other commands wait in the meantime.
+    /// </summary>
+    public const int MaxFormatsPerRegister = 16;
+
     /// <summary>Returns an error message if a series is invalid, and otherwise null. An empty one is valid.</summary>
     public static string? Validate(string series) =>
         series is { Length: <= MaxLength } && series.All(IsAllowedCharacter)

@@ -19,7 +19,7 @@ internal readonly record struct RequestFingerprint(ulong PackedValue)
 
     /// <summary>
     /// Creates the fingerprint of a request for document numbers. It stores the date and the series that the numbers
-    /// received. A retry may specify different ones, and still counts as the same request.
+    /// received. A retry may specify a different date, and still counts as the same request.
     /// </summary>
     public RequestFingerprint(int count, DateOnly date, int seriesIndex)
         : this(((ulong)count << 1) | ((ulong)date.DayNumber << DateShift) | ((ulong)seriesIndex << SeriesShift)) { }
