@@ -9,8 +9,7 @@ public static class OrdoDbContextOptionsBuilderExtensions
 {
     /// <summary>Makes <c>SaveChanges</c> assign the numbers that are configured with <c>HasOrdoSequence</c>.</summary>
     /// <remarks>
-    /// This adds the table of <see cref="NumberClaim"/> to the model, so an existing database needs a migration. If
-    /// your own interceptors add or change numbered entities, add those interceptors before you call this method.
+    /// If your own interceptors add or change numbered entities, add those interceptors before you call this method.
     /// </remarks>
     /// <param name="builder">The options of a context for a relational database.</param>
     /// <param name="client">

@@ -26,6 +26,7 @@ var database = builder.Configuration.GetConnectionString("shop")
 builder.Services.AddDbContext<ShopContext>(options => options.UseSqlite(database).UseOrdo());
 builder.Services.AddSingleton<TimeProvider>(new ShopTimeZoneClock(builder.Configuration["TimeZone"]));
 builder.Services.AddValidation();
+builder.Services.Configure<RouteHandlerOptions>(options => options.ThrowOnBadRequest = false); // Bad JSON gets 400.
 
 var app = builder.Build();
 await using (var scope = app.Services.CreateAsyncScope())

@@ -214,6 +214,18 @@ public abstract class SaveChangesTests(PostgresFixture? postgres) : DatabaseTest
     }
 
     [Fact]
+    public async Task Migrations_history_does_not_create_the_claims_table()
+    {
+        await using var context = CreateContext();
+        await context.Database.EnsureDeletedAsync();
+
+        // This creates the history table, and then runs the SQL that a first migration would run.
+        await context.Database.MigrateAsync();
+        await context.Database.ExecuteSqlRawAsync(context.Database.GenerateCreateScript());
+        Assert.Equal("2026-1", await SaveAsync(new Invoice("a")));
+    }
+
+    [Fact]
     public async Task Save_without_a_transaction_is_rejected()
     {
         await using var context = CreateContext();

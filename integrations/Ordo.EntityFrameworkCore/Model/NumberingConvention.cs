@@ -6,7 +6,7 @@ using Microsoft.EntityFrameworkCore.Metadata.Conventions.Infrastructure;
 namespace Ordo.EntityFrameworkCore;
 
 /// <summary>
-/// Adds the claims table to a new model. When the model is complete, validates its numbered properties, and makes the
+/// Marks a new model as using Ordo. When the model is complete, validates its numbered properties, and makes the
 /// values that the register records read-only.
 /// </summary>
 internal sealed class NumberingConvention
@@ -23,13 +23,7 @@ internal sealed class NumberingConvention
     public void ProcessModelInitialized(
         IConventionModelBuilder modelBuilder,
         IConventionContext<IConventionModelBuilder> context
-    )
-    {
-        modelBuilder.HasAnnotation(OrdoAnnotations.IsEnabled, value: true);
-
-        // Without fromDataAnnotation, EF Core would remove the type again, because no navigation leads to it.
-        modelBuilder.Entity(typeof(NumberClaim), fromDataAnnotation: true);
-    }
+    ) => modelBuilder.HasAnnotation(OrdoAnnotations.IsEnabled, value: true);
 
     public void ProcessModelFinalizing(
         IConventionModelBuilder modelBuilder,

@@ -12,6 +12,7 @@ public static class OrdoPropertyBuilderExtensions
 {
     /// <summary>Assigns a number from Ordo to this property when a new entity is saved.</summary>
     /// <remarks>
+    /// This adds the table of <see cref="NumberClaim"/> to the model, so an existing database needs a migration.
     /// The property becomes required and gets a unique index. The number, date and series cannot be changed after the
     /// insert. If Ordo returns no number, <c>SaveChanges</c> throws an <see cref="Ordo.Client.OrdoException"/> and
     /// saves nothing. If the document was saved before, it throws <see cref="NumberAlreadySavedException"/>.
@@ -72,6 +73,13 @@ public static class OrdoPropertyBuilderExtensions
         );
         SetOnce(property, OrdoAnnotations.DateProperty, date.GetMemberAccess().Name);
         SetOnce(property, OrdoAnnotations.SeriesProperty, series?.GetMemberAccess().Name);
+
+        // A convention cannot add this table. EF Core also applies conventions to the model of its migrations history,
+        // and would create the table twice.
+        if (entityType.Model.FindEntityType(typeof(NumberClaim)) is null)
+        {
+            entityType.Model.AddEntityType(typeof(NumberClaim));
+        }
 
         var index = entityType.FindIndex(property) ?? entityType.AddIndex(property);
         index.IsUnique = true;

@@ -47,6 +47,12 @@ public sealed partial class InvoiceTutorialTests(ReleaseFixture release) : IAsyn
     {
         foreach (var server in _servers)
         {
+            // Signal the whole process group, because "dotnet run" starts the application as a child process.
+            if (!server.ExitCodeTask.IsCompleted)
+            {
+                await server.InterruptGroupAndWaitAsync();
+            }
+
             await server.DisposeAsync();
         }
 

@@ -408,6 +408,8 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
                 CommandStatus.ConfigurationMismatch => new SequenceSettings(1, 1, 0, 1000, AlreadyExisted: true),
                 CommandStatus.SequenceRemoved => new RemovedSequence(NextId: 1),
                 CommandStatus.FencedAfterRestore => new FencedSequence(BackupTimeMs: 0, NextId: 1),
+                CommandStatus.SeriesConflict => new ConflictingSeries("a", "A"),
+                CommandStatus.NumberTooLong => new OverlongNumber("A-10", 3),
                 CommandStatus.PeriodClosed => new ClosedPeriod(ClosedAtMs: 0),
                 CommandStatus.NumberVoided => new IssuedIds(1, 1),
                 CommandStatus.NumberAlreadyVoided => new VoidedNumber(1, 0, new NumberTemplate(default, "", 1, "")),

@@ -156,6 +156,7 @@ public sealed class DeclarationTests : IAsyncDisposable
         Assert.Equal(1, await GetClient(host).GetTopic("orders").PublishAsync("text", cancellationToken: Cancellation));
 
         await admin.GetSequence("tickets").RemoveAsync(Cancellation);
+        await admin.GetSequence("tickets").CreateAsync(start: 1000, cancellationToken: Cancellation);
         await WaitUntilHealthyAsync(host);
         Assert.Equal(1000, await tickets.NextAsync(Cancellation));
     }
