@@ -22,10 +22,11 @@ public sealed class RaftLabProcessTests
             StringComparison.Ordinal
         );
 
+        // The vote comes second if the server has learned the new term from another message before the request arrives.
+        var (vote, state) = ($"Voted for node {leader}", $"I am a follower. Term: {term}");
         bool HasVoted(int id) =>
-            servers
-                .GetServerOutput(id)
-                .Contains($"Voted for node {leader}\nI am a follower. Term: {term}", StringComparison.Ordinal);
+            servers.GetServerOutput(id).Contains($"{vote}\n{state}", StringComparison.Ordinal)
+            || servers.GetServerOutput(id).Contains($"{state}\n{vote}", StringComparison.Ordinal);
         await Eventually.TrueAsync("a server has printed its vote", () => servers.RunningServerIds.Any(HasVoted));
         var voter = servers.RunningServerIds.First(HasVoted);
         Assert.Equal(0, await servers[voter].InterruptAndWaitAsync());
