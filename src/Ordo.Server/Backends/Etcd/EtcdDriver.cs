@@ -12,6 +12,7 @@ namespace Ordo.Server.Backends.Etcd;
 internal sealed class EtcdDriver : ILogBackendDriver
 {
     private const int MaxBatchesPerAppend = 16;
+    private const int RoundsPerWriteWhileFull = 30;
     private const string EtcdStorageQuotaExceededMessage =
         "etcd has used up its storage quota (--quota-backend-bytes) and raised the NOSPACE alarm. Run "
         + "'etcdctl compact', 'etcdctl defrag' and 'etcdctl alarm disarm', in that order. To keep etcd from "
@@ -50,6 +51,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
     private volatile TaskCompletionSource _logCaughtUpSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _hasFailed;
     private Task _serveSnapshotsAndTrimTask = Task.CompletedTask;
+    private int _roundsWhileFull;
     private Task _saveLastBatchTask = Task.CompletedTask;
 
     public EtcdDriver(EtcdBackendOptions options, LogBackendContext context, RecoveredState recovered)
@@ -418,9 +420,15 @@ internal sealed class EtcdDriver : ILogBackendDriver
         _presence.PostPeerStatusToMember(result);
         if (await _presence.PublishStatusAndTryClaimClockAsync(result, _sequencer.Query(log => log.LocalStatus)))
         {
-            // Do not advance the cluster time while etcd's database exceeds etcd:maxBytes. Each update adds a revision,
-            // so these updates alone would eventually fill etcd.
-            await (freeBytes < 0 ? Task.CompletedTask : AdvanceClusterTimeAsync(clock));
+            // Rarely advance the cluster time while etcd's database exceeds etcd:maxBytes, because each update adds a
+            // revision. Do not stop completely. etcd reports the space that a compaction has freed only after the next
+            // write, so the database would otherwise appear to be full forever.
+            _roundsWhileFull = freeBytes < 0 ? (_roundsWhileFull + 1) % RoundsPerWriteWhileFull : 0;
+            if (_roundsWhileFull == 0)
+            {
+                await AdvanceClusterTimeAsync(clock);
+            }
+
             _serveSnapshotsAndTrimTask = isBackgroundIdle
                 ? FailMemberOnErrorAsync(
                     IgnoreNoSpaceAsync(
