@@ -12,7 +12,11 @@ public sealed record ProcessResult(int ExitCode, IReadOnlyList<string> OutputLin
         Assert.Equal(exitCode, ExitCode);
         Assert.Empty(OutputLines);
         var line = Assert.Single(ErrorLines);
-        Assert.All(fragments, fragment => Assert.Contains(fragment, line, StringComparison.Ordinal));
+        foreach (var fragment in fragments)
+        {
+            // Assert.Contains would truncate the line, which is often the only evidence of a rare failure.
+            Assert.True(line.Contains(fragment, StringComparison.Ordinal), $"Expected '{fragment}' in: {line}");
+        }
     }
 
     /// <summary>Asserts that the exit code is 0 and returns the standard output.</summary>

@@ -113,14 +113,23 @@ internal static class ClientFactory
         }
     }
 
-    private static string? GetAdvice(ConnectionSettings connection, OrdoUnavailableException failure)
+    /// <summary>Returns what the user should check when no member is reachable, or null.</summary>
+    public static string? GetAdvice(ConnectionSettings connection, OrdoUnavailableException failure)
     {
         // TLS 1.3 checks the client's certificate after the handshake, so the client sees only a closed connection.
+        // The exception depends on what the client was doing at that moment.
         var wasClosed =
             failure.GetBaseException()
             is IOException
-                or ObjectDisposedException
-                or SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.Shutdown };
+                or HttpRequestException
+                or InvalidOperationException
+                or SocketException
+                {
+                    SocketErrorCode: SocketError.ConnectionReset
+                        or SocketError.ConnectionAborted
+                        or SocketError.OperationAborted
+                        or SocketError.Shutdown
+                };
         if (connection.CertificatePath is { } certificate && connection.Servers[0].UsesTls && wasClosed)
         {
             return $"A member closes the connection if the client certificate '{certificate}' has expired or was not "
