@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Ordo.Server.Backends.Etcd;
+using Ordo.Storage;
 
 namespace Ordo.Server.Options;
 
@@ -137,7 +138,7 @@ internal sealed class ClusterFile(IEnumerable<ClusterFileMember> members)
             content.WriteTo(writer);
             writer.Flush();
             file.WriteByte((byte)'\n');
-            file.Flush(flushToDisk: true);
+            file.FlushToDisk();
         }
 
         File.Move(tempPath, path, overwrite: true);
