@@ -422,8 +422,12 @@ public sealed class EtcdBackendTests
             return response.StatusCode == HttpStatusCode.ServiceUnavailable;
         });
         Assert.Contains("--auto-compaction-retention", response!.Body, StringComparison.Ordinal);
+
+        // etcd reports freed space only after a write, so the member must not stop writing completely.
+        await etcd.WaitForNextWriteAsync("ordo/clock");
+
         await etcd.RunEtcdctlWithRetryAsync("del", "--prefix", "somebody-else");
-        await etcd.RunEtcdctlWithRetryAsync("compact", $"{await etcd.GetLatestRevisionAsync()}");
+        await etcd.RunEtcdctlWithRetryAsync("compact", "--physical", $"{await etcd.GetLatestRevisionAsync()}");
         await Eventually.TrueAsync("requests succeed again", async () =>
             (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).StatusCode == HttpStatusCode.OK
         );

@@ -120,13 +120,26 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
 
     public Task WaitUntilReadyAsync() => RunEtcdctlWithRetryAsync("get", "x");
 
-    private Task<ProcessResult> RunEtcdctlOnceAsync(params string[] arguments)
+    public async Task WaitForNextWriteAsync(string key)
+    {
+        await using var watch = StartEtcdctl("watch", key);
+        await watch.WaitForOutputLineAsync(line => line == "PUT");
+    }
+
+    private async Task<ProcessResult> RunEtcdctlOnceAsync(params string[] arguments)
+    {
+        await using var etcdctl = StartEtcdctl(arguments);
+        etcdctl.CloseInput();
+        return await etcdctl.WaitForResultAsync();
+    }
+
+    private TestChildProcess StartEtcdctl(params string[] arguments)
     {
         string[] tls = _usesTls
             ? ["--cacert", CertificatePath, "--cert", CertificatePath, "--key", PrivateKeyPath]
             : [];
         string[] user = _etcdctlUserAndPassword.Length > 0 ? ["--user", _etcdctlUserAndPassword] : [];
-        return TestChildProcess.RunAsync(
+        return TestChildProcess.Start(
             _folder.Path,
             "etcdctl",
             ["--endpoints", CommaSeparatedClientEndpoints, .. tls, .. user, .. arguments],
