@@ -10,6 +10,12 @@ namespace Ordo.TestSupport;
 /// </summary>
 public sealed class TieredTestFramework : XunitTestFramework
 {
+    /// <summary>
+    /// The timeout, in milliseconds, for the few tests that keep every core busy for ten minutes or more. They take
+    /// several times as long when they run at the same time.
+    /// </summary>
+    public const int LongTimeoutMs = 2 * 60 * 60 * 1000;
+
     /// <summary>Passes the heap limit from <c>tests/Directory.Build.props</c> on to child processes.</summary>
     public TieredTestFramework() =>
         Environment.SetEnvironmentVariable(
@@ -18,8 +24,8 @@ public sealed class TieredTestFramework : XunitTestFramework
         );
 
     /// <summary>
-    /// The timeout of each test. It is more than twice the time that the slowest test of the current tier takes on a
-    /// busy machine.
+    /// The timeout of each test that sets none. It is more than twice the time that the slowest such test of the
+    /// current tier takes on a busy machine.
     /// </summary>
     private static TimeSpan DefaultTimeout => TimeSpan.FromMinutes(TestRun.Tier == TestTier.All ? 30 : 10);
 

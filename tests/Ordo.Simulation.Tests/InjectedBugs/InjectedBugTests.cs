@@ -27,7 +27,7 @@ public sealed class InjectedBugTests
         Assert.True(git.ExitCode == 0, $"The patch {name} no longer applies. Regenerate it. {error}");
     }
 
-    [Fact]
+    [Fact(Timeout = TieredTestFramework.LongTimeoutMs)]
     [Tier(TestTier.All)]
     public void Simulator_catches_every_injected_bug()
     {

@@ -14,7 +14,7 @@ public sealed class ClusterSimulationTests
             count: TestRun.ChooseRoundCountByTier(defaultTier: 20, higherTiers: 60)
         );
 
-    [Fact]
+    [Fact(Timeout = TieredTestFramework.LongTimeoutMs)]
     [Tier(TestTier.All)]
     public void Fresh_seeds_violate_no_invariant() =>
         SimulateSeedsAndAssertSuccess((ulong)TestSeed.Get(), count: RandomSeedCount);
