@@ -79,6 +79,8 @@ internal static class ClientFactory
                 UseSessions = false,
                 Timeout = CallTimeout,
                 StallTimeout = StallTimeout,
+                // A command gives up soon after a failed attempt, so a slow handshake should not count as one.
+                ConnectTimeout = StallTimeout,
                 MaxBackoff = MaxBackoff,
             }
         );

@@ -343,7 +343,8 @@ internal sealed class UnaryCallInvoker(
         if (remaining == TimeSpan.Zero)
         {
             throw new OrdoUnavailableException(
-                $"No member responded {WithinTimeoutPhrase}. Last error: {connections.LastFailureMessage}"
+                $"No member responded {WithinTimeoutPhrase}. Last error: {connections.LastFailureMessage}",
+                connections.ConnectFailures.Values.FirstOrDefault()
             );
         }
 
