@@ -48,9 +48,11 @@ function ActionDialog({ title, description, fields = {}, confirmText, submitText
     addEventListener('hashchange', onNavigation);
     return () => removeEventListener('hashchange', onNavigation);
   });
+  // The user must see the outcome of a write, which may include a new token.
+  const onCancel = event => mustStayOpen && event.preventDefault();
   const onClose = () => {
     if (mustStayOpen) {
-      dialog.current.showModal(); // The user must see the outcome of a write, which may include a new token.
+      dialog.current.showModal(); // Browsers do not let a page prevent a second Escape.
     } else if (dialog.current) {
       controller.abort();
       render(null, container);
@@ -94,7 +96,13 @@ function ActionDialog({ title, description, fields = {}, confirmText, submitText
     </form>
   `;
   return html`
-    <dialog ref=${dialog} aria-labelledby="dialog-title" aria-describedby="dialog-description" onClose=${onClose}>
+    <dialog
+      ref=${dialog}
+      aria-labelledby="dialog-title"
+      aria-describedby="dialog-description"
+      onCancel=${onCancel}
+      onClose=${onClose}
+    >
       <h2 id="dialog-title">${title}</h2>
       ${result ? html`<${Result} close=${close}>${result}<//>` : form}
     </dialog>
