@@ -20,7 +20,18 @@ public sealed class ClientConnectionTests
         await up.WaitForErrorLineAsync(line => line.Contains("open file limit is 1024", StringComparison.Ordinal));
         Assert.Single(up.ErrorLines, OrdoServeCluster.IsUnexpectedWarningLogLine);
 
-        var clients = await Task.WhenAll(Enumerable.Range(0, 1500).Select(_ => OpenIdleConnectionAsync(port + 10)));
+        // Fill the port one connection at a time, because a lower limit applies to those that have sent nothing yet.
+        var clients = new List<Socket>();
+        await Eventually.TrueAsync("182 connections have been served", async () =>
+        {
+            clients.Add(await OpenIdleConnectionAsync(port + 10));
+            await Eventually.TrueAsync("the member responds or closes", () =>
+                clients[^1].Poll(0, SelectMode.SelectRead)
+            );
+            return clients.Count(IsSocketOpen) == 182;
+        });
+        var excessClients = Enumerable.Range(0, 1500 - 182).Select(_ => OpenIdleConnectionAsync(port + 10));
+        clients.AddRange(await Task.WhenAll(excessClients));
         await up.WaitForErrorLineAsync(line =>
             line.Contains("The API port is at its limit of 182 connections", StringComparison.Ordinal)
         );
@@ -38,7 +49,7 @@ public sealed class ClientConnectionTests
             () => $"182 open connections, not {clients.Count(IsSocketOpen)}",
             () => Task.FromResult(clients.Count(IsSocketOpen) == 182)
         );
-        Array.ForEach(clients, client => client.Dispose());
+        clients.ForEach(client => client.Dispose());
         Assert.False(up.ExitCodeTask.IsCompleted);
     }
 

@@ -408,8 +408,7 @@ public sealed class EtcdBackendTests
         await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
             etcd.ConfigureAsOrdoBackend(cluster, ("maxBytes", 16 * 1024 * 1024))
         );
-        MemberHttpResponse? response = null;
-        await Eventually.TrueAsync("requests fail as unavailable", async () =>
+        await Eventually.TrueAsync("requests fail with a hint about compaction", async () =>
         {
             await Task.WhenAll(
                 Enumerable
@@ -418,10 +417,10 @@ public sealed class EtcdBackendTests
                         etcd.RunEtcdctlWithRetryAsync("put", $"somebody-else-{number % 2}", new string('x', 100_000))
                     )
             );
-            response = await cluster.GetMemberClient(1).NextIdsAsync(SequenceName);
-            return response.StatusCode == HttpStatusCode.ServiceUnavailable;
+            var response = await cluster.GetMemberClient(1).NextIdsAsync(SequenceName);
+            return response.StatusCode == HttpStatusCode.ServiceUnavailable
+                && response.Body.Contains("--auto-compaction-retention", StringComparison.Ordinal);
         });
-        Assert.Contains("--auto-compaction-retention", response!.Body, StringComparison.Ordinal);
 
         // etcd reports freed space only after a write, so the member must not stop writing completely.
         await etcd.WaitForNextWriteAsync("ordo/clock");

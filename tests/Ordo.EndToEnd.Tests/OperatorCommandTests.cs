@@ -74,6 +74,11 @@ public sealed class OperatorCommandTests
         await Eventually.TrueAsync("the removal of one of three voters is explained", async () =>
         {
             var refusal = await cluster.RunOrdoAsync("cluster", "remove", "3");
+            if (refusal.ExitCode == 1)
+            {
+                return false; // The cluster was briefly unavailable.
+            }
+
             refusal.AssertFailedWithOneErrorLine(2, "Nothing was removed", "--yes");
             return refusal
                 .ErrorLines[0]
@@ -84,14 +89,17 @@ public sealed class OperatorCommandTests
         });
 
         cluster.KillMember(1);
-        (await cluster.RunOrdoAsync("cluster", "health", "--timeout", "1m")).AssertSuccess();
-        cluster.KillMember(2);
-        var health = await cluster.RunOrdoAsync("cluster", "health", "--json");
-        Assert.Contains("No quorum", health.OutputLines[0], StringComparison.Ordinal);
-        Assert.Equal(
-            (1, false),
-            (health.ExitCode, (bool)JsonNode.Parse(Assert.Single(health.OutputLines))!["healthy"]!)
+        await Eventually.TrueAsync("two of three members are healthy", async () =>
+            (await cluster.RunOrdoAsync("cluster", "health")).ExitCode == 0
         );
+        cluster.KillMember(2);
+        await Eventually.TrueAsync("the last member reports that it has no quorum", async () =>
+        {
+            var health = await cluster.RunOrdoAsync("cluster", "health", "--json");
+            var report = Assert.Single(health.OutputLines);
+            Assert.Equal((1, false), (health.ExitCode, (bool)JsonNode.Parse(report)!["healthy"]!));
+            return report.Contains("No quorum", StringComparison.Ordinal);
+        });
     }
 
     [Fact]

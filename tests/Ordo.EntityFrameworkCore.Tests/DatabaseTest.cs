@@ -1,4 +1,5 @@
 using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.Extensions.Time.Testing;
 using Ordo.Testing;
 
 namespace Ordo.EntityFrameworkCore.Tests;
@@ -12,6 +13,9 @@ public abstract class DatabaseTest(PostgresFixture? postgres) : IAsyncLifetime
 
     private readonly TemporaryFolder _folder = new();
 
+    /// <summary>The member's clock. It starts at the system time, which the reconciler uses.</summary>
+    protected FakeTimeProvider Clock { get; } = new(DateTimeOffset.UtcNow);
+
     protected OrdoTestMember Member { get; private set; } = null!;
 
     protected string ConnectionString { get; private set; } = "";
@@ -20,7 +24,7 @@ public abstract class DatabaseTest(PostgresFixture? postgres) : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        Member = await OrdoTestMember.StartAsync();
+        Member = await OrdoTestMember.StartAsync(new OrdoTestOptions { TimeProvider = Clock });
         await Sequence.CreateAsync(new NumberFormat("{yyyy}-{id}", NumberPeriod.Year));
         ConnectionString = postgres is null
             ? $"Data Source={_folder["billing.db"]};Pooling=false"

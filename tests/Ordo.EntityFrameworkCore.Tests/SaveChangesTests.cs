@@ -51,7 +51,7 @@ public abstract class SaveChangesTests(PostgresFixture? postgres) : DatabaseTest
     public async Task Retry_after_the_key_has_expired_gets_a_new_number()
     {
         await SaveAndRollBackAsync(new Invoice("a"));
-        Member.AdvanceTime(TimeSpan.FromDays(8));
+        Clock.Advance(TimeSpan.FromDays(8));
         Assert.Equal("2026-2", await SaveAsync(new Invoice("a")));
         Assert.Equal([("2026-1", DiscrepancyKind.Missing)], await ReconcileAsync(ReportAtOnce));
     }

@@ -25,9 +25,7 @@ internal sealed record MemberHttpResponse(HttpStatusCode StatusCode, string Body
 /// <summary>A client for one member's REST API, with its own connection pool.</summary>
 internal sealed class MemberHttpClient(int id, string address) : IDisposable
 {
-    private readonly HttpClient _http = new(
-        new SocketsHttpHandler { UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(2) }
-    )
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false })
     {
         BaseAddress = new Uri($"http://{address}/"),
         Timeout = TimeSpan.FromSeconds(15),

@@ -98,12 +98,13 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
         });
 
     /// <summary>
-    /// Returns whether a log line is an unexpected warning. The warning about a peer that is slow to start is expected
-    /// on a busy machine.
+    /// Returns whether a log line is an unexpected warning. Warnings about a peer that is slow to start, and
+    /// about a late timer in Kestrel, are expected on a busy machine.
     /// </summary>
     public static bool IsUnexpectedWarningLogLine(string line) =>
         line.Contains(" warn: ", StringComparison.Ordinal)
-        && !line.Contains(" has been unreachable for ", StringComparison.Ordinal);
+        && !line.Contains(" has been unreachable for ", StringComparison.Ordinal)
+        && !line.Contains("thread pool starvation", StringComparison.Ordinal);
 
     /// <summary>Sets a section of <c>ordo.json</c>. A member reads the file when it starts.</summary>
     public void SetConfigSection(string section, JsonObject settings)

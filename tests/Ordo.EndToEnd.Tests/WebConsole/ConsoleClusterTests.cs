@@ -28,7 +28,9 @@ public sealed class ConsoleClusterTests(ChromiumFixture chromium) : IClassFixtur
             ""
         );
         await console.ShowsAsync("Healthy Quorum 3 of 3 voters up, 2 needed");
-        await cluster.GetMemberClient(follower).NextIdsAsync("tickets");
+        await Eventually.TrueAsync("an ID is issued", async () =>
+            await cluster.GetMemberClient(follower).TryNextIdsAsync("tickets", "key") is { IsRetryable: false }
+        );
         await console.ShowsAsync("sequences 1 of");
         await Expect(console.Rows).ToContainTextAsync([" ms", " ms", " ms"]);
         await Expect(console.Main.Locator(".u-axis")).ToHaveCountAsync(4);
