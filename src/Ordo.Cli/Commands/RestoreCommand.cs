@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Ordo.Cli.Local;
 using Ordo.CommandLine;
 using Ordo.Primitives;
 using Ordo.Replication;

@@ -3,7 +3,6 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Ordo.Server.Backends.Etcd;
-using Ordo.Storage;
 
 namespace Ordo.Server.Options;
 
@@ -108,40 +107,32 @@ internal sealed class ClusterFile(IEnumerable<ClusterFileMember> members)
     /// </exception>
     public static ClusterFile Load(string path) => ServerConfiguration.ReadFileWithoutOverrides(path).ClusterFile;
 
-    /// <summary>Writes the file atomically. A crash leaves either the old file or the new one.</summary>
-    /// <remarks>The contents are flushed. To make the rename durable, the caller must flush the directory.</remarks>
-    /// <exception cref="IOException">The directory does not exist or cannot be written.</exception>
+    /// <summary>Writes the contents of the file.</summary>
+    /// <param name="file">The destination, which stays open.</param>
     /// <param name="etcdServers">The servers of the etcd log backend, or null for the Raft backend.</param>
     /// <param name="etcdPrefix">The key prefix in that etcd, or null for the default.</param>
-    public void Save(string path, string? etcdServers = null, string? etcdPrefix = null)
+    public void WriteTo(Stream file, string? etcdServers = null, string? etcdPrefix = null)
     {
-        var tempPath = path + ".new";
-        using (var file = File.Create(tempPath))
+        using var writer = new Utf8JsonWriter(file, new JsonWriterOptions { Indented = true });
+        var cluster = new JsonObject
         {
-            using var writer = new Utf8JsonWriter(file, new JsonWriterOptions { Indented = true });
-            var cluster = new JsonObject
+            ["members"] = JsonSerializer.SerializeToNode(Members, ClusterFileJsonContext.Default.Members),
+        };
+        var content = new JsonObject { ["cluster"] = cluster };
+        if (etcdServers is not null)
+        {
+            cluster.Insert(0, "name", Guid.NewGuid()); // Members derive the cluster ID from this name.
+            content["backend"] = "etcd";
+            content["etcd"] = new JsonObject
             {
-                ["members"] = JsonSerializer.SerializeToNode(Members, ClusterFileJsonContext.Default.Members),
+                ["servers"] = etcdServers,
+                ["prefix"] = etcdPrefix ?? new EtcdBackendOptions().KeyPrefix,
             };
-            var content = new JsonObject { ["cluster"] = cluster };
-            if (etcdServers is not null)
-            {
-                cluster.Insert(0, "name", Guid.NewGuid()); // Members derive the cluster ID from this name.
-                content["backend"] = "etcd";
-                content["etcd"] = new JsonObject
-                {
-                    ["servers"] = etcdServers,
-                    ["prefix"] = etcdPrefix ?? new EtcdBackendOptions().KeyPrefix,
-                };
-            }
-
-            content.WriteTo(writer);
-            writer.Flush();
-            file.WriteByte((byte)'\n');
-            file.FlushToDisk();
         }
 
-        File.Move(tempPath, path, overwrite: true);
+        content.WriteTo(writer);
+        writer.Flush();
+        file.WriteByte((byte)'\n');
     }
 
     /// <summary>Returns a member's data directory, resolved against the directory of the file.</summary>

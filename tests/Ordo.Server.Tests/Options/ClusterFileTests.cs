@@ -18,18 +18,6 @@ public sealed class ClusterFileTests
         );
     }
 
-    [Fact]
-    public void Save_and_load_round_trip()
-    {
-        using var directory = new TemporaryFolder();
-        var path = directory[ClusterFile.FileName];
-        ClusterFile.Create(5, basePort: 21_000).Save(path);
-        ClusterFile.Create(2, basePort: 22_000).Save(path);
-        Assert.Equal(ClusterFile.Create(2, basePort: 22_000).Members, ClusterFile.Load(path).Members);
-        Assert.Equal([path], Directory.GetFiles(directory.Path));
-        Assert.Equal(directory["member-2"], ClusterFile.GetDataDirectory(path, ClusterFile.Load(path).Members[1]));
-    }
-
     [Theory]
     [InlineData(0, 7400, "The number of members is 0; allowed: 1 to 255.")]
     [InlineData(256, 7400, "The number of members is 256; allowed: 1 to 255.")]
