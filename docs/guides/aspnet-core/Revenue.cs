@@ -33,7 +33,7 @@ internal sealed class PaymentHandler(IReplica<Revenue> revenue) : ITopicMessageH
     }
 }
 
-[JsonSourceGenerationOptions(UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow)]
+[JsonSourceGenerationOptions(IncludeFields = true, UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow)]
 [JsonSerializable(typeof(Payment))]
 [JsonSerializable(typeof(Revenue))]
 internal sealed partial class AppJson : JsonSerializerContext;

@@ -135,13 +135,14 @@ public static class OrdoClientServiceCollectionExtensions
     /// <param name="topic">The topic of the state. Ordo creates the topic if it does not exist.</param>
     /// <param name="serializer">
     /// Saves the whole state. The replica checks only that a restored copy produces the same bytes, so it cannot notice
-    /// a field that is never saved.
+    /// a field that is never saved. Sort collections whose order can change in a restore.
     /// </param>
     /// <param name="commandType">Serializes commands, in place of <see cref="ReplicaOptions.JsonOptions"/>.</param>
     /// <param name="resultType">Serializes the results of commands that have an idempotency key.</param>
     /// <param name="options">The options, or null for the defaults.</param>
     /// <returns>The same services, for chaining.</returns>
     /// <exception cref="InvalidOperationException">The state is already registered with another topic.</exception>
+    /// <exception cref="ArgumentException">The JSON settings omit fields or allow unmapped members.</exception>
     public static IServiceCollection AddReplica<TState, TCommand, TResult>(
         this IServiceCollection services,
         string topic,

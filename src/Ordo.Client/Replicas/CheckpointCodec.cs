@@ -94,7 +94,7 @@ internal sealed class CheckpointCodec<TState>
             if (separatorIndex < 0)
             {
                 throw new JsonException(
-                    "The checkpoint has an unknown format. It is corrupt, or it was not saved " + "by a replica."
+                    "The checkpoint has an unknown format. It is corrupt, or it was not saved by a replica."
                 );
             }
 

@@ -116,7 +116,15 @@ internal abstract class CommandDispatcher<TState>
 
     private sealed class JsonValueSerializer(JsonTypeInfo type) : IValueSerializer
     {
-        public byte[] Serialize(object? value) => JsonSerializer.SerializeToUtf8Bytes(value, type);
+        /// <exception cref="NotSupportedException">The JSON would restore a different value.</exception>
+        public byte[] Serialize(object? value)
+        {
+            var json = JsonSerializer.SerializeToUtf8Bytes(value, type);
+            var jsonOfCopy = JsonSerializer.SerializeToUtf8Bytes(Deserialize(json), type);
+            return json.SequenceEqual(jsonOfCopy)
+                ? json
+                : throw new NotSupportedException($"A JSON round trip loses data of {type.Type.Name}.");
+        }
 
         public object? Deserialize(ReadOnlyMemory<byte> data) => JsonSerializer.Deserialize(data.Span, type);
     }

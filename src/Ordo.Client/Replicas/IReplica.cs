@@ -239,14 +239,17 @@ public static class ReplicaExtensions
     /// <param name="topic">The topic of the state. Ordo creates the topic if it does not exist.</param>
     /// <param name="serializer">
     /// Saves the whole state. The replica checks only that a restored copy produces the same bytes, so it cannot notice
-    /// a field that is never saved.
+    /// a field that is never saved. Sort collections whose order can change in a restore.
     /// </param>
     /// <param name="commandType">Serializes commands, in place of <see cref="ReplicaOptions.JsonOptions"/>.</param>
     /// <param name="resultType">Serializes the results of commands that have an idempotency key.</param>
     /// <param name="options">The options, or null for the defaults.</param>
     /// <param name="cancellationToken">Ends the wait for the current state.</param>
     /// <returns>The replica, which keeps up with the topic until it is disposed.</returns>
-    /// <exception cref="ArgumentException">An option is outside its limits, or a new state cannot be saved.</exception>
+    /// <exception cref="ArgumentException">
+    /// An option is outside its limits, a new state cannot be saved, or the JSON settings omit fields or allow unmapped
+    /// members.
+    /// </exception>
     /// <exception cref="OrdoRejectedException">Access was denied, or the stored state cannot be loaded.</exception>
     /// <exception cref="OrdoUnavailableException">No member responded in time.</exception>
     public static Task<IReplica<TState>> JoinAsync<TState, TCommand, TResult>(

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Ordo.Client;
@@ -35,6 +36,8 @@ internal static class ReplicaFactory
         ArgumentNullException.ThrowIfNull(serializer);
         ArgumentNullException.ThrowIfNull(commandType);
         ArgumentNullException.ThrowIfNull(resultType);
+        ThrowIfLossy(commandType, nameof(commandType));
+        ThrowIfLossy(resultType, nameof(resultType));
         return (topic, options) =>
             new Replica<TState>(
                 topic,
@@ -42,5 +45,22 @@ internal static class ReplicaFactory
                 CommandDispatcher<TState>.Create(commandType, resultType),
                 CheckpointCodec<TState>.CreateWithoutReflection(serializer)
             );
+    }
+
+    /// <summary>
+    /// Rejects the defaults of System.Text.Json, which drop data in ways that a round trip cannot reveal. They write a
+    /// tuple as an empty object, and they let an old replica ignore a new property of a command and diverge.
+    /// </summary>
+    private static void ThrowIfLossy(JsonTypeInfo type, string parameterName)
+    {
+        if (type.Options is not { IncludeFields: true, UnmappedMemberHandling: JsonUnmappedMemberHandling.Disallow })
+        {
+            throw new ArgumentException(
+                $"The JSON settings for {type.Type.Name} can silently lose data. In the [JsonSourceGenerationOptions] "
+                    + "of your JsonSerializerContext, set IncludeFields = true and "
+                    + "UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow.",
+                parameterName
+            );
+        }
     }
 }

@@ -46,6 +46,43 @@ public sealed partial class ReplicaWithoutReflectionTests
     }
 
     [Fact]
+    public async Task Result_is_never_replaced_by_an_incomplete_copy()
+    {
+        await using var member = await OrdoTestMember.StartAsync(Options);
+        var topic = member.Client.GetTopic("accounts");
+        await using var replica = await topic.JoinAsync(
+            new AccountOpenerSerializer(),
+            AccountJson.Default.Deposit,
+            AccountJson.Default.Account,
+            cancellationToken: Cancellation
+        );
+
+        var first = await replica.SubmitAsync(new Deposit(-1), "key", Cancellation);
+        var retried = await replica.SubmitAsync(new Deposit(-1), "key", Cancellation);
+
+        Assert.True(first.WasOverdrawn);
+        Assert.True(retried.WasOverdrawn);
+    }
+
+    [Theory]
+    [InlineData(false, JsonUnmappedMemberHandling.Disallow)]
+    [InlineData(true, JsonUnmappedMemberHandling.Skip)]
+    public void Rejects_JSON_settings_that_lose_data(bool includeFields, JsonUnmappedMemberHandling unmapped)
+    {
+        var lossy = new AccountJson(
+            new JsonSerializerOptions { IncludeFields = includeFields, UnmappedMemberHandling = unmapped }
+        );
+        var services = new ServiceCollection();
+
+        Assert.Throws<ArgumentException>("commandType", () =>
+            services.AddReplica("a", new Serializer(), lossy.Deposit, AccountJson.Default.Int32)
+        );
+        Assert.Throws<ArgumentException>("resultType", () =>
+            services.AddReplica("a", new Serializer(), AccountJson.Default.Deposit, lossy.Int32)
+        );
+    }
+
+    [Fact]
     public void State_cannot_be_registered_for_two_topics()
     {
         var services = new ServiceCollection().AddReplica(
@@ -97,6 +134,25 @@ public sealed partial class ReplicaWithoutReflectionTests
             JsonSerializer.Deserialize(data.Span, AccountJson.Default.Account)!;
     }
 
+    /// <summary>A state whose result does not survive a JSON round trip.</summary>
+    private sealed class AccountOpener : IReplicatedState<Deposit, Account>
+    {
+        public Account Apply(Deposit command)
+        {
+            var account = new Account();
+            account.Apply(command);
+            return account;
+        }
+    }
+
+    private sealed class AccountOpenerSerializer : IReplicaSerializer<AccountOpener>
+    {
+        public byte[] Serialize(AccountOpener state) => [];
+
+        public AccountOpener Deserialize(ReadOnlyMemory<byte> data) => new();
+    }
+
+    [JsonSourceGenerationOptions(IncludeFields = true, UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow)]
     [JsonSerializable(typeof(Account))]
     [JsonSerializable(typeof(Deposit))]
     private sealed partial class AccountJson : JsonSerializerContext;
