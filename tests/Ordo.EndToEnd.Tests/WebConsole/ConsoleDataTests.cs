@@ -73,6 +73,11 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
         var csv = System.Text.Encoding.UTF8.GetString(File.ReadAllBytes(await download.PathAsync()));
         Assert.Matches("^\uFEFFnumber;.*\nBER-26Q2-1;.*\nBER-26Q2-2;.*\n$", csv);
 
+        await console.Page.ReloadAsync();
+        await CheckAgainstListAsync(console, "BER-26Q2-1\nBER-26Q2-2"u8.ToArray());
+        await Expect(console.Dialog).ToContainTextAsync("Checked 2 numbers and found 0 differences");
+        await console.Page.ReloadAsync();
+
         await console.Main.GetByLabel("Series").SelectOptionAsync("");
         await console.ListsAsync("MUC-26Q2-1", "BER-26Q2-2", "BER-26Q2-1");
         await console.SearchAsync("BER-26Q2-1");
@@ -111,18 +116,7 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
 
         var list =
             "\uFEFFnumber;note\r\n2025/1\r\n\"2026/1\";\"line\n2026/4\"\n2026/2\n2026/2\n2026/3\n2026/9"u8.ToArray();
-        await console.Button("Check against a list").ClickAsync();
-        await console
-            .Dialog.GetByLabel("The numbers")
-            .SetInputFilesAsync(
-                new FilePayload
-                {
-                    Name = "list.csv",
-                    MimeType = "text/csv",
-                    Buffer = list,
-                }
-            );
-        await console.SubmitAsync();
+        await CheckAgainstListAsync(console, list);
         await Expect(console.Dialog).ToContainTextAsync("Checked 4 numbers and found 4 differences");
         await Expect(console.Dialog.GetByRole(AriaRole.Cell))
             .ToContainTextAsync([
@@ -275,5 +269,18 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
         await console.ShowsAsync("only its built-in nodes");
         await console.GoToAsync("tree/%2E%2E/%2E%2E/cluster");
         await console.ShowsAsync("cannot be used in a URL");
+    }
+
+    private static async Task CheckAgainstListAsync(ConsolePage console, byte[] list)
+    {
+        var file = new FilePayload
+        {
+            Name = "list.csv",
+            MimeType = "text/csv",
+            Buffer = list,
+        };
+        await console.Button("Check against a list").ClickAsync();
+        await console.Dialog.GetByLabel("The numbers").SetInputFilesAsync(file);
+        await console.SubmitAsync();
     }
 }

@@ -8,15 +8,17 @@ import { plural } from '../format.js';
 const batchSize = 10_000;
 const maxListedDifferences = 200;
 
-export function checkRegister(path, period) {
+export function checkRegister(path, filter) {
+  const periods = filter.period ?? 'all periods';
+  const scope = filter.series ? `series ${filter.series} in ${periods}` : periods;
   const hint = 'One number per line, or a CSV file with the numbers in the first column.';
   openDialog({
     title: 'Check against a list',
-    description: `Checks that each valid number of ${period ?? 'all periods'} is on exactly one of your documents.`,
+    description: `Checks that each valid number of ${scope} is on exactly one of your documents.`,
     fields: { file: { label: 'The numbers on your documents', type: 'file', required: true, hint } },
     submitText: 'Check',
     isCancelable: true,
-    run: async ({ file }, task) => report(await compare(await countNumbers(await file.text()), path, period, task)),
+    run: async ({ file }, task) => report(await compare(await countNumbers(await file.text()), path, filter, task)),
   });
 }
 
@@ -40,7 +42,7 @@ async function countNumbers(text) {
   return counts;
 }
 
-async function compare(unmatched, path, period, { signal, showProgress }) {
+async function compare(unmatched, path, { period, series }, { signal, showProgress }) {
   const result = { checked: 0, differenceCount: 0, differences: [] };
   const record = (number, problem) => {
     if (problem && ++result.differenceCount <= maxListedDifferences) {
@@ -48,12 +50,12 @@ async function compare(unmatched, path, period, { signal, showProgress }) {
     }
   };
 
-  // Read all periods, so that the documents of other periods are not reported as unknown.
+  // Read the whole register, so that the documents of other periods and series are not reported as unknown.
   let numbers = [];
   do {
     ({ numbers } = await get(path, { after: numbers.at(-1)?.number, limit: batchSize }, signal));
     for (const entry of numbers) {
-      if (!period || entry.period === period) {
+      if ((!period || entry.period === period) && (!series || entry.series === series)) {
         result.checked++;
         record(entry.number, findProblem(entry, unmatched.get(entry.number) ?? 0));
       }

@@ -52,7 +52,7 @@ export function Register({ name, query, permissions }) {
   const seriesChoices = [['', 'All series'], ...distinctChoices('series')];
   const actions = [
     linkButton('Periods and settings', link(['sequences', name])),
-    button('Check against a list', () => checkRegister(registerPath(name), query.period)),
+    button('Check against a list', () => checkRegister(registerPath(name), query)),
     button('Export CSV', () => exportCsv(name, query)),
   ];
   const noRows =

@@ -23,7 +23,7 @@ export const sequencePath = name => `v1/sequences/${segment(name)}`;
 
 export const useSequence = name => useQuery(signal => get(sequencePath(name), {}, signal), [name]);
 
-export const hasSeries = sequence => sequence?.format?.includes('{series}') ?? false;
+const hasSeries = sequence => sequence?.format?.includes('{series}') ?? false;
 
 function lastNumber({ format, lastText, last, start }) {
   const isUsed = format ? lastText : last >= start;
@@ -95,7 +95,8 @@ function periods(sequence, after, isAdmin) {
     return empty('A period begins with its first number:', `ordo next ${name} --date ${today}${seriesOption}`);
   }
   const remaining = periods.filter(row => !after || periodKey(row) < after).reverse();
-  const toggle = row => button(row.closed ? 'Reopen' : 'Close', () => togglePeriod(name, row), { subject: row.period });
+  const toggle = row =>
+    button(row.closed ? 'Reopen' : 'Close', () => togglePeriod(sequence, row), { subject: row.period });
   const seriesLink = ({ period, series }) =>
     series ? html`<a href=${link(['registers', name], { period, series })}>${series}</a>` : 'any new series';
   return [
@@ -159,6 +160,7 @@ function previewNumber(sequence) {
       ...(hasSeries(sequence) && { series: { label: 'Series', required: true } }),
     },
     submitText: 'Preview',
+    isCancelable: true,
     run: async (query, { signal }) => {
       const { text } = await get(`${sequencePath(sequence.name)}/preview`, query, signal);
       return html`<p>The next number is <code>${text}</code>.</p>`;
@@ -194,8 +196,9 @@ function editSequence({ name, format, keyRetentionMs }) {
   });
 }
 
-function togglePeriod(name, { period, series, closed }) {
-  const scope = series ? ' for all series' : '';
+function togglePeriod(sequence, { period, closed }) {
+  const { name } = sequence;
+  const scope = hasSeries(sequence) ? ' for all series' : '';
   const action = closed ? 'Reopen' : 'Close';
   openDialog({
     title: `${action} the period ${period}${scope}`,
