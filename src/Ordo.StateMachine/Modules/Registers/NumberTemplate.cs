@@ -78,16 +78,21 @@ public sealed record NumberTemplate(DateOnly DocumentDate, string Prefix, int Mi
         var prefix = reader.ReadString();
         var widthAndFlag = reader.ReadByte();
         var template = new NumberTemplate(date, prefix, widthAndFlag & ~ExtendedFlag, reader.ReadString());
-        if ((widthAndFlag & ExtendedFlag) == 0)
+        if ((widthAndFlag & ExtendedFlag) != 0)
         {
-            return template;
+            template = template with
+            {
+                Series = reader.ReadString(),
+                CheckDigitKind = (CheckDigitKind)reader.ReadByte(),
+                TextAfterCheckDigits = reader.ReadString(),
+            };
         }
 
-        return template with
+        if (template.MinIdDigits > ZeroPadding.Length + 1 || !Enum.IsDefined(template.CheckDigitKind))
         {
-            Series = reader.ReadString(),
-            CheckDigitKind = (CheckDigitKind)reader.ReadByte(),
-            TextAfterCheckDigits = reader.ReadString(),
-        };
+            reader.MarkFailed();
+        }
+
+        return template;
     }
 }

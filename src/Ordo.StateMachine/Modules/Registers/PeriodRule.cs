@@ -221,6 +221,10 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
     /// <summary>Returns whether a period can begin in a year.</summary>
     internal static bool IsValidYear(int year) => year >= MinDocumentDate.Year - 1 && year <= MaxDocumentDate.Year;
 
+    /// <summary>Returns whether a period can begin on a date. The date may come from a damaged snapshot.</summary>
+    internal bool IsPeriodStartDate(DateOnly date) =>
+        (Kind == PeriodKind.None || date.Year > DateOnly.MinValue.Year) && GetPeriodStartDate(date) == date;
+
     private bool TryParseQuarterOrWeekName(string name, out DateOnly periodStart)
     {
         periodStart = default;

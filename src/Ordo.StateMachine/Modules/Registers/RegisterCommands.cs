@@ -337,7 +337,7 @@ public sealed record ArchiveNumbersCommand(string RegisterName, string PeriodNam
         ?? (
             PeriodName is { Length: <= NumberFormat.MaxPatternLength }
                 ? null
-                : "The period name is too long. Specify the period that the numbers belong to, " + "such as 2026."
+                : "The period name is too long. Specify the period that the numbers belong to, such as 2026."
         );
 
     internal override CommandDefinition GetDefinition() => Definition;

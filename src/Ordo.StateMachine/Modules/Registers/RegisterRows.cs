@@ -18,6 +18,7 @@ internal readonly record struct RegisterRow(string RegisterName, PeriodRule Peri
     /// </summary>
     public bool IsExtended
     {
+        // A maximum length implies the flag. Testing both lets the hash detect a flipped bit in MaxLength.
         get => field || MaxLength != 0;
         init;
     }
@@ -129,6 +130,8 @@ internal readonly record struct PeriodRow(
         writer.WriteUInt32((uint)LastDocumentDate.DayNumber);
         writer.WriteUInt64((ulong)ClosedAtMs);
         writer.WriteVarUInt64(OwnerUserId);
+
+        // Only a series has an index. Testing both lets the hash detect a flipped bit in SeriesIndex.
         if (Series.Length > 0 || SeriesIndex != 0)
         {
             writer.WriteString(Series);

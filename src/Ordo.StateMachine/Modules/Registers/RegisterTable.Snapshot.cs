@@ -130,7 +130,7 @@ internal sealed partial class RegisterTable
         var register = _sequences.Find(row.RegisterName)?.NumberRegister;
         var isValid =
             register is { FormatRows.Count: > 0 }
-            && register.Row.PeriodRule.GetPeriodStartDate(row.PeriodStartDate) == row.PeriodStartDate
+            && register.Row.PeriodRule.IsPeriodStartDate(row.PeriodStartDate)
             && register.FindPeriod(row.Key) is null
             && register.Series.IsConsistentWith(row);
         (_lastLoadedRegister, _lastLoadedPeriod) = isValid ? (register, register!.AddPeriod(row)) : default;

@@ -20,8 +20,27 @@ internal sealed class SeriesTable
     public string GetName(int index) => _namesByIndex.GetValueOrDefault(index, "");
 
     /// <summary>Returns the index that a series has, or that it gets if it is added next.</summary>
-    public int GetIndex(string series) =>
-        series.Length == 0 ? 0 : _indexesByName.GetValueOrDefault(series, _indexesByName.Count + 1);
+    public int GetIndex(string series)
+    {
+        if (series.Length == 0)
+        {
+            return 0;
+        }
+
+        if (_indexesByName.TryGetValue(series, out var index))
+        {
+            return index;
+        }
+
+        // The indexes are consecutive unless they come from a snapshot that was edited.
+        index = _namesByIndex.Count + 1;
+        while (_namesByIndex.ContainsKey(index))
+        {
+            index--;
+        }
+
+        return index;
+    }
 
     /// <summary>Returns a rejection unless all the given series can be used together with the existing ones.</summary>
     public CommandResult? Check(params ReadOnlySpan<string> requested)
