@@ -183,6 +183,11 @@ public static class TestPortAllocator
             {
                 // .NET binds with SO_REUSEADDR, so a conflict with another such socket may appear only in Listen.
                 socket.Listen();
+                if (OperatingSystem.IsLinux())
+                {
+                    // Closing is not enough, because a child that another test has just forked shares the socket.
+                    socket.Shutdown(SocketShutdown.Both);
+                }
             }
 
             return true;

@@ -306,11 +306,14 @@ public sealed class FileServerProcessTests : IAsyncDisposable
 
             await CreateFileOnServerWithRetryAsync(0, "a");
             Assert.Equal(
-                [
-                    @"""    SERVER: ERROR: INVALID COMMAND 'format c:'\n""",
-                    @"""    SERVER: ERROR: INVALID COMMAND ''\n""",
-                ],
-                await SendCommandsWithPythonClientAsync(0, "format c:", $"append a {new string('x', 100_000)}")
+                [@"""    SERVER: ERROR: INVALID COMMAND 'format c:'\n"""],
+                await SendCommandsWithPythonClientAsync(0, "format c:")
+            );
+
+            // In this protocol, a short pause ends a request. A busy machine can cause one in the middle of a long one.
+            await Eventually.TrueAsync("the long command arrives without a pause and is rejected", async () =>
+                await SendCommandsWithPythonClientAsync(0, $"append a {new string('x', 100_000)}")
+                    is [@"""    SERVER: ERROR: INVALID COMMAND ''\n"""]
             );
             await StartServersAndWaitUntilReadyAsync(2);
             await CreateFileOnServerWithRetryAsync(2, "b");

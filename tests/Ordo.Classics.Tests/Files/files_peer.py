@@ -92,8 +92,10 @@ def lead(follower):
     for kind, *fields in receive(follower, "own leader port"):
         if kind == "follower_info":
             send(follower, "leader_info", fields[3])
-            send(follower, "history_replay", 0)
-            send(follower, "transaction_commit", "create replayed", 999, 0, -1, 0)
+            committed_count = fields[5]  # A follower that reconnects already has the transaction.
+            send(follower, "history_replay", committed_count)
+            if committed_count == "0":
+                send(follower, "transaction_commit", "create replayed", 999, 0, -1, 0)
             send(follower, "new_leader", 1000, 1)
             send(follower, "new_leader_commit", 1000)
             in_background(send_heartbeats)

@@ -68,8 +68,14 @@ public sealed class PrimaryBackupFailureTests : IAsyncDisposable
     public async Task Multicast_blocks_while_a_server_is_down_and_resumes_after_its_restart()
     {
         string[] options = ["--protocol", "multicast", .. LongFailureTimeoutArguments];
-        var servers = await _cluster.StartServersAsync([1, 2, 3], options);
+
+        // Issue ID 1 in an earlier run. Otherwise a call of that multicast could still be open when server 3 is killed,
+        // and server 1 would notice the failure before it has reserved ID 2.
+        var controller = await _cluster.StartControllerAndServersAsync(options);
         Assert.Equal(1, await _cluster.RequestNextIdAsync(server: 3));
+        await controller.KillAndWaitAsync();
+
+        var servers = await _cluster.StartServersAsync([1, 2, 3], options);
         await servers[3].KillAndWaitAsync();
         var blocked = _cluster.RequestNextIdAsync(server: 1);
 

@@ -70,7 +70,7 @@ if sys.argv[1] == "client":
     for line in sys.stdin:
         print(json.dumps(call(*line.split(" ", 2))), flush=True)
 else:
-    server = grpc.server(futures.ThreadPoolExecutor(max_workers=4))
+    server = grpc.server(futures.ThreadPoolExecutor(max_workers=1))
     services.add_RaftServiceServicer_to_server(Server(), server)
     server.add_insecure_port(sys.argv[2])
     server.start()

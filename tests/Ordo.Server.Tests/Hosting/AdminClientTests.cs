@@ -12,7 +12,7 @@ public sealed class AdminClientTests
     [Fact]
     public async Task Client_of_a_follower_finds_the_leader()
     {
-        await using var cluster = new TestCluster(3);
+        await using var cluster = TestCluster.CreateWithStableLeader(3);
         await Task.WhenAll(Enumerable.Range(1, 3).Select(cluster.StartMemberAsync));
         await using var observer = CreateClient(cluster, memberId: 1);
         await observer.GetSequence("a").NextAsync(Token);

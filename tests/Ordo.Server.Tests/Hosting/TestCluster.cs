@@ -72,6 +72,18 @@ internal sealed class TestCluster : IAsyncDisposable
 
     public OrdoServer BuildUnstartedMember(int id) => OrdoServer.Build(GetMemberOptions(id), LoggerFactory);
 
+    /// <summary>Creates a cluster whose election timeouts outlast the stalls of a busy machine.</summary>
+    public static TestCluster CreateWithStableLeader(int memberCount) =>
+        new(memberCount)
+        {
+            ConfigureOptions = options =>
+                options with
+                {
+                    ElectionTimeoutMin = TimeSpan.FromSeconds(4),
+                    ElectionTimeoutMax = TimeSpan.FromSeconds(5),
+                },
+        };
+
     public async Task<OrdoServer> StartMemberAsync(int id)
     {
         var server = BuildUnstartedMember(id);

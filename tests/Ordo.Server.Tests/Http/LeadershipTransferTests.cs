@@ -14,7 +14,7 @@ public sealed class LeadershipTransferTests
     [Fact]
     public async Task Any_member_transfers_leadership_to_the_requested_member()
     {
-        await using var cluster = new Hosting.TestCluster(3);
+        await using var cluster = Hosting.TestCluster.CreateWithStableLeader(3);
         await Task.WhenAll(Enumerable.Range(1, 3).Select(cluster.StartMemberAsync));
         await cluster.CreateApiClient(1).PostAsync("/v1/sequences/a/next");
         var leader = (int)(await cluster.CreateApiClient(1).GetAsync("/v1/cluster")).BodyJson["leader"]!;
@@ -48,15 +48,7 @@ public sealed class LeadershipTransferTests
     [InlineData(false)]
     public async Task Follower_forwards_the_removal_of_another_member_and_then_shows_it(bool removesLeader)
     {
-        await using var cluster = new Hosting.TestCluster(3)
-        {
-            ConfigureOptions = options =>
-                options with
-                {
-                    ElectionTimeoutMin = TimeSpan.FromSeconds(4),
-                    ElectionTimeoutMax = TimeSpan.FromSeconds(5),
-                },
-        };
+        await using var cluster = Hosting.TestCluster.CreateWithStableLeader(3);
         await Task.WhenAll(Enumerable.Range(1, 3).Select(cluster.StartMemberAsync));
         await Task.WhenAll(
             Enumerable.Range(1, 3).Select(id => cluster.CreateApiClient(id).PostAsync("/v1/sequences/a/next"))
