@@ -1,0 +1,179 @@
+using System.ComponentModel;
+using System.Diagnostics;
+
+namespace Ordo.Fuzzer;
+
+/// <summary>One run of AFL++ against an instrumented copy of this program.</summary>
+/// <remarks>The current directory must be the root of the repository.</remarks>
+internal sealed class AflRun(FuzzTarget target)
+{
+    public const string WorkerOption = "--worker";
+
+    private const int MaxInputBytes = 8 * 1024;
+    private const int HangTimeoutMs = 20_000;
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(30);
+    private static readonly string[] InstrumentedAssemblies =
+    [
+        "Ordo.Primitives.dll",
+        "Ordo.StateMachine.dll",
+        "Ordo.Replication.dll",
+        "Ordo.Raft.dll",
+    ];
+
+    private readonly string _directory = Path.Combine(
+        "artifacts",
+        "fuzz",
+        $"{target.Name}-{DateTime.UtcNow:yyyyMMdd-HHmmss}"
+    );
+
+    /// <summary>Runs the inputs that AFL++ sends, in a child process that is replaced if it hangs or dies.</summary>
+    public static void RunWorker(FuzzTarget target) =>
+        SharpFuzz.Fuzzer.OutOfProcess.Run(stream =>
+        {
+            using var input = new MemoryStream();
+            stream.CopyTo(input);
+            target.Run(input.ToArray());
+        });
+
+    /// <summary>Returns 0 if nothing was found, 1 if there are findings, and 2 if AFL++ could not run.</summary>
+    public int Run(int seconds, bool savesCorpus)
+    {
+        Console.WriteLine($"Fuzzing {target.Name} for {seconds} s in {_directory}");
+        var corpus = new CorpusFile(".", target);
+        var inputs = WriteInputs(target.CreateSeeds().Concat(corpus.Read()));
+
+        // AFL++ would merely skip an initial input that fails.
+        var findings = Directory
+            .GetFiles(inputs)
+            .Where(file => target.FindFailure(File.ReadAllBytes(file)) is not null)
+            .ToList();
+        if (findings.Count == 0)
+        {
+            if (!TryRunAfl(CreateStartInfo(inputs, CreateInstrumentedCopy(), seconds)))
+            {
+                return 2;
+            }
+
+            findings = ListFindings();
+            Console.WriteLine(
+                $"Ran {ReadStatistic("execs_done")} inputs, which covered {ReadStatistic("edges_found")} edges."
+            );
+        }
+
+        PrintFindings(findings);
+        if (findings.Count > 0)
+        {
+            return 1;
+        }
+
+        if (savesCorpus)
+        {
+            // AFL++ marks an input as redundant if smaller or faster inputs cover all of its edges.
+            var redundant = ListOutput("queue/.state/redundant_edges").Select(Path.GetFileName);
+            corpus.Write(ListOutput("queue").ExceptBy(redundant, Path.GetFileName).Select(File.ReadAllBytes));
+        }
+
+        return 0;
+    }
+
+    private string WriteInputs(IEnumerable<byte[]> inputs)
+    {
+        var directory = Directory.CreateDirectory(Path.Combine(_directory, "inputs")).FullName;
+        foreach (var (index, input) in inputs.Index())
+        {
+            File.WriteAllBytes(Path.Combine(directory, $"{index}"), input);
+        }
+
+        return directory;
+    }
+
+    private string CreateInstrumentedCopy()
+    {
+        var directory = Directory.CreateDirectory(Path.Combine(_directory, "program")).FullName;
+        foreach (var file in Directory.GetFiles(AppContext.BaseDirectory))
+        {
+            File.Copy(file, Path.Combine(directory, Path.GetFileName(file)));
+        }
+
+        foreach (var assembly in InstrumentedAssemblies)
+        {
+            SharpFuzz.Fuzzer.Instrument(Path.Combine(directory, assembly), _ => true, SharpFuzz.Options.Value);
+        }
+
+        return Path.Combine(directory, "Ordo.Fuzzer.dll");
+    }
+
+    private ProcessStartInfo CreateStartInfo(string inputs, string program, int seconds)
+    {
+        string[] limits = ["-V", $"{seconds}", "-t", $"{HangTimeoutMs}", "-G", $"{MaxInputBytes}"];
+        string[] worker = ["dotnet", program, target.Name, WorkerOption];
+        return new ProcessStartInfo("afl-fuzz", ["-i", inputs, "-o", _directory, .. limits, "--", .. worker])
+        {
+            UseShellExecute = false,
+            RedirectStandardOutput = true,
+            Environment =
+            {
+                ["AFL_NO_UI"] = "1",
+                // The instrumentation is in the assemblies, where AFL++ cannot see it. SharpFuzz uses a 64 KiB map.
+                ["AFL_SKIP_BIN_CHECK"] = "1",
+                ["AFL_MAP_SIZE"] = "65536",
+                // Run on a shared machine, without changes to the kernel's settings.
+                ["AFL_NO_AFFINITY"] = "1",
+                ["AFL_SKIP_CPUFREQ"] = "1",
+                ["AFL_I_DONT_CARE_ABOUT_MISSING_CRASHES"] = "1",
+            },
+        };
+    }
+
+    private bool TryRunAfl(ProcessStartInfo startInfo)
+    {
+        var logPath = Path.Combine(_directory, "afl.log");
+        using var log = File.CreateText(logPath);
+        using var afl = new Process { StartInfo = startInfo };
+        afl.OutputDataReceived += (_, line) => log.WriteLine(line.Data);
+        try
+        {
+            afl.Start();
+        }
+        catch (Win32Exception)
+        {
+            Console.Error.WriteLine("Could not start afl-fuzz. Install AFL++, on Debian with 'apt install afl++'.");
+            return false;
+        }
+
+        afl.BeginOutputReadLine();
+        while (!afl.WaitForExit(ProgressInterval))
+        {
+            Console.WriteLine(
+                $"Inputs in the queue: {ListOutput("queue").Length}. Findings so far: {ListFindings().Count}."
+            );
+        }
+
+        afl.WaitForExit(); // Only this overload waits for the last lines of output.
+        if (afl.ExitCode != 0)
+        {
+            Console.Error.WriteLine($"afl-fuzz failed with exit code {afl.ExitCode}. See {logPath}.");
+            PrintFindings(ListFindings());
+        }
+
+        return afl.ExitCode == 0;
+    }
+
+    private void PrintFindings(List<string> findings)
+    {
+        Console.WriteLine($"Findings: {findings.Count}");
+        findings.ForEach(file => Console.WriteLine($"  ./test fuzz {target.Name} --replay '{file}'"));
+    }
+
+    private List<string> ListFindings() => [.. ListOutput("crashes"), .. ListOutput("hangs")];
+
+    private string[] ListOutput(string folder) =>
+        Directory.Exists(GetOutputPath(folder)) ? Directory.GetFiles(GetOutputPath(folder), "id:*") : [];
+
+    private string ReadStatistic(string name) =>
+        File.ReadLines(GetOutputPath("fuzzer_stats"))
+            .Select(line => line.Split(':', StringSplitOptions.TrimEntries))
+            .Single(fields => fields[0] == name)[1];
+
+    private string GetOutputPath(string name) => Path.Combine(_directory, "default", name);
+}

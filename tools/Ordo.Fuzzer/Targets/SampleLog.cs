@@ -1,0 +1,92 @@
+using Ordo.Primitives;
+using Ordo.Simulation;
+using Ordo.StateMachine;
+
+namespace Ordo.Fuzzer.Targets;
+
+/// <summary>A short log of valid commands and the resulting state. Targets derive their seeds from it.</summary>
+internal sealed class SampleLog
+{
+    private const int GeneratedLogCount = 40;
+    private const int GeneratedLogLength = 25;
+    private const long TtlMs = 5000;
+
+    private SampleLog() => Append(new RaiseFeatureLevelCommand(State.Modules.MaxFeatureLevel));
+
+    public OrdoState State { get; } = new(CounterModule.Modules);
+
+    public List<CommandEnvelope> Entries { get; } = [];
+
+    public static IEnumerable<SampleLog> CreateAll() =>
+        [CreateWithLocks(), CreateWithTree(), .. Enumerable.Range(1, GeneratedLogCount).Select(Generate)];
+
+    /// <summary>Returns the origin that the next command needs if member 1 has sent all commands so far.</summary>
+    public static Origin GetNextOrigin(OrdoState state) => new(new MemberId(1), Incarnation: 1, state.Position + 1);
+
+    /// <summary>Uses the simulator's generator, which covers everything except leases, locks and the tree.</summary>
+    private static SampleLog Generate(int seed)
+    {
+        var log = new SampleLog();
+        var generator = new CommandGenerator(new SeededRandom((ulong)seed), new NumberUniquenessChecker())
+        {
+            IsOnlyWorkload = true,
+        };
+        while (log.Entries.Count < GeneratedLogLength)
+        {
+            var (command, session, principal) = generator.GenerateNextRequest(log.State);
+            if (command is not IncrementCounterCommand) // Only the simulator has this command.
+            {
+                generator.RecordOpenedSession(command, log.Append(command, session, principal));
+            }
+        }
+
+        return log;
+    }
+
+    private static SampleLog CreateWithLocks()
+    {
+        var log = new SampleLog();
+        ulong[] leases = [log.GrantLease(), log.GrantLease(), log.GrantLease(), log.GrantLease()];
+        foreach (var lease in leases)
+        {
+            log.Append(new AcquireLockCommand("job", lease, Enqueue: true));
+        }
+
+        log.Append(new WithdrawLockClaimCommand("job", leases[3], log.State.Position));
+        log.Append(new CloseLeaseCommand(leases[3]));
+        log.Append(new ReleaseLockCommand("job", leases[0]));
+        log.Append(new RenewLeasesCommand(leases));
+        log.Append(new ExpireLeaseCommand(leases[0], log.State.Position));
+        log.Append(new RevokeLeaseCommand(leases[1]));
+        return log;
+    }
+
+    private static SampleLog CreateWithTree()
+    {
+        var log = new SampleLog();
+        var lease = log.GrantLease();
+        TreeOperation[][] transactions =
+        [
+            [new CreateNode("/a", [1]), new CreateNode("/a/b", null, NodeLifetime.Ephemeral, IsSequential: true)],
+            [new CreateNode("/c", [], NodeLifetime.Container), new CreateNode("/c/d", [])],
+            [new CreateNode("/e", [], NodeLifetime.Ttl, TtlMs: TtlMs)],
+            [new CheckNode("/a", 0), new SetNodeData("/a", [2]), new DeleteNode("/c/d")],
+            [new SetNodeAcl("/a", [new AclEntry(NodePermissions.Read, "ip", "10.0.0.0/8")])],
+        ];
+        foreach (var operations in transactions)
+        {
+            log.Append(new UpdateTreeCommand(operations, AclIdentity.Anyone, lease));
+        }
+
+        return log;
+    }
+
+    private ulong GrantLease() => Append(new GrantLeaseCommand(TtlMs)).GetPayload<GrantedLease>().LeaseId;
+
+    private CommandResult Append(Command command, SessionRequestId? session = null, Principal principal = default)
+    {
+        var timeMs = State.ClusterTimeMs + 1;
+        Entries.Add(new CommandEnvelope(GetNextOrigin(State), timeMs, session, command, timeMs, principal));
+        return State.Apply(CommandTarget.Encode(Entries[^1])).Result;
+    }
+}
