@@ -44,6 +44,48 @@ public sealed class ExtendedRegisterTests
     }
 
     [Fact]
+    public void Register_that_starts_at_zero_survives_a_snapshot()
+    {
+        Create(WithoutSeries with { StartId = 0 });
+        Assert.Equal("2026-0", Next(""));
+
+        Reload();
+
+        Assert.Equal("2026-1", Next(""));
+    }
+
+    [Theory]
+    [InlineData("2026", 5, true)]
+    [InlineData("2026", -1, false)]
+    [InlineData("never", 5, false)]
+    public void Start_values_of_periods_are_validated(string period, long startId, bool isValid)
+    {
+        var command = WithoutSeries with { StartIdsByPeriodName = new Dictionary<string, long> { [period] = startId } };
+
+        Assert.Equal(isValid, command.Validate() is null);
+    }
+
+    [Fact]
+    public void Format_change_applies_to_a_period_that_has_only_a_start_value()
+    {
+        Create(WithoutSeries with { StartIdsByPeriodName = new Dictionary<string, long> { ["2026"] = 5 } });
+
+        AssertStatus(CommandStatus.Ok, new ChangeFormatCommand(Name, "R{yyyy}-{id}"));
+
+        Assert.Equal("R2026-5", Next(""));
+    }
+
+    [Fact]
+    public void Issuing_numbers_emits_an_event()
+    {
+        Create(WithoutSeries);
+
+        Issue("", count: 3);
+
+        Assert.Equal(3, Assert.Single(_driver.Events.OfType<IdsIssued>()).Count);
+    }
+
+    [Fact]
     public void New_format_must_fit_the_longest_series()
     {
         Create(WithSeries with { MaxLength = 14 });

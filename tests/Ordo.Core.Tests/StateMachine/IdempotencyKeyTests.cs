@@ -25,6 +25,22 @@ public sealed class IdempotencyKeyTests
     }
 
     [Fact]
+    public void Short_lived_key_is_kept_when_another_one_is_stored()
+    {
+        _driver.NextIds(key: IdempotencyKeyRules.ShortLivedPrefix + "1");
+        _driver.NextIds(key: IdempotencyKeyRules.ShortLivedPrefix + "2");
+
+        Assert.True(_driver.NextIds(key: IdempotencyKeyRules.ShortLivedPrefix + "1").IsReplayed);
+    }
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(IdempotencyKeyRules.MaxLength, true)]
+    [InlineData(IdempotencyKeyRules.MaxLength + 1, false)]
+    public void Length_of_an_encoded_key_is_checked(int length, bool isValid) =>
+        Assert.Equal(isValid, IdempotencyKeyRules.IsValid([.. Enumerable.Repeat((byte)'k', length)]));
+
+    [Fact]
     public void Rejects_a_different_request_with_the_same_key()
     {
         var first = _driver.NextIds(count: 3, key: "k");

@@ -38,6 +38,21 @@ public sealed class LockTests
     }
 
     [Fact]
+    public void A_waiter_is_woken_when_its_lease_expires()
+    {
+        _driver.AddContender();
+        var waiter = _driver.AddContender();
+        _driver.Events.Clear();
+
+        _driver.ExpireLease(waiter);
+
+        Assert.Contains(
+            LockWaiterChanged.GetWaitKey(LockName, waiter),
+            _driver.Events.Select(change => change.WaitKey)
+        );
+    }
+
+    [Fact]
     public void A_repeated_request_keeps_its_token_or_its_place_in_the_queue()
     {
         var (holder, next, last) = (_driver.AddContender(), _driver.AddContender(), _driver.AddContender());

@@ -115,6 +115,15 @@ public sealed class NumberFormatTests
             StringComparison.Ordinal
         );
 
+    [Fact]
+    public void Initial_feature_level_rejects_extra_leading_zeros()
+    {
+        var format = NumberFormat.Parse("R{id}", NeverResetRule);
+
+        Assert.NotNull(format.ParseNumberAtInitialLevel("R7"));
+        Assert.Null(format.ParseNumberAtInitialLevel("R07"));
+    }
+
     [Theory]
     [InlineData("INV-{yyyy}-{id:00000}", "INV-{yyyy}-{id:000000}", false)]
     [InlineData("INV-{yyyy}-{id:00000}", "RE-{yyyy}-{id:00000}", false)]

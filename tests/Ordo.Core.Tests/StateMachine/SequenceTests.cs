@@ -170,6 +170,16 @@ public sealed class SequenceTests
     }
 
     [Fact]
+    public void Disabled_automatic_creation_survives_a_snapshot()
+    {
+        var driver = new StateMachineDriver();
+
+        driver.Apply(new SetAutoCreateCommand(IsEnabled: false));
+
+        Assert.Equal(CommandStatus.SequenceNotFound, driver.Restart().NextIds().Status);
+    }
+
+    [Fact]
     public void Time_never_decreases()
     {
         _driver.NextIds();

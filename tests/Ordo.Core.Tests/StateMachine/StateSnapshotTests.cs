@@ -353,6 +353,16 @@ public sealed class StateSnapshotTests
     }
 
     [Fact]
+    public void Configuration_change_advances_the_position()
+    {
+        var state = new OrdoState();
+
+        state.ApplyClusterConfiguration([1]);
+
+        Assert.Equal(1UL, state.CreateSnapshot().Position);
+    }
+
+    [Fact]
     public void Tree_encoding_matches_the_documented_format()
     {
         var driver = new StateMachineDriver { ClusterTimeMs = 1000, WallClockMs = 5 };

@@ -49,6 +49,13 @@ public sealed class ValidationRulesTests
     }
 
     [Fact]
+    public void Message_may_have_exactly_the_maximum_size()
+    {
+        Assert.Null(TopicRules.ValidateMessageSize(TopicRules.MaxMessageBytes));
+        Assert.NotNull(TopicRules.ValidateMessageSize(TopicRules.MaxMessageBytes + 1));
+    }
+
+    [Fact]
     public void Numeric_arguments_are_accepted_only_within_their_limits()
     {
         Assert.All([1L, 100_000], count => Assert.Null(SequenceRules.ValidateIdCount(count)));

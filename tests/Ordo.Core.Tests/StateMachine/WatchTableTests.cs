@@ -1,6 +1,6 @@
 namespace Ordo.StateMachine.Tests;
 
-/// <summary>Tests the limit on the work that one command can cause in a <see cref="WatchTable"/>.</summary>
+/// <summary>Tests which watchers a <see cref="WatchTable"/> notifies, and its limit on the work per command.</summary>
 public sealed class WatchTableTests
 {
     private const int WatchersAtLimit = WatchTable.MaxWorkPerCommand / TreeRules.MaxOperations;
@@ -32,6 +32,29 @@ public sealed class WatchTableTests
         Assert.Equal(WatchTable.MaxWorkPerCommand, watchers.Sum(watcher => watcher.EventCount));
         Assert.All(watchers, watcher => Assert.True(watcher.IsEvicted));
         Assert.Equal(others, _table.Enumerate().Select(watch => watch.Watcher));
+    }
+
+    [Fact]
+    public void A_removed_recursive_watch_gets_no_events()
+    {
+        var watchers = AddWatchers(2, "/", WatchKinds.Recursive);
+        _table.Remove(watchers[0], "/", WatchKinds.Recursive);
+
+        FireLargestCommand();
+
+        Assert.Equal([0, TreeRules.MaxOperations], watchers.Select(watcher => watcher.EventCount));
+    }
+
+    [Theory]
+    [InlineData(WatchKinds.Data, 1)]
+    [InlineData(WatchKinds.Children, 0)]
+    public void A_data_change_fires_only_data_watches(WatchKinds kinds, int eventCount)
+    {
+        var watcher = AddWatchers(1, "/a", kinds)[0];
+
+        FireLargestCommand();
+
+        Assert.Equal(eventCount, watcher.EventCount);
     }
 
     [Fact]
