@@ -8,6 +8,8 @@
   href: decisions.md
 - name: Simulator
   href: simulator.md
+- name: Mutation testing
+  href: mutation-testing.md
 - name: Testing
   href: testing.md
 - name: Adding a command
