@@ -44,10 +44,11 @@ internal sealed class Authenticator(
     public bool TryCountFailure(IPAddress? address) => throttle.TryCountFailureWithinLimit(address);
 
     /// <summary>Waits until this member has applied everything that was acknowledged before the call.</summary>
+    /// <param name="timeout">How long to wait. The default is the deadline of a request.</param>
     /// <returns>Null on success, or the error if no quorum confirmed it in time.</returns>
-    public async Task<OperationError?> CatchUpAsync(TimeSpan timeout)
+    public async Task<OperationError?> CatchUpAsync(TimeSpan? timeout = null)
     {
-        var outcome = await host.ReadAsync(_ => true, local: false, timeout);
+        var outcome = await host.ReadAsync(_ => true, local: false, timeout ?? deadline);
         if (outcome.Failure is { } failure)
         {
             return OperationError.From(failure);
@@ -56,9 +57,6 @@ internal sealed class Authenticator(
         _hasCaughtUp = true;
         return null;
     }
-
-    /// <summary>Calls <see cref="CatchUpAsync"/> with a limit of one election timeout, and ignores a failure.</summary>
-    public Task TryCatchUpAsync() => CatchUpAsync(host.ElectionTimeoutMax);
 
     /// <summary>
     /// Waits until the member has loaded its user list after startup. Returns null on success, or an error if the list
@@ -83,11 +81,11 @@ internal sealed class Authenticator(
         {
             // Continue even if no quorum answers, because operators need the cluster status most during an outage. The
             // request is then checked against the user list that the member loaded from its disk.
-            await TryCatchUpAsync();
+            await CatchUpAsync(host.ElectionTimeoutMax);
             return null;
         }
 
-        if (await CatchUpAsync(deadline) is { } unavailable)
+        if (await CatchUpAsync() is { } unavailable)
         {
             return unavailable;
         }

@@ -143,13 +143,16 @@ internal sealed class Caller
         }
 
         var hasFailed = HasCredentials && _authenticator.Users.Count > 0 && User is null;
-        if (hasFailed && !_authenticator.TryCountFailure(Address))
+        var isThrottled = hasFailed && !_authenticator.TryCountFailure(Address);
+        if (isThrottled)
         {
             await Task.Delay(AuthenticationThrottle.ThrottleDelay);
-            return User is null ? AuthenticationThrottle.TooManyFailuresError : CheckPermission(permission, name);
         }
 
-        return await CheckPermissionCatchingUpIfDeniedAsync(permission, name);
+        var error = await CheckPermissionCatchingUpIfDeniedAsync(permission, name);
+        return isThrottled && error?.Code == OrdoErrorCode.Unauthenticated
+            ? AuthenticationThrottle.TooManyFailuresError
+            : error;
     }
 
     /// <summary>
@@ -176,6 +179,10 @@ internal sealed class Caller
     /// Works like <see cref="CheckPermission"/>, but after a denial it catches up with the cluster and checks again.
     /// The permission may have been granted through another member a moment ago.
     /// </summary>
+    /// <remarks>
+    /// If the member cannot catch up, the error is "unavailable". Clients treat a denial as final, and would not try a
+    /// member that knows about the grant.
+    /// </remarks>
     public async ValueTask<OperationError?> CheckPermissionCatchingUpIfDeniedAsync(Permission permission, string name)
     {
         var denial = CheckPermission(permission, name);
@@ -184,7 +191,14 @@ internal sealed class Caller
             return denial;
         }
 
-        await _authenticator!.TryCatchUpAsync();
+        if (await _authenticator!.CatchUpAsync() is { } unavailable)
+        {
+            return OperationError.Unavailable(
+                "This member's list of users does not allow the request, but that list may be out of date. "
+                    + $"Check your credentials, or try another member. {unavailable.Message}"
+            );
+        }
+
         return CheckPermission(permission, name);
     }
 

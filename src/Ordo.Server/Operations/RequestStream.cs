@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Ordo.Client;
 using Ordo.Protocol.V1;
 using Ordo.Replication;
 using Ordo.StateMachine;
@@ -104,7 +105,8 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
                 );
             }
 
-            var hasCaughtUp = false;
+            var hasTriedToCatchUp = false;
+            OperationError? catchUpError = null;
             foreach (var item in frame.Items)
             {
                 await _outstandingItemSemaphore.WaitAsync(cancellation);
@@ -112,10 +114,15 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
                 var command = fence.Value is null ? ToCommand(item) : ToCommand(item) with { Fence = fence.Value };
                 var (permission, name) = (command.RequiredPermission, command.TargetName);
                 var denial = caller.CheckPermission(permission, name);
-                if (denial is not null && !hasCaughtUp)
+                if (denial is not null && !hasTriedToCatchUp)
                 {
                     denial = await caller.CheckPermissionCatchingUpIfDeniedAsync(permission, name);
-                    hasCaughtUp = true; // Refresh the user list only once for all items of a frame.
+                    hasTriedToCatchUp = true; // Refresh the user list only once for all items of a frame.
+                    catchUpError = denial?.Code == OrdoErrorCode.Unavailable ? denial : null;
+                }
+                else if (denial is not null)
+                {
+                    denial = catchUpError ?? denial;
                 }
 
                 SubmitItem(frame, item, command, denial ?? Validate(item) ?? fence.Error);

@@ -5,6 +5,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
+using Ordo.Client;
 using Ordo.Server.Access;
 using Ordo.StateMachine;
 
@@ -93,10 +94,14 @@ internal sealed class ZooKeeperClient : IDisposable
             {
                 Api = Caller.Api,
             };
-            if (
-                await caller.AdmitAsync(Permission.None, "", isLocalRead: false) is not null
-                || caller.User?.Name != userName
-            )
+            var error = await caller.AdmitAsync(Permission.None, "", isLocalRead: false);
+            if (error is { Code: OrdoErrorCode.Unavailable })
+            {
+                // Client libraries give up after a failed authentication, but try another member after a disconnect.
+                throw new DisconnectException(error.Message);
+            }
+
+            if (error is not null || caller.User?.Name != userName)
             {
                 return false;
             }

@@ -15,8 +15,8 @@ public abstract class StorageException : Exception
 public abstract class CorruptFileException : StorageException
 {
     private const string RecoveryAdvice =
-        "Move the data directory aside. If the other members have a quorum, run 'ordo cluster replace' to replace "
-        + "this member. Otherwise, see docs/guides/troubleshooting.md.";
+        "Move the data directory aside, and replace this member as described under 'Corrupt data files' in "
+        + "docs/guides/troubleshooting.md.";
 
     private protected CorruptFileException(string file, long offset, string reason)
         : base(file, $"'{file}' is damaged at offset {offset}: {reason}. {RecoveryAdvice}")

@@ -82,6 +82,30 @@ public sealed class UserRevocationTests
         }
     }
 
+    [Fact]
+    public async Task Isolated_member_that_missed_a_grant_does_not_call_the_token_invalid()
+    {
+        await using var cluster = new TestCluster(3);
+        var (admin, _) = await StartClusterWithTwoAdminsAsync(cluster);
+        await cluster.StopMemberAsync(3);
+        var hired = await CreateUserAndGetAuthHeaderAsync(cluster.CreateApiClient(1), "hired", "read", admin);
+        await cluster.StopMemberAsync(1);
+        await cluster.StopMemberAsync(2);
+        cluster.ConfigureOptions = options => options with { RequestDeadline = TimeSpan.FromMilliseconds(100) };
+        await cluster.StartMemberAsync(3);
+        var api = cluster.CreateApiClient(3);
+        await Eventually.TrueAsync("the status is served", async () =>
+            (await api.SendAsync("GET", "/v1/cluster", headers: admin)).Status == HttpStatusCode.OK
+        );
+
+        // This many requests also exceed the limit on failed authentications.
+        var responses = await Task.WhenAll(
+            Enumerable.Range(0, 70).Select(_ => api.SendAsync("GET", "/v1/sequences/ids?read=local", headers: hired))
+        );
+
+        Assert.All(responses, response => Assert.Equal(HttpStatusCode.ServiceUnavailable, response.Status));
+    }
+
     [Theory]
     [InlineData("PUT /v1/access/backdoor", """{"admin":[""]}""")]
     [InlineData("PUT /v1/topics/news/checkpoint?offset=1", "state")]
