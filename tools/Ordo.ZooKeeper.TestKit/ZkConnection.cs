@@ -9,7 +9,7 @@ using System.Threading.Channels;
 namespace Ordo.ZooKeeper.TestKit;
 
 /// <summary>
-/// One connection to a ZooKeeper port on the loopback address. It never retries or reconnects. Requests can be
+/// One connection to a ZooKeeper port. It never retries or reconnects. Requests can be
 /// pipelined from any thread, and those that queue up share one socket write.
 /// </summary>
 /// <remarks>
@@ -73,6 +73,7 @@ public sealed class ZkConnection : IAsyncDisposable
 
     /// <summary>Connects and performs the handshake. If the session has expired, its ID in the reply is 0.</summary>
     /// <param name="ping">Whether to keep the session alive with three pings per timeout.</param>
+    /// <param name="address">The address of the server. The default is the loopback address.</param>
     /// <exception cref="SocketException">Nothing listens on the port.</exception>
     /// <exception cref="IOException">The server closed the connection without a reply.</exception>
     public static async Task<ZkConnection> ConnectAsync(
@@ -80,11 +81,12 @@ public sealed class ZkConnection : IAsyncDisposable
         ConnectRequest? request = null,
         bool ping = true,
         SslClientAuthenticationOptions? tls = null,
+        IPAddress? address = null,
         CancellationToken cancellationToken = default
     )
     {
         request ??= new ConnectRequest();
-        var connection = new ZkConnection(await OpenStreamAsync(port, tls, cancellationToken))
+        var connection = new ZkConnection(await OpenStreamAsync(port, tls, address, cancellationToken))
         {
             LastZxid = request.LastZxid,
         };
@@ -107,13 +109,14 @@ public sealed class ZkConnection : IAsyncDisposable
     public static async Task<Stream> OpenStreamAsync(
         int port,
         SslClientAuthenticationOptions? tls = null,
+        IPAddress? address = null,
         CancellationToken cancellationToken = default
     )
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
-            await socket.ConnectAsync(IPAddress.Loopback, port, cancellationToken);
+            await socket.ConnectAsync(address ?? IPAddress.Loopback, port, cancellationToken);
             var stream = new NetworkStream(socket, ownsSocket: true);
             if (tls is null)
                 return stream;
@@ -137,7 +140,7 @@ public sealed class ZkConnection : IAsyncDisposable
         CancellationToken cancellationToken = default
     )
     {
-        await using var stream = await OpenStreamAsync(port, tls, cancellationToken);
+        await using var stream = await OpenStreamAsync(port, tls, address: null, cancellationToken);
         await stream.WriteAsync(Encoding.ASCII.GetBytes(command), cancellationToken);
         using var reader = new StreamReader(stream);
         return await reader.ReadToEndAsync(cancellationToken);

@@ -68,7 +68,7 @@ internal static partial class InjectedBugsCommand
             return false;
         }
 
-        var caught = tree.BuildSimulator() is { } error
+        var caught = tree.Build("tools/Ordo.Simulator") is { } error
             ? ReportFailure(output, bug, $"NOT BUILT:\n{error}")
             : RunSeedsUntilBugIsCaught(tree, bug, output);
         tree.ApplyPatch(bug.PatchPath, reverse: true);
@@ -80,7 +80,7 @@ internal static partial class InjectedBugsCommand
         var stopwatch = Stopwatch.StartNew();
         string[] theme = bug.FaultThemeName is null ? [] : ["--theme", bug.FaultThemeName];
         tree.RunProgram(
-            tree.SimulatorExecutablePath,
+            tree.GetExecutablePath("Ordo.Simulator", "Ordo.Simulator"),
             ["simulate", "--seeds", $"{MaxSeedsPerBug}", "--seed", "1", "--stop-at-failure", .. theme],
             out var lines
         );

@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace Ordo.Simulator;
 
 /// <summary>
-/// A temporary copy of the source code, outside the repository. Bugs are patched into this copy, and a simulator is
+/// A temporary copy of the source code, outside the repository. Bugs are patched into this copy, and a program is
 /// built from it.
 /// </summary>
 internal sealed class TemporarySourceTree : IDisposable
@@ -16,6 +16,7 @@ internal sealed class TemporarySourceTree : IDisposable
         "global.json",
         ".editorconfig",
         "eng",
+        "proto",
         "src",
         "tools/Ordo.Simulation",
         "tools/Ordo.Simulator",
@@ -31,20 +32,20 @@ internal sealed class TemporarySourceTree : IDisposable
         }
     }
 
-    /// <summary>The path of the simulator executable in this copy. The file exists only after a build.</summary>
-    public string SimulatorExecutablePath =>
-        Path.Combine(_rootDirectory, "artifacts", "bin", "Ordo.Simulator", "release", "Ordo.Simulator");
+    /// <summary>Returns the path of an executable in this copy. The file exists only after a build.</summary>
+    public string GetExecutablePath(string project, string program) =>
+        Path.Combine(_rootDirectory, "artifacts", "bin", project, "release", program);
 
     /// <summary>Applies or reverts a patch. Returns false if it does not apply.</summary>
     public bool ApplyPatch(string patch, bool reverse = false) =>
         RunProgram("git", reverse ? ["apply", "-R", patch] : ["apply", patch], out _) == 0;
 
-    /// <summary>Builds the simulator. Returns the build output on failure, or null on success.</summary>
-    public string? BuildSimulator()
+    /// <summary>Builds a project. Returns the build output on failure, or null on success.</summary>
+    public string? Build(string projectDirectory)
     {
         var exitCode = RunProgram(
             "dotnet",
-            ["build", "tools/Ordo.Simulator", "-c", "Release", "-v", "q", "-nologo", "-p:RunAnalyzers=false"],
+            ["build", projectDirectory, "-c", "Release", "-v", "q", "-nologo", "-p:RunAnalyzers=false"],
             out var output
         );
         return exitCode == 0 ? null : output;

@@ -22,7 +22,7 @@ internal static class RepositoryPaths
 
         return folder?.FullName
             ?? throw new DirectoryNotFoundException(
-                $"No repository was found above {AppContext.BaseDirectory}. Run the simulator from a checkout."
+                $"No repository was found above {AppContext.BaseDirectory}. Run this program from a checkout."
             );
     }
 }

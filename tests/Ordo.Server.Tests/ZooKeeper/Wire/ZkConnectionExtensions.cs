@@ -20,7 +20,14 @@ internal static class ZkConnectionExtensions
         {
             try
             {
-                connection = await ZkConnection.ConnectAsync(port, request, ping, tls, cancellationToken);
+                connection = await ZkConnection.ConnectAsync(
+                    port,
+                    request,
+                    ping,
+                    tls,
+                    address: null,
+                    cancellationToken
+                );
                 return true;
             }
             catch (IOException)

@@ -1,0 +1,56 @@
+namespace Ordo.FaultInjector.Tests;
+
+/// <summary>Runs the program behind <c>./test faults</c>.</summary>
+public sealed class ProgramTests
+{
+    private static string Executable => Repository.GetExecutablePath("Ordo.FaultInjector", "Ordo.FaultInjector");
+
+    [Theory]
+    [InlineData("--members=2", "Use a number from 3 to 5.")]
+    [InlineData("--seconds=soon", "Invalid --seconds 'soon'.")]
+    [InlineData("--only=earthquake", "earthquake")]
+    [Tier(TestTier.Integration)]
+    public async Task Invalid_option_is_rejected(string option, string message)
+    {
+        var result = await TestChildProcess.RunAsync(Repository.Root, Executable, [option]);
+
+        Assert.Equal(2, result.ExitCode);
+        Assert.Contains(message, result.ErrorLines[0], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Tier(TestTier.Integration)]
+    public async Task Patches_apply_to_the_current_sources()
+    {
+        Prerequisite.RequirePrograms("git");
+        foreach (var bug in InjectedBug.All)
+        {
+            (
+                await TestChildProcess.RunAsync(Repository.Root, "git", ["apply", "--check", bug.PatchPath])
+            ).AssertSuccess();
+        }
+    }
+
+    [Theory]
+    [InlineData("raft", 120)]
+    [InlineData("etcd", 60)]
+    [Tier(TestTier.All)]
+    public Task Run_finds_no_violation(string backend, int seconds) =>
+        AssertSucceedsAsync($"--backend={backend}", $"--seconds={seconds}", $"--seed={TestSeed.Get()}");
+
+    /// <summary>Checks that a run can fail. The other bugs are left to a manual run, because each needs a build.</summary>
+    [Fact]
+    [Tier(TestTier.All)]
+    public Task Run_finds_an_injected_bug() => AssertSucceedsAsync("injected-bugs", "fence-header-ignored");
+
+    private static async Task AssertSucceedsAsync(params string[] arguments)
+    {
+        var missing = Sandbox.FindMissingPrerequisite(Backend.Etcd);
+        Prerequisite.Require(missing is null, missing ?? "");
+        await using var process = TestChildProcess.Start(Repository.Root, Executable, arguments);
+
+        var exitCode = await process.ExitCodeTask.WaitAsync(TestContext.Current.CancellationToken);
+
+        Assert.True(exitCode == 0, string.Join('\n', [.. process.ErrorLines, .. process.OutputLines]));
+    }
+}

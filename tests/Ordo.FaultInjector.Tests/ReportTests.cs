@@ -1,0 +1,23 @@
+using static Ordo.FaultInjector.Tests.Histories;
+
+namespace Ordo.FaultInjector.Tests;
+
+public sealed class ReportTests
+{
+    [Fact]
+    public void Report_has_a_timeline_and_shows_violations_as_text()
+    {
+        var history = CreateHistory(
+            Wrote("a", 1, 0.1, 0.2),
+            new TimelineEvent("partition", "one way", 0, 0.5),
+            new Crash(0.3, "<script>")
+        );
+
+        var html = RunReport.FormatHtml("FAILED", history, Checker.CheckAll(history));
+
+        Assert.Contains(">partition</text>", html, StringComparison.Ordinal);
+        Assert.Contains(">Attempts per second</text>", html, StringComparison.Ordinal);
+        Assert.Contains(">99th percentile</text>", html, StringComparison.Ordinal);
+        Assert.Contains("<td>no-crash</td><td>At 0.300 s, &lt;script&gt;</td>", html, StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,30 @@
+namespace Ordo.FaultInjector.Tests;
+
+public sealed class ScheduleTests
+{
+    [Fact]
+    public void Seed_determines_the_actions_and_their_seeds()
+    {
+        Assert.Equal(GetActions(seed: 1), GetActions(seed: 1));
+        Assert.NotEqual(GetActions(seed: 1), GetActions(seed: 2));
+    }
+
+    [Fact]
+    public void Short_run_has_every_action() =>
+        Assert.Empty(Schedule.ActionNames.Except(GetActions(TestSeed.Get()).Select(planned => planned.Action.Name)));
+
+    [Theory]
+    [InlineData("kill")]
+    [InlineData("restore")]
+    public void Schedule_can_be_limited_to_one_action(string name) =>
+        Assert.Equal([name], GetActions(TestSeed.Get(), name).Select(planned => planned.Action.Name).Distinct());
+
+    private static List<PlannedAction> GetActions(int seed, params string[] only) =>
+        [
+            .. Schedule
+                .Generate(seed, only, upgradeFirst: false)
+                .Take(13)
+                .SelectMany(round => round.Faults.Append(round.Operation))
+                .OfType<PlannedAction>(),
+        ];
+}

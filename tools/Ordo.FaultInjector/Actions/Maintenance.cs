@@ -1,0 +1,95 @@
+using Ordo.Client;
+
+namespace Ordo.FaultInjector;
+
+/// <summary>Operations that change the software or the settings of the members.</summary>
+internal static class Maintenance
+{
+    private const int HeapLimitMiB = 192;
+
+    /// <summary>Upgrades to the version under test. If the members already run it, this is a rolling restart.</summary>
+    public static async Task UpgradeAsync(ActionContext context)
+    {
+        var start = context.Now;
+        var kind = context.Cluster.Executable == context.Run.Options.Executable ? "rolling restart" : "rolling upgrade";
+        context.Cluster.Executable = context.Run.Options.Executable;
+        await RestartOneAtATimeAsync(context);
+        context.Record(kind, $"{context.Cluster.Members.Count} members", start);
+    }
+
+    /// <summary>Restarts each member with the current configuration, and waits until it is ready.</summary>
+    public static async Task RestartOneAtATimeAsync(ActionContext context)
+    {
+        foreach (var member in context.Cluster.Members)
+        {
+            context.Cluster.Configure(member);
+            await RestartAsync(context, member.Host);
+        }
+    }
+
+    /// <summary>Replaces the CA and all certificates without restarts, as the security guide describes.</summary>
+    public static async Task RotateCertificatesAsync(ActionContext context)
+    {
+        var start = context.Now;
+        var certificates = context.Cluster.Certificates;
+        certificates.SwitchCa();
+        Action<Host>[] steps = [certificates.TrustBothCas, certificates.Issue, certificates.TrustOnlyCurrentCa];
+        foreach (var step in steps)
+        {
+            foreach (var host in context.Cluster.Hosts)
+            {
+                step(host);
+                await Task.Delay(context.Random.Milliseconds(0, 300));
+            }
+        }
+
+        context.Record("certificate rotation", "new CA", start);
+    }
+
+    /// <summary>
+    /// Restarts a member with a heap limit, which is how .NET applies the memory limit of a container. Then tries to
+    /// fill that heap. The cluster must reject messages before the member runs out of memory.
+    /// </summary>
+    public static async Task LimitMemoryAsync(ActionContext context)
+    {
+        var start = context.Now;
+        var member = context.PickMember();
+        var server = member.Host.Server;
+        server.Command = [$"DOTNET_GCHeapHardLimit={HeapLimitMiB << 20:X}", .. server.Command!];
+        await RestartAsync(context, member.Host);
+
+        await using var admin = new DotNetApi(context.Cluster, context.Cluster.Admin);
+        var topic = admin.Client.GetTopic("memory");
+        var megabyte = new byte[1_000_000];
+        var stored = 0;
+        try
+        {
+            for (; stored < HeapLimitMiB; stored++)
+            {
+                await topic.PublishAsync(megabyte, cancellationToken: context.Deadline);
+            }
+
+            throw new InvalidOperationException($"The cluster stored as much as the whole heap of {member.Host}.");
+        }
+        catch (OrdoRejectedException error) when (error.ErrorCode == OrdoErrorCode.TopicQuotaExceeded)
+        {
+            // The member must also be able to start while the quota is exhausted.
+            await RestartAsync(context, member.Host);
+        }
+
+        await topic.RemoveAsync(context.Deadline);
+        context.Cluster.Configure(member);
+        await RestartAsync(context, member.Host);
+        context.Record("memory limit", $"{member.Host}, heap of {HeapLimitMiB} MiB, {stored} MB accepted", start);
+    }
+
+    private static async Task RestartAsync(ActionContext context, Host host)
+    {
+        await host.Server.RestartAsync(Signal.Terminate);
+        await Retry.UntilSuccessAsync(
+            $"Restarting {host}",
+            () => context.Run.Probe.CheckReadyAsync(host),
+            context.Deadline
+        );
+    }
+}

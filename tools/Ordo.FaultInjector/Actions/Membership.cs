@@ -1,0 +1,101 @@
+namespace Ordo.FaultInjector;
+
+/// <summary>Changes the membership as the operations guide and the etcd guide describe.</summary>
+internal static class Membership
+{
+    private const string EventKind = "membership change";
+
+    /// <summary>Adds or removes one member.</summary>
+    public static Task ResizeAsync(ActionContext context) =>
+        context.Cluster.Members.Count switch
+        {
+            Cluster.MinMembers => AddAsync(context),
+            Cluster.MaxMembers => RemoveAsync(context),
+            _ => context.Random.OneIn(3) ? AddAsync(context) : RemoveAsync(context),
+        };
+
+    public static Task ReplaceAsync(ActionContext context) => ReplaceAsync(context, context.PickMember());
+
+    /// <summary>Erases the disk of a member, and lets its host rejoin.</summary>
+    public static async Task ReplaceAsync(ActionContext context, Member member)
+    {
+        var start = context.Now;
+        var cluster = context.Cluster;
+        var host = member.Host;
+        if (cluster.Backend == Backend.Etcd)
+        {
+            await cluster.DecommissionAsync(host);
+            cluster.Members = [.. cluster.Members.Except([member]), cluster.CreateMember(host)];
+            await Maintenance.RestartOneAtATimeAsync(context);
+        }
+        else
+        {
+            await ProcessFaults.KillAsync(context, host, host.Disk.EraseAsync);
+            await RequestAsync(context, new { Replace = member.Id }, cluster.Members);
+        }
+
+        context.Record(EventKind, $"replaced member {member.Id} on {host}", start);
+    }
+
+    private static async Task AddAsync(ActionContext context)
+    {
+        var start = context.Now;
+        var cluster = context.Cluster;
+        var host = cluster.Hosts.Except(cluster.Members.Select(member => member.Host)).First();
+        var added = cluster.CreateMember(host);
+        cluster.Members = [.. cluster.Members, added];
+        if (cluster.Backend == Backend.Etcd)
+        {
+            await Maintenance.RestartOneAtATimeAsync(context);
+        }
+        else
+        {
+            cluster.Configure(added);
+            await host.Server.RestartAsync(Signal.Kill);
+            await RequestAsync(context, new { Add = $"{host.Address}:{Host.PeerPort}" }, cluster.Members);
+        }
+
+        context.Record(EventKind, $"added member {added.Id} on {host}", start);
+    }
+
+    private static async Task RemoveAsync(ActionContext context)
+    {
+        var start = context.Now;
+        var cluster = context.Cluster;
+        var removed = context.PickMember();
+        List<Member> remaining = [.. cluster.Members.Except([removed])];
+        if (cluster.Backend == Backend.Raft)
+        {
+            await RequestAsync(context, new { Remove = removed.Id }, remaining);
+
+            // The removed member keeps running for a while, and must neither disturb the others nor serve stale data.
+            await context.FaultsEnded;
+        }
+
+        cluster.Members = remaining;
+        await cluster.DecommissionAsync(removed.Host);
+        if (cluster.Backend == Backend.Etcd)
+        {
+            await Maintenance.RestartOneAtATimeAsync(context);
+        }
+
+        context.Record(EventKind, $"removed member {removed.Id} on {removed.Host}", start);
+    }
+
+    /// <summary>Repeats a request until it succeeds, or an attempt with a lost reply turns out to have succeeded.</summary>
+    private static Task RequestAsync(ActionContext context, object change, IReadOnlyList<Member> expected) =>
+        Retry.UntilSuccessAsync(
+            $"The membership change {change}",
+            async () =>
+            {
+                var isDone =
+                    context.FaultsEnded.IsCompleted
+                    && await RequestErrors.TryAsync(() => context.Run.Probe.CheckAsync(expected));
+                if (!isDone)
+                {
+                    await context.Run.Probe.Api.SendAsync(HttpMethod.Post, "/v1/cluster/members", change);
+                }
+            },
+            context.Deadline
+        );
+}

@@ -1,0 +1,53 @@
+namespace Ordo.FaultInjector;
+
+/// <summary>Checks the one lock that all lock clients compete for.</summary>
+internal static class LockCheckers
+{
+    /// <summary>Each hold begins after the previous one has ended, and has a higher fencing token.</summary>
+    public static IEnumerable<string> CheckMutualExclusion(History history)
+    {
+        var holds = history.All<LockHold>().OrderBy(hold => hold.Start).ToList();
+        foreach (var (previous, next) in holds.Zip(holds.Skip(1)))
+        {
+            if (next.Start < previous.End)
+            {
+                yield return $"Two clients held the lock at once: {previous} and {next}.";
+            }
+            else if (next.Token <= previous.Token)
+            {
+                yield return $"The fencing token did not increase from {previous} to {next}.";
+            }
+        }
+    }
+
+    /// <summary>No write is applied after a higher token has been granted or used.</summary>
+    public static IEnumerable<string> CheckFencing(History history)
+    {
+        var holds = history.All<LockHold>().OrderBy(hold => hold.Token).ToList();
+        var tokens = holds.ConvertAll(hold => hold.Token);
+        foreach (var counter in CounterHistory.Split(history))
+        {
+            long highestToken = 0;
+            foreach (var write in counter.AcknowledgedWrites.OrderBy(write => write.Reply.Value))
+            {
+                if (write.Token is not { } token)
+                {
+                    continue;
+                }
+
+                var index = tokens.BinarySearch(token + 1);
+                var nextHold = holds.ElementAtOrDefault(index < 0 ? ~index : index);
+                if (token < highestToken)
+                {
+                    yield return $"{write} has the token {token}, but follows a write with the token {highestToken}.";
+                }
+                else if (nextHold?.Start < write.Start)
+                {
+                    yield return $"{write} has the token {token}, but was sent after {nextHold} began.";
+                }
+
+                highestToken = Math.Max(highestToken, token);
+            }
+        }
+    }
+}

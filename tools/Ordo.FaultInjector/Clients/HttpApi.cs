@@ -1,0 +1,111 @@
+using System.Net.Http.Json;
+using System.Text.Json.Nodes;
+
+namespace Ordo.FaultInjector;
+
+/// <summary>Sends each request to a random member, unless the caller names a host. It is thread-safe.</summary>
+internal sealed class HttpApi(Cluster cluster, User user) : IApi
+{
+    private readonly HttpClient _client = new(CreateHandler(cluster)) { Timeout = IApi.Timeout };
+
+    public User User { get; set; } = user;
+
+    public static SocketsHttpHandler CreateHandler(Cluster cluster) =>
+        new()
+        {
+            SslOptions = cluster.Certificates.CreateClientOptions(),
+            ConnectTimeout = IApi.Timeout,
+            KeepAlivePingDelay = IApi.Timeout,
+            KeepAlivePingTimeout = IApi.Timeout,
+        };
+
+    public async Task<Reply> WriteAsync(Write write)
+    {
+        // Every write has a body, because HttpClient silently resends a request without one if its connection closes.
+        using var request = write.Counter switch
+        {
+            Counter.Sequence(var name) => CreateRequest(HttpMethod.Post, $"/v1/sequences/{name}/next", new { }),
+            Counter.Invoices { Date: var date } => CreateRequest(
+                HttpMethod.Post,
+                $"/v1/sequences/{Counter.Invoices.SequenceName}/next",
+                new { date }
+            ),
+            Counter.Topic(var name) => CreateRequest(HttpMethod.Post, $"/v1/topics/{name}/messages", write.Data),
+            Counter.Node(var path) => CreateRequest(HttpMethod.Put, $"/v1/tree/nodes{path}", write.Data),
+            _ => throw new NotSupportedException(),
+        };
+        if (write.HasKey)
+        {
+            request.Headers.Add("Idempotency-Key", write.Key);
+        }
+
+        if (write.Fence is { } fence)
+        {
+            request.Headers.Add("Ordo-Fence", $"{fence.LockName}={fence.Token}");
+        }
+
+        var reply = await SendAsync(request);
+        return write.Counter switch
+        {
+            Counter.Node => new Reply((long)reply["stat"]!["version"]!, (long)reply["stat"]!["modifiedPosition"]!),
+            Counter.Topic => new Reply((long)reply["offset"]!),
+            _ => new Reply((long)reply["first"]!),
+        };
+    }
+
+    public async Task<Reply> ReadAsync(Counter counter)
+    {
+        const string Preview = $"/v1/sequences/{Counter.Invoices.SequenceName}/preview";
+        var value = counter switch
+        {
+            Counter.Sequence(var name) => (long)(await GetAsync($"/v1/sequences/{name}"))["last"]!,
+            Counter.Invoices { Date: var date } => (long)(await GetAsync($"{Preview}?date={date:O}"))["first"]! - 1,
+            Counter.Topic(var name) => (long)(await GetAsync($"/v1/topics/{name}"))["last"]!,
+            Counter.Node(var path) => (long)(await GetAsync($"/v1/tree/stat{path}"))["stat"]!["version"]!,
+            _ => throw new NotSupportedException(),
+        };
+        return new Reply(value);
+    }
+
+    public Task<JsonNode> GetAsync(string path, Host? host = null) => SendAsync(HttpMethod.Get, path, body: null, host);
+
+    /// <param name="body">Bytes, an object to send as JSON, or null.</param>
+    /// <exception cref="ErrorResponseException">The member responded with an error.</exception>
+    public async Task<JsonNode> SendAsync(HttpMethod method, string path, object? body = null, Host? host = null)
+    {
+        using var request = CreateRequest(method, path, body, host);
+        return await SendAsync(request);
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        _client.Dispose();
+        return ValueTask.CompletedTask;
+    }
+
+    private HttpRequestMessage CreateRequest(HttpMethod method, string path, object? body, Host? host = null) =>
+        new(method, (host ?? cluster.PickHost()).ApiUrl + path)
+        {
+            Headers = { Authorization = new("Bearer", User.Token) },
+            Content = body switch
+            {
+                null => null,
+                byte[] bytes => new ByteArrayContent(bytes),
+                _ => JsonContent.Create(body),
+            },
+        };
+
+    private async Task<JsonNode> SendAsync(HttpRequestMessage request)
+    {
+        using var response = await _client.SendAsync(request);
+        var text = await response.Content.ReadAsStringAsync();
+        var body = text.StartsWith('{') ? JsonNode.Parse(text)! : new JsonObject();
+        if (!response.IsSuccessStatusCode)
+        {
+            var code = (string?)body["code"] ?? $"HTTP {(int)response.StatusCode}";
+            throw new ErrorResponseException(code, $"{request.RequestUri!.Host}: {body["detail"] ?? text}");
+        }
+
+        return body;
+    }
+}

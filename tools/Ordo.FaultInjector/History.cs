@@ -1,0 +1,106 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+
+namespace Ordo.FaultInjector;
+
+/// <summary>Everything that was observed during a run. This is the only input of the checkers and the report.</summary>
+/// <remarks>All clients run in this process, so their times come from one monotonic clock.</remarks>
+internal sealed class History
+{
+    private readonly long _startTimestamp = Stopwatch.GetTimestamp();
+    private readonly ConcurrentQueue<Observation> _observations = new();
+
+    /// <summary>The number of seconds since the run began.</summary>
+    public double Now => Stopwatch.GetElapsedTime(_startTimestamp).TotalSeconds;
+
+    public void Add(Observation observation) => _observations.Enqueue(observation);
+
+    public IEnumerable<T> All<T>()
+        where T : Observation => _observations.OfType<T>();
+}
+
+/// <summary>An entry of the history. Its times are values of <see cref="History.Now"/>.</summary>
+internal abstract record Observation;
+
+internal enum Outcome
+{
+    Ok,
+
+    /// <summary>The attempt was rejected, or the cluster was unavailable. It must have had no effect.</summary>
+    Failed,
+
+    /// <summary>The attempt may take effect at any time after its start, or never.</summary>
+    Unknown,
+}
+
+/// <summary>One attempt to read or write a <see cref="FaultInjector.Counter"/>.</summary>
+/// <param name="WriteId">The unique ID that all attempts of one write share, or null for a read.</param>
+internal sealed record Attempt(string Client, string Counter, string? WriteId) : Observation
+{
+    public double Start { get; init; }
+
+    public double End { get; init; }
+
+    public Outcome Outcome { get; init; }
+
+    /// <summary>The reply, if the outcome is <see cref="Outcome.Ok"/>.</summary>
+    public Reply Reply { get; init; }
+
+    /// <summary>The fencing token that the write carried.</summary>
+    public long? Token { get; init; }
+
+    /// <summary>The error code that the cluster returned, or null if the client received none.</summary>
+    public string? ErrorCode { get; init; }
+
+    public string? ErrorMessage { get; init; }
+
+    public override string ToString()
+    {
+        var request = WriteId is null ? "read" : $"write {WriteId}";
+        var result = Outcome == Outcome.Ok ? $"{Reply.Value}" : $"{Outcome} {ErrorCode} {ErrorMessage}";
+        return $"[{Client}: {request} on {Counter}, {Start:F3} to {End:F3} s, returned {result}]";
+    }
+}
+
+/// <param name="Value">The value of the counter. For a write, this is the value that the write produced.</param>
+/// <param name="Position">The log position of a write to a node, which is also what a watch reports.</param>
+/// <param name="WriteId">For a read of a node, the ID of the write whose data the node holds.</param>
+internal readonly record struct Reply(long Value, long Position = 0, string? WriteId = null);
+
+/// <summary>The messages that a consumer or replica received, in order, from the beginning of a topic.</summary>
+/// <param name="CompleteAsOf">Every write that was acknowledged before this time must be included.</param>
+internal sealed record ConsumerLog(
+    string Client,
+    string Counter,
+    IReadOnlyList<Delivery> Deliveries,
+    double CompleteAsOf
+) : Observation;
+
+internal readonly record struct Delivery(long Offset, string WriteId);
+
+/// <summary>The changes that a continuous watch reported for a range of log positions.</summary>
+internal sealed record WatchLog(string Client, string Counter, long After, long Through, IReadOnlyList<long> Positions)
+    : Observation;
+
+/// <summary>Two consecutive reads of a node in one ZooKeeper session. The first read set a watch.</summary>
+/// <param name="Fired">Whether the watch event arrived before the reply to the second read.</param>
+internal sealed record OneTimeWatch(double Time, long FirstVersion, long SecondVersion, bool Fired) : Observation;
+
+/// <summary>An interval in which a client was entitled to believe that it held the lock.</summary>
+internal sealed record LockHold(string Client, long Token, double Start, double End) : Observation;
+
+/// <summary>The cluster acknowledged the revocation of a user.</summary>
+internal sealed record Revocation(string User, double Time) : Observation;
+
+/// <summary>A request with the credentials of a user who is revoked at some time during the run.</summary>
+internal sealed record AccessAttempt(string User, string Request, double Start, bool Accepted) : Observation;
+
+/// <summary>The time from the end of the faults until the cluster or its clients worked again.</summary>
+/// <param name="Problem">What still did not work when the time limit expired, or null after a recovery.</param>
+internal sealed record Recovery(double Start, double End, string? Problem) : Observation;
+
+/// <summary>A process exited, or a workload stopped, in a way that no injected fault explains.</summary>
+internal sealed record Crash(double Time, string Description) : Observation;
+
+/// <summary>A fault that was injected, or an administrative operation that was completed.</summary>
+internal sealed record TimelineEvent(string Kind, string Detail, double Start, double End) : Observation;

@@ -1,0 +1,143 @@
+using System.CommandLine;
+using Ordo.FaultInjector;
+using Ordo.Simulator;
+
+var seed = new Option<int?>("--seed") { Description = "Chooses the schedule. The default is random." };
+var seconds = CreateRangeOption("--seconds", "How long to start new rounds.", defaultValue: 120, min: 1, max: 1_800);
+var members = CreateRangeOption(
+    "--members",
+    "The initial number of members.",
+    defaultValue: Cluster.MinMembers,
+    Cluster.MinMembers,
+    Cluster.MaxMembers
+);
+var backend = new Option<Backend>("--backend")
+{
+    Description = "The log backend. The default is raft.",
+    HelpName = "raft|etcd",
+};
+var only = new Option<string[]>("--only")
+{
+    Description = $"Use only these faults and operations: {string.Join(", ", Schedule.ActionNames)}.",
+    HelpName = "NAME ...",
+    AllowMultipleArgumentsPerToken = true,
+}.AcceptOnlyFromAmong([.. Schedule.ActionNames]);
+var executable = new Option<FileInfo>("--ordo")
+{
+    Description = "The executable to test. By default, the tool builds one from the sources.",
+    HelpName = "FILE",
+}.AcceptExistingOnly();
+var upgradeFrom = new Option<FileInfo>("--upgrade-from")
+{
+    Description = "Start with this older executable, and upgrade in the first round.",
+    HelpName = "FILE",
+}.AcceptExistingOnly();
+var output = new Option<DirectoryInfo>("--output")
+{
+    Description = "Where to write the report. The default is a new directory in artifacts/faults.",
+    HelpName = "DIR",
+};
+
+var command = new RootCommand(
+    "Injects faults into a real cluster, and checks what its clients saw. Run this program with ./test faults."
+)
+{
+    seed,
+    seconds,
+    backend,
+    members,
+    only,
+    executable,
+    upgradeFrom,
+    output,
+    InjectedBugsCommand.Create(),
+};
+command.SetAction(arguments => Sandbox.IsInside ? Run(arguments) : EnterSandbox(arguments));
+
+var parsed = command.Parse(args);
+if (parsed.Errors.Count > 0)
+{
+    return Fail($"{parsed.Errors[0].Message}\nSee ./test faults --help.");
+}
+
+try
+{
+    return parsed.Invoke(new InvocationConfiguration { EnableDefaultExceptionHandler = false });
+}
+catch (Exception error) when (error is InvalidOperationException or IOException)
+{
+    return Fail(error.Message);
+}
+
+int EnterSandbox(ParseResult arguments)
+{
+    Sandbox.RequirePrerequisites(arguments.GetValue(backend));
+    return Sandbox.Run(arguments.GetValue(executable) is null ? [.. args, executable.Name, BuildOrdo()] : args);
+}
+
+int Run(ParseResult arguments)
+{
+    var chosenSeed = arguments.GetValue(seed) ?? Random.Shared.Next();
+    var options = new RunOptions(
+        chosenSeed,
+        arguments.GetValue(seconds),
+        arguments.GetValue(backend),
+        arguments.GetValue(members),
+        arguments.GetValue(only) ?? [],
+        arguments.GetRequiredValue(executable).FullName,
+        arguments.GetValue(upgradeFrom)?.FullName,
+        arguments.GetValue(output)?.FullName
+            ?? RepositoryPaths.CreateArtifactsDirectory($"faults/{DateTime.UtcNow:yyyyMMdd-HHmmss}-{chosenSeed}")
+    );
+    Directory.CreateDirectory(options.OutputDirectory);
+    Console.WriteLine(
+        $"Starting {options.MemberCount} members with seed {options.Seed}. Logs: {options.OutputDirectory}"
+    );
+    return FaultRun.ExecuteAsync(options).GetAwaiter().GetResult() ? 0 : 1;
+}
+
+// The native executable is the one that is released. It also restarts many times faster than the JIT build.
+static string BuildOrdo()
+{
+    Console.WriteLine("Building the native ordo executable. The first build takes a few minutes.");
+    var directory = RepositoryPaths.CreateArtifactsDirectory("faults/build");
+    Linux
+        .RunAsync(
+            "dotnet",
+            "publish",
+            Path.Combine(RepositoryPaths.Root, "src", "Ordo.Cli"),
+            "--use-current-runtime",
+            "--disable-build-servers",
+            "-p:Native=true",
+            "-p:Systems=false",
+            "-p:RunAnalyzers=false",
+            $"--artifacts-path={directory}",
+            $"--output={directory}/native"
+        )
+        .GetAwaiter()
+        .GetResult();
+    return Path.Combine(directory, "native", "ordo");
+}
+
+static Option<int> CreateRangeOption(string name, string description, int defaultValue, int min, int max) =>
+    new(name)
+    {
+        Description = description,
+        HelpName = $"{min}..{max}",
+        DefaultValueFactory = _ => defaultValue,
+        CustomParser = result =>
+        {
+            if (!int.TryParse(result.Tokens[0].Value, out var value) || value < min || value > max)
+            {
+                result.AddError($"Invalid {name} '{result.Tokens[0].Value}'. Use a number from {min} to {max}.");
+            }
+
+            return value;
+        },
+    };
+
+static int Fail(string message)
+{
+    Console.Error.WriteLine($"faults: {message}");
+    return 2;
+}

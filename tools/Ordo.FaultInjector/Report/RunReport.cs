@@ -1,0 +1,111 @@
+using System.Net;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Ordo.FaultInjector;
+
+/// <summary>Writes the results of a run to the console and to the output directory.</summary>
+internal static class RunReport
+{
+    /// <summary>This file has one line for each violation. The line starts with the name of the checker.</summary>
+    public const string ViolationsFileName = "violations.txt";
+
+    private static readonly JsonSerializerOptions JsonOptions = new()
+    {
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+        Converters = { new JsonStringEnumConverter() },
+    };
+
+    public static void Write(RunOptions options, History history, IReadOnlyList<Violation> violations)
+    {
+        var title =
+            $"{(violations.Count == 0 ? "PASSED" : "FAILED")}: seed {options.Seed}, {options.Backend} backend, {history.Now:F0} s";
+        var lines = violations
+            .Select(violation => $"{violation.Checker}: {violation.Message.ReplaceLineEndings(" ")}")
+            .ToList();
+        var reportPath = Path.Combine(options.OutputDirectory, "report.html");
+        File.WriteAllText(reportPath, FormatHtml(title, history, violations));
+        File.WriteAllLines(Path.Combine(options.OutputDirectory, ViolationsFileName), lines);
+        File.WriteAllLines(
+            Path.Combine(options.OutputDirectory, "history.jsonl"),
+            history.All<Observation>().Select(FormatJson)
+        );
+
+        Console.WriteLine();
+        foreach (var (name, value) in Summarize(history))
+        {
+            Console.WriteLine($"{value, 10:N0}  {name}");
+        }
+
+        Console.WriteLine();
+        lines.ForEach(Console.WriteLine);
+        Console.WriteLine($"{title}. Report: {reportPath}");
+    }
+
+    /// <summary>Returns a page that needs no other files.</summary>
+    public static string FormatHtml(string title, History history, IReadOnlyList<Violation> violations)
+    {
+        var results =
+            from checker in Checker.All
+            from violation in violations.Where(violation => violation.Checker == checker.Name).DefaultIfEmpty()
+            select new[] { checker.Name, violation?.Message ?? "No violation" };
+        var totals = Summarize(history).Select(total => new[] { total.Name, $"{total.Value:N0}" });
+        var events = history
+            .All<TimelineEvent>()
+            .OrderBy(entry => entry.Start)
+            .Select(entry => new[] { $"{entry.Start:F3}", $"{entry.End:F3}", entry.Kind, entry.Detail });
+        return $$"""
+            <!DOCTYPE html>
+            <html lang="en">
+            <meta charset="utf-8">
+            <title>{{WebUtility.HtmlEncode(title)}}</title>
+            <style>
+              body { font: 15px system-ui, sans-serif; margin: 2rem; }
+              table { border-collapse: collapse; }
+              th, td { border-bottom: 1px solid #ddd; padding: 0.2rem 1.5rem 0.2rem 0; text-align: left; }
+              figure { margin: 0; overflow-x: auto; }
+            </style>
+            <h1>{{WebUtility.HtmlEncode(title)}}</h1>
+            <figure>{{TimelineChart.FormatSvg(history)}}</figure>
+            <h2>Checkers</h2>
+            {{FormatTable(["Checker", "Result"], results)}}
+            <h2>Totals</h2>
+            {{FormatTable(["Measure", "Value"], totals)}}
+            <h2>Faults and operations</h2>
+            {{FormatTable(["Start (s)", "End (s)", "Kind", "Details"], events)}}
+            </html>
+            """;
+    }
+
+    private static List<(string Name, double Value)> Summarize(History history)
+    {
+        var events = history.All<TimelineEvent>().CountBy(entry => entry.Kind).OrderByDescending(kind => kind.Value);
+        var attempts = history.All<Attempt>().ToLookup(attempt => attempt.Outcome);
+        var recoveryTimes = history.All<Recovery>().Select(recovery => recovery.End - recovery.Start);
+        return
+        [
+            .. events.Select(kind => (kind.Key, (double)kind.Value)),
+            ("attempts that succeeded", attempts[Outcome.Ok].Count()),
+            ("attempts that failed", attempts[Outcome.Failed].Count()),
+            ("attempts with an unknown outcome", attempts[Outcome.Unknown].Count()),
+            ("messages seen by consumers and replicas", history.All<ConsumerLog>().Sum(log => log.Deliveries.Count)),
+            ("watch events in .NET", history.All<WatchLog>().Sum(watch => watch.Positions.Count)),
+            ("watch events in ZooKeeper", history.All<OneTimeWatch>().Count(watch => watch.Fired)),
+            ("lock grants", history.All<LockHold>().Count()),
+            ("revoked users", history.All<Revocation>().Count()),
+            ("seconds for the longest recovery, including its operation", recoveryTimes.DefaultIfEmpty().Max()),
+        ];
+    }
+
+    private static string FormatJson(Observation observation) =>
+        JsonSerializer.Serialize(
+            new Dictionary<string, object> { [observation.GetType().Name] = observation },
+            JsonOptions
+        );
+
+    private static string FormatTable(string[] header, IEnumerable<string[]> rows) =>
+        $"<table>{FormatRow("th", header)}{string.Concat(rows.Select(row => FormatRow("td", row)))}</table>";
+
+    private static string FormatRow(string tag, string[] cells) =>
+        $"<tr>{string.Concat(cells.Select(cell => $"<{tag}>{WebUtility.HtmlEncode(cell)}</{tag}>"))}</tr>\n";
+}

@@ -1,0 +1,204 @@
+using System.Text.Json;
+using Ordo.Client;
+
+namespace Ordo.FaultInjector;
+
+internal sealed record Member(int Id, Host Host);
+
+internal sealed record User(string Name, string Token)
+{
+    public static User Create(string name) => new(name, OrdoAdmin.GenerateToken());
+}
+
+/// <summary>The hosts of a run, and the members that are supposed to run on them.</summary>
+internal sealed class Cluster
+{
+    public const int MinMembers = 3;
+    public const int MaxMembers = 5;
+
+    private const int EtcdServerCount = 3;
+
+    private int _lastMemberId;
+
+    private Cluster(RunOptions options)
+    {
+        Backend = options.Backend;
+        Executable = options.UpgradeFrom ?? options.Executable;
+    }
+
+    public Backend Backend { get; }
+
+    /// <summary>The version of <c>ordo</c> that <see cref="Configure"/> installs.</summary>
+    public string Executable { get; set; }
+
+    public Certificates Certificates { get; } = new();
+
+    public User Admin { get; } = User.Create("admin");
+
+    /// <summary>The user of the workloads, who has no admin permission.</summary>
+    public User Application { get; } = User.Create("application");
+
+    /// <summary>The hosts for Ordo, including those that currently have no member.</summary>
+    public List<Host> Hosts { get; } = [];
+
+    public List<Host> EtcdHosts { get; } = [];
+
+    /// <summary>The list is replaced instead of modified, because clients and faults read it concurrently.</summary>
+    public IReadOnlyList<Member> Members { get; set; } = [];
+
+    /// <summary>The leader at the last health check, or null with etcd.</summary>
+    public Host? Leader { get; set; }
+
+    /// <summary>Starts at 1, and increases with each restore, because a restore creates a new cluster.</summary>
+    public int Number { get; private set; }
+
+    /// <summary>Creates the hosts, and starts etcd if it is the backend.</summary>
+    public static async Task<Cluster> CreateAsync(RunOptions options, History history)
+    {
+        await Sandbox.MountPrivateDirectoriesAsync();
+        await Network.CreateAsync();
+        var cluster = new Cluster(options);
+        for (var number = 1; number <= MaxMembers; number++)
+        {
+            cluster.Hosts.Add(await CreateHostAsync($"host{number}", $"10.0.0.{number}"));
+        }
+
+        if (options.Backend == Backend.Etcd)
+        {
+            for (var number = 1; number <= EtcdServerCount; number++)
+            {
+                cluster.EtcdHosts.Add(await CreateHostAsync($"etcd{number}", $"10.0.0.{10 + number}"));
+            }
+
+            await Task.WhenAll(cluster.EtcdHosts.Select(cluster.StartEtcdAsync));
+        }
+
+        return cluster;
+
+        async Task<Host> CreateHostAsync(string name, string address)
+        {
+            var host = await Host.CreateAsync(name, address, history, options.OutputDirectory);
+            cluster.Certificates.TrustOnlyCurrentCa(host);
+            cluster.Certificates.Issue(host);
+            return host;
+        }
+    }
+
+    /// <summary>Kills all members and erases their data. Then configures a new cluster, but does not start it.</summary>
+    public async Task ResetAsync(int memberCount, bool bootstrap)
+    {
+        await Task.WhenAll(Hosts.Select(DecommissionAsync));
+        Number++;
+        _lastMemberId = 0;
+        Members = [.. Hosts.Take(memberCount).Select(CreateMember)];
+        ConfigureAll(bootstrap);
+    }
+
+    public Task StartAllAsync() => Task.WhenAll(Members.Select(member => member.Host.Server.RestartAsync(Signal.Kill)));
+
+    public Member CreateMember(Host host) => new(++_lastMemberId, host);
+
+    /// <summary>Kills the member of a host for good, and erases its data.</summary>
+    public Task DecommissionAsync(Host host)
+    {
+        host.Server.Command = null;
+        return host.Server.RestartAsync(Signal.Kill, host.Disk.EraseAsync);
+    }
+
+    public void ConfigureAll(bool bootstrap = false)
+    {
+        foreach (var member in Members)
+        {
+            Configure(member, bootstrap);
+        }
+    }
+
+    /// <summary>Sets the executable and the configuration, with the current member list, for the next start.</summary>
+    public void Configure(Member member, bool bootstrap = false)
+    {
+        var host = member.Host;
+        var members = Members.Select(entry => new
+        {
+            entry.Id,
+            entry.Host.Address,
+            Host.ApiPort,
+            Host.PeerPort,
+            Data = entry.Host.Disk.DataDirectory,
+        });
+        var settings = new Dictionary<string, object>
+        {
+            ["member"] = member.Id,
+            ["bootstrap"] = bootstrap,
+            ["cluster"] = new { Members = members },
+            ["zookeeperPort"] = Host.ZooKeeperPort,
+            ["tls"] = new
+            {
+                Certificate = host.GetPath("host.pem"),
+                Key = host.GetPath("host.pem"),
+                Ca = host.GetPath("ca.pem"),
+            },
+            ["access"] = new { Admin = Admin.Token },
+            // The lowest allowed values make snapshots, snapshot transfers and new log segments frequent.
+            ["storage"] = new { SnapshotEveryBytes = 65_536, SegmentBytes = 9_437_184 },
+            // Members give up before the clients do, so that the checkers see how members classify their failures.
+            ["requests"] = new { DeadlineMs = (int)IApi.Timeout.TotalMilliseconds / 2 },
+        };
+        if (Backend == Backend.Etcd)
+        {
+            settings["backend"] = "etcd";
+            settings["etcd"] = new
+            {
+                Servers = string.Join(',', EtcdHosts.Select(GetEtcdClientUrl)),
+                Prefix = $"ordo{Number}/",
+                Ca = Certificates.ClientCaPath,
+            };
+        }
+
+        host.WriteFile("ordo.json", JsonSerializer.Serialize(settings, JsonSerializerOptions.Web));
+        host.Server.Command = [.. host.ClockVariables, Executable, "serve", "--config", host.GetPath("ordo.json")];
+    }
+
+    /// <summary>Returns the host of a random member.</summary>
+    public Host PickHost() => Random.Shared.Pick(Members).Host;
+
+    /// <summary>Creates a .NET client whose calls retry until the timeout.</summary>
+    public OrdoClient CreateClient(User user, TimeSpan timeout)
+    {
+        var options = new OrdoClientOptions
+        {
+            Token = user.Token,
+            CaCertificate = Certificates.ClientCaPath,
+            Timeout = timeout,
+        };
+        foreach (var host in Hosts.Shuffle())
+        {
+            options.Endpoints.Add(host.ApiUrl);
+        }
+
+        return new OrdoClient(options);
+    }
+
+    private static string GetEtcdClientUrl(Host host) => $"https://{host.Address}:2379";
+
+    private static string GetEtcdPeerUrl(Host host) => $"http://{host.Address}:2380";
+
+    private async Task StartEtcdAsync(Host host)
+    {
+        host.Server.Command =
+        [
+            "etcd",
+            $"--name={host.Name}",
+            $"--data-dir={host.GetPath("data")}",
+            $"--listen-client-urls={GetEtcdClientUrl(host)}",
+            $"--advertise-client-urls={GetEtcdClientUrl(host)}",
+            $"--listen-peer-urls={GetEtcdPeerUrl(host)}",
+            $"--initial-advertise-peer-urls={GetEtcdPeerUrl(host)}",
+            $"--initial-cluster={string.Join(',', EtcdHosts.Select(peer => $"{peer.Name}={GetEtcdPeerUrl(peer)}"))}",
+            $"--cert-file={host.GetPath("host.pem")}",
+            $"--key-file={host.GetPath("host.pem")}",
+            "--auto-compaction-retention=10s",
+            "--snapshot-count=5000",
+        ];
+        await host.Server.RestartAsync(Signal.Kill);
+    }
+}

@@ -1,0 +1,99 @@
+using System.Diagnostics;
+
+namespace Ordo.FaultInjector;
+
+/// <summary>Confines a run to its own process, network and mount namespaces.</summary>
+/// <remarks>
+/// When the tool exits, even through SIGKILL, the kernel removes every process, link, firewall rule, mount and loop
+/// device of the run. No other class has to clean up, and runs cannot interfere with each other or with the machine.
+/// </remarks>
+internal static class Sandbox
+{
+    /// <summary>A directory in memory that exists only inside the sandbox.</summary>
+    public const string ScratchDirectory = "/run/ordo";
+
+    private const string InsideVariable = "FAULT_INJECTOR_SANDBOX";
+
+    private static readonly string[] RequiredPrograms =
+    [
+        "setpriv",
+        "unshare",
+        "nsenter",
+        "ip",
+        "nft",
+        "mkfs.ext4",
+        "strace",
+    ];
+
+    public static bool IsInside =>
+        Environment.ProcessId == 1 && Environment.GetEnvironmentVariable(InsideVariable) is not null;
+
+    /// <summary>Returns what this machine lacks for a run, or null if it has everything.</summary>
+    public static string? FindMissingPrerequisite(Backend backend)
+    {
+        if (!OperatingSystem.IsLinux() || !Environment.IsPrivilegedProcess || !File.Exists("/dev/loop-control"))
+        {
+            return "root on Linux, with loop devices";
+        }
+
+        var directories = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':');
+        string[] programs = backend == Backend.Etcd ? [.. RequiredPrograms, "etcd"] : RequiredPrograms;
+        var missing = programs
+            .Where(program => !directories.Any(directory => File.Exists(Path.Combine(directory, program))))
+            .ToList();
+        if (Host.FakeTimeLibrary is null)
+        {
+            missing.Add("libfaketime");
+        }
+
+        return missing.Count == 0 ? null : $"{string.Join(", ", missing)} (run eng/install-test-deps)";
+    }
+
+    public static void RequirePrerequisites(Backend backend)
+    {
+        if (FindMissingPrerequisite(backend) is { } missing)
+        {
+            throw new InvalidOperationException($"Fault injection needs {missing}.");
+        }
+    }
+
+    /// <summary>Runs this program again in a new sandbox, and returns its exit code.</summary>
+    public static int Run(IEnumerable<string> arguments)
+    {
+        // The kernel kills unshare when the calling thread ends, and kills the sandbox when unshare ends.
+        string[] unshare = ["unshare", "--fork", "--kill-child", "--pid", "--mount-proc", "--mount", "--net"];
+        var program = Path.Combine(AppContext.BaseDirectory, "Ordo.FaultInjector");
+        var startInfo = new ProcessStartInfo("setpriv", ["--pdeathsig", "KILL", .. unshare, program, .. arguments]);
+        startInfo.Environment[InsideVariable] = "1";
+
+        // A killed .NET process would leave its diagnostics sockets in /tmp.
+        startInfo.Environment["DOTNET_EnableDiagnostics"] = "0";
+
+        // Many processes share few cores, so idle threads should sleep instead of spinning.
+        startInfo.Environment["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit"] = "0";
+
+        // The user's own settings must not reach the members, and no proxy is reachable from the sandbox.
+        foreach (var name in startInfo.Environment.Keys.ToList())
+        {
+            if (
+                name.StartsWith("ORDO_", StringComparison.Ordinal)
+                || name.EndsWith("_proxy", StringComparison.OrdinalIgnoreCase)
+            )
+            {
+                startInfo.Environment.Remove(name);
+            }
+        }
+
+        using var process = Process.Start(startInfo)!;
+        process.WaitForExit();
+        return process.ExitCode;
+    }
+
+    /// <summary>Hides the directories in which <c>ip netns</c> and libfaketime create files.</summary>
+    public static async Task MountPrivateDirectoriesAsync()
+    {
+        await Linux.RunAsync("mount", "-t", "tmpfs", "none", "/run");
+        await Linux.RunAsync("mount", "-t", "tmpfs", "none", "/dev/shm");
+        Directory.CreateDirectory(ScratchDirectory);
+    }
+}

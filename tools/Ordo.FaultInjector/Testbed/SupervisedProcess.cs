@@ -1,0 +1,135 @@
+using System.Diagnostics;
+
+namespace Ordo.FaultInjector;
+
+/// <summary>A server process that is restarted when it exits, as a service manager would do.</summary>
+/// <remarks>Concurrent faults can choose the same host, so a lock makes them take turns.</remarks>
+internal sealed class SupervisedProcess(string name, string address, History history, string logPath) : IDisposable
+{
+    /// <summary>The exit code of a member that cannot start or continue, and has printed the reason.</summary>
+    private const int ErrorExitCode = 1;
+
+    private static readonly TimeSpan RestartDelay = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(30);
+
+    private readonly SemaphoreSlim _lock = new(1);
+    private readonly TextWriter _log = TextWriter.Synchronized(new StreamWriter(logPath) { AutoFlush = true });
+    private Process? _process;
+
+    /// <summary>The arguments of <c>env</c> for the next start, or null if the server should stay down.</summary>
+    public string[]? Command { get; set; }
+
+    /// <summary>Whether a current fault entitles the server to exit with an error message.</summary>
+    public bool MayExitWithError { get; set; }
+
+    /// <summary>The time at which the server was last found to have exited by itself.</summary>
+    public double LastExitTime { get; private set; }
+
+    /// <summary>Runs an action while no other caller can start or stop the process, which is null if it is down.</summary>
+    public async Task WithProcessAsync(Func<Process?, Task> action)
+    {
+        await _lock.WaitAsync();
+        try
+        {
+            await action(_process);
+        }
+        finally
+        {
+            _lock.Release();
+        }
+    }
+
+    /// <summary>Stops the process if it is running, and then starts <see cref="Command"/> if there is one.</summary>
+    /// <returns>Whether a running process was stopped.</returns>
+    public async Task<bool> RestartAsync(Signal signal, Func<Task>? whileDown = null)
+    {
+        var wasRunning = false;
+        await WithProcessAsync(async _ =>
+        {
+            wasRunning = _process is { HasExited: false };
+            await StopAsync(signal);
+            await (whileDown?.Invoke() ?? Task.CompletedTask);
+            Start();
+        });
+        return wasRunning;
+    }
+
+    public void Dispose()
+    {
+        _log.Dispose();
+        _lock.Dispose();
+    }
+
+    private void Start()
+    {
+        if (Command is not { } command)
+        {
+            return;
+        }
+
+        Log("--- start");
+        _process = Linux.Start("nsenter", [Network.NamespaceOption(address), "env", .. command]);
+        _process.OutputDataReceived += (_, line) => Log(line.Data);
+        _process.ErrorDataReceived += (_, line) => Log(line.Data);
+        _process.BeginOutputReadLine();
+        _process.BeginErrorReadLine();
+        _ = RestartAfterExitAsync(_process);
+    }
+
+    private async Task StopAsync(Signal signal)
+    {
+        if (_process is not { } process)
+        {
+            return;
+        }
+
+        var wasRunning = !process.HasExited;
+        process.Send(signal);
+        try
+        {
+            await process.WaitForExitAsync().WaitAsync(ShutdownTimeout);
+        }
+        catch (TimeoutException)
+        {
+            history.Add(new Crash(history.Now, $"{name} had not exited {ShutdownTimeout} after the signal {signal}."));
+            process.Kill();
+            await process.WaitForExitAsync();
+        }
+
+        var exitCode = process.ExitCode;
+        Log($"--- exit code {exitCode}");
+        var wasStopped = wasRunning && (exitCode == 0 || exitCode == 128 + (int)signal);
+        if (!wasStopped && !(exitCode == ErrorExitCode && MayExitWithError))
+        {
+            history.Add(new Crash(history.Now, $"{name} exited with code {exitCode}. See {name}.log."));
+        }
+
+        _process = null;
+    }
+
+    private async Task RestartAfterExitAsync(Process process)
+    {
+        using (process)
+        {
+            await process.WaitForExitAsync();
+            await Task.Delay(RestartDelay);
+            await WithProcessAsync(async current =>
+            {
+                if (current == process)
+                {
+                    LastExitTime = history.Now;
+                    await StopAsync(Signal.Kill);
+                    Start();
+                }
+            });
+        }
+    }
+
+    private void Log(string? line)
+    {
+        if (line is not null)
+        {
+            _log.WriteLine($"{history.Now, 9:F3} {line}");
+        }
+    }
+}

@@ -1,0 +1,48 @@
+namespace Ordo.FaultInjector;
+
+/// <summary>Reads and writes random counters, and repeats earlier writes with their idempotency keys.</summary>
+internal static class CounterWorkload
+{
+    public static async Task RunAsync(WorkloadClient client, IApi api, IReadOnlyList<Func<Counter>> counters)
+    {
+        List<Write> acknowledged = [];
+        await using (api)
+        {
+            await client.RepeatAsync(async () => (await SendRequestAsync()).Outcome == Outcome.Ok);
+        }
+
+        async Task<Attempt> SendRequestAsync()
+        {
+            var random = Random.Shared;
+            var counter = random.Pick(counters)();
+            if (random.OneIn(3))
+            {
+                return await client.ReadAsync(api, counter);
+            }
+
+            if (acknowledged.Count > 0 && random.OneIn(8))
+            {
+                return await client.WriteAsync(api, random.Pick(acknowledged));
+            }
+
+            // The tree has no idempotency keys. The .NET client needs none, because it uses a client session.
+            var omitKey = counter is Counter.Node || (api is DotNetApi && random.OneIn(2));
+            var write = new Write(counter, HasKey: !omitKey);
+            var attempt = await client.WriteAsync(api, write);
+            if (omitKey || attempt.Outcome == Outcome.Failed)
+            {
+                return attempt;
+            }
+
+            // A write with an unknown outcome could excuse a gap, so the client retries until it has the value.
+            while (attempt.Outcome != Outcome.Ok)
+            {
+                await client.Set.PauseAsync();
+                attempt = await client.WriteAsync(api, write);
+            }
+
+            acknowledged.Add(write);
+            return attempt;
+        }
+    }
+}
