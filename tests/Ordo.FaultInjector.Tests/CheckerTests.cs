@@ -90,6 +90,18 @@ public sealed class CheckerTests
                 Start = 0,
             }
         ),
+        ["delayed write with an old token"] = new(
+            "fencing",
+            [First with { Token = 7 }, Log("a", "b")],
+            Unknown("b", 0) with
+            {
+                Token = 6,
+            },
+            Unknown("b", 0) with
+            {
+                Token = 7,
+            }
+        ),
         ["watch misses a change"] = new("watches", [First, Second], Watch(20), Watch(20) with { After = 10 }),
         ["watch repeats a change"] = new("watches", [First, Second], Watch(10, 10, 20), Watch(10, 20)),
         ["one-time watch is silent"] = new(

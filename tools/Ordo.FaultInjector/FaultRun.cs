@@ -5,8 +5,14 @@ namespace Ordo.FaultInjector;
 /// <summary>Bootstraps a cluster, and runs the rounds of a schedule against it while the workloads use it.</summary>
 internal sealed class FaultRun(RunOptions options, History history, Cluster cluster, HealthProbe probe)
 {
-    /// <summary>The time after the faults in which the round's operation must finish, and all members must work.</summary>
-    public static readonly TimeSpan RecoveryLimit = TimeSpan.FromSeconds(60);
+    /// <summary>Waiting for every workload takes seconds, so it is done only after this many rounds.</summary>
+    private const int RoundsPerProgressCheck = 4;
+
+    /// <summary>The time after a round in which the members and the clients must work again.</summary>
+    private static readonly TimeSpan RecoveryLimit = TimeSpan.FromSeconds(60);
+
+    /// <summary>The time for the faults and the operation of a round. An operation can need many restarts.</summary>
+    private static readonly TimeSpan RoundLimit = TimeSpan.FromSeconds(180);
 
     /// <summary>The time after the limit in which a step can still report what it was waiting for.</summary>
     private static readonly TimeSpan ReportingTime = TimeSpan.FromSeconds(5);
@@ -38,6 +44,10 @@ internal sealed class FaultRun(RunOptions options, History history, Cluster clus
         {
             await run.RunScheduleAsync();
         }
+        catch (NoRecoveryException)
+        {
+            Console.WriteLine("The run ends early, because a time limit has expired.");
+        }
         catch (Exception error)
         {
             history.Add(new Crash(history.Now, $"the run could not continue: {error}"));
@@ -65,23 +75,26 @@ internal sealed class FaultRun(RunOptions options, History history, Cluster clus
 
     private async Task RunScheduleAsync()
     {
-        if (!await RunWithinLimitAsync(Task.CompletedTask, BootstrapAsync))
-        {
-            return;
-        }
-
+        await RunWithinAsync(RecoveryLimit, BootstrapAsync);
         var end = history.Now + options.Seconds;
         var rounds = Schedule.Generate(options.Seed, options.Only, upgradeFirst: options.UpgradeFrom is not null);
         foreach (var (index, round) in rounds.TakeWhile(_ => history.Now < end).Index())
         {
             Console.WriteLine($"{history.Now, 7:F1} s  round {index + 1}, {cluster.Members.Count} members: {round}");
-            if (!await RunRoundAsync(round))
+            await RunWithinAsync(RoundLimit, deadline => RunRoundAsync(round, deadline));
+
+            var start = history.Now;
+            await RunWithinAsync(RecoveryLimit, probe.WaitUntilHealthyAsync);
+            if ((index + 1) % RoundsPerProgressCheck == 0)
             {
-                return;
+                await RunWithinAsync(RecoveryLimit, Workloads!.WaitForProgressAsync);
             }
+
+            history.Add(new Recovery(start, history.Now, Problem: null));
+            CleanUpAfterRound();
         }
 
-        await RunWithinLimitAsync(Task.CompletedTask, Workloads!.StopAsync);
+        await RunWithinAsync(RecoveryLimit, Workloads!.StopAsync);
     }
 
     private async Task BootstrapAsync(CancellationToken deadline)
@@ -106,23 +119,13 @@ internal sealed class FaultRun(RunOptions options, History history, Cluster clus
         await StartWorkloadsAsync(admin.Client);
     }
 
-    private Task<bool> RunRoundAsync(Round round)
+    private Task RunRoundAsync(Round round, CancellationToken deadline)
     {
         AdvanceDate(days: 1);
-        var faults = Task.WhenAll(
-            round.Faults.Select(fault => RunActionAsync(fault, Task.CompletedTask, CancellationToken.None))
-        );
-        return RunWithinLimitAsync(faults, async deadline =>
-        {
-            if (round.Operation is { } operation)
-            {
-                await RunActionAsync(operation, faults, deadline);
-            }
-
-            await faults;
-            await probe.WaitUntilHealthyAsync(deadline);
-            CleanUpAfterRound();
-        });
+        var faults = Task.WhenAll(round.Faults.Select(fault => RunActionAsync(fault, Task.CompletedTask, deadline)));
+        return round.Operation is null
+            ? faults
+            : Task.WhenAll(faults, RunActionAsync(round.Operation, faults, deadline));
     }
 
     private async Task RunActionAsync(PlannedAction planned, Task faultsEnded, CancellationToken deadline)
@@ -133,32 +136,30 @@ internal sealed class FaultRun(RunOptions options, History history, Cluster clus
         await planned.Action.RunAsync(new ActionContext(this, random, faultsEnded, deadline));
     }
 
-    /// <summary>Runs a step that must finish within the limit after the faults. Returns whether it did.</summary>
-    private async Task<bool> RunWithinLimitAsync(Task faults, Func<CancellationToken, Task> step)
+    /// <exception cref="NoRecoveryException">The step did not finish in time, which is in the history.</exception>
+    private async Task RunWithinAsync(TimeSpan limit, Func<CancellationToken, Task> step)
     {
-        using var deadline = new CancellationTokenSource();
-        var running = step(deadline.Token);
-        await faults.WaitAsync(RecoveryLimit);
-
         var start = history.Now;
-        deadline.CancelAfter(RecoveryLimit);
-        string? problem = null;
+        using var deadline = new CancellationTokenSource(limit);
         try
         {
-            await running.WaitAsync(RecoveryLimit + ReportingTime);
+            await step(deadline.Token).WaitAsync(limit + ReportingTime);
         }
         catch (Exception error) when (deadline.IsCancellationRequested)
         {
-            problem = error.Message;
+            history.Add(new Recovery(start, history.Now, error.Message));
+            throw new NoRecoveryException();
         }
-
-        history.Add(new Recovery(start, history.Now, problem));
-        return problem is null;
     }
 
     private void CleanUpAfterRound()
     {
-        cluster.Hosts.ForEach(host => host.Server.MayExitWithError = false);
+        foreach (var host in cluster.Hosts)
+        {
+            host.Server.ExpectedErrors.Clear();
+            host.Server.ObservedErrors.Clear();
+        }
+
         foreach (var (_, host) in cluster.Members)
         {
             foreach (var directory in Directory.GetDirectories(host.Disk.DataDirectory, "quarantine-*"))
@@ -181,4 +182,6 @@ internal sealed class FaultRun(RunOptions options, History history, Cluster clus
             );
         }
     }
+
+    private sealed class NoRecoveryException : Exception;
 }

@@ -30,7 +30,7 @@ internal static class Schedule
     /// <summary>These destroy no flushed data, so Ordo must tolerate them in any combination.</summary>
     private static readonly ClusterAction[] Faults =
     [
-        new("kill", 4, ProcessFaults.KillAsync),
+        new("kill", 7, ProcessFaults.KillAsync),
         new("power-loss", 3, ProcessFaults.LosePowerAsync),
         new("pause", 1, ProcessFaults.PauseAsync),
         new("clock-jump", 1, ProcessFaults.JumpClockAsync),
@@ -43,7 +43,10 @@ internal static class Schedule
         new("failed-flush", 1, DiskFaults.FailFlushesAsync),
     ];
 
-    /// <summary>A round has only one of these. Two together could destroy the data of a quorum, for example.</summary>
+    /// <summary>
+    /// Administrative operations, and the faults that need an operator. A round has only one of these, because two
+    /// together could destroy the data of a quorum, for example.
+    /// </summary>
     private static readonly ClusterAction[] Operations =
     [
         new("flip-bit", 4, FileDamage.FlipBitAsync),

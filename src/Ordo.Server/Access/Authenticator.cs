@@ -21,6 +21,10 @@ internal sealed class Authenticator(
     private readonly IReadOnlyList<AccessUser> _usersBeforeFirstAdminCreated =
         firstAdminToken.Length == 0 ? [] : [CreateFirstAdmin(firstAdminToken)];
 
+    private readonly Lock _sharedCatchUpLock = new();
+    private Task<OperationError?> _sharedCatchUp = Task.FromResult<OperationError?>(null);
+    private bool _hasSharedCatchUpStarted = true;
+
     /// <summary>Whether a quorum has confirmed this member's state since the process started.</summary>
     private volatile bool _hasCaughtUp;
 
@@ -44,11 +48,10 @@ internal sealed class Authenticator(
     public bool TryCountFailure(IPAddress? address) => throttle.TryCountFailureWithinLimit(address);
 
     /// <summary>Waits until this member has applied everything that was acknowledged before the call.</summary>
-    /// <param name="timeout">How long to wait. The default is the deadline of a request.</param>
     /// <returns>Null on success, or the error if no quorum confirmed it in time.</returns>
-    public async Task<OperationError?> CatchUpAsync(TimeSpan? timeout = null)
+    public async Task<OperationError?> CatchUpAsync(TimeSpan timeout)
     {
-        var outcome = await host.ReadAsync(_ => true, local: false, timeout ?? deadline);
+        var outcome = await host.ReadAsync(_ => true, local: false, timeout);
         if (outcome.Failure is { } failure)
         {
             return OperationError.From(failure);
@@ -56,6 +59,25 @@ internal sealed class Authenticator(
 
         _hasCaughtUp = true;
         return null;
+    }
+
+    /// <summary>
+    /// Works like <see cref="CatchUpAsync"/>, but concurrent callers share one read. Clients with invalid credentials
+    /// therefore cannot fill the member's queue of reads.
+    /// </summary>
+    public Task<OperationError?> CatchUpSharedAsync()
+    {
+        lock (_sharedCatchUpLock)
+        {
+            // A read that has already started may miss a grant that the caller knows about.
+            if (_hasSharedCatchUpStarted)
+            {
+                _hasSharedCatchUpStarted = false;
+                _sharedCatchUp = CatchUpAfterAsync(_sharedCatchUp);
+            }
+
+            return _sharedCatchUp;
+        }
     }
 
     /// <summary>
@@ -85,7 +107,7 @@ internal sealed class Authenticator(
             return null;
         }
 
-        if (await CatchUpAsync() is { } unavailable)
+        if (await CatchUpAsync(deadline) is { } unavailable)
         {
             return unavailable;
         }
@@ -93,6 +115,18 @@ internal sealed class Authenticator(
         return await CompletesBeforeDeadlineAsync(host.FirstAdminCreatedTask)
             ? null
             : OperationError.Unavailable(ReadinessProbe.NoFirstAdminMessage);
+    }
+
+    private async Task<OperationError?> CatchUpAfterAsync(Task previous)
+    {
+        await previous.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.SuppressThrowing);
+        lock (_sharedCatchUpLock)
+        {
+            _hasSharedCatchUpStarted = true;
+        }
+
+        // A caller can have to wait for two reads.
+        return await CatchUpAsync(deadline / 2);
     }
 
     private async ValueTask<bool> CompletesBeforeDeadlineAsync(Task task)

@@ -191,7 +191,7 @@ internal sealed class Caller
             return denial;
         }
 
-        if (await _authenticator!.CatchUpAsync() is { } unavailable)
+        if (await _authenticator!.CatchUpSharedAsync() is { } unavailable)
         {
             return OperationError.Unavailable(
                 "This member's list of users does not allow the request, but that list may be out of date. "

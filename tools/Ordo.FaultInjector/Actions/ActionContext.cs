@@ -3,7 +3,7 @@ namespace Ordo.FaultInjector;
 /// <summary>What one action of a round works with.</summary>
 /// <param name="Random">The action's own generator, so that its choices do not depend on concurrent actions.</param>
 /// <param name="FaultsEnded">For an operation, completes when the faults of its round have ended.</param>
-/// <param name="Deadline">Canceled when the time for recovery has run out.</param>
+/// <param name="Deadline">Canceled when the time for the round has run out.</param>
 internal sealed record ActionContext(FaultRun Run, Random Random, Task FaultsEnded, CancellationToken Deadline)
 {
     public Cluster Cluster => Run.Cluster;

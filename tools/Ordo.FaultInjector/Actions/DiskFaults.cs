@@ -10,7 +10,7 @@ internal static class DiskFaults
     {
         var start = context.Now;
         var victims = context.PickVictims();
-        victims.ForEach(host => host.Server.MayExitWithError = true);
+        victims.ForEach(host => host.Server.ExpectedErrors.Add("No space left"));
         await Task.WhenAll(victims.Select(host => host.Server.WithProcessAsync(_ => host.Disk.FillAsync())));
 
         var duration = Task.Delay(context.Random.Milliseconds(2_000, 4_000));
@@ -34,7 +34,7 @@ internal static class DiskFaults
     public static Task FailFlushesAsync(ActionContext context)
     {
         var host = context.ShuffleHosts()[0];
-        host.Server.MayExitWithError = true;
+        host.Server.ExpectedErrors.Add("Input/output error");
         return InterceptFlushesAsync(context, host, "failed flush", "error=EIO");
     }
 

@@ -1,8 +1,12 @@
+using System.Buffers.Binary;
+
 namespace Ordo.FaultInjector;
 
 /// <summary>Kills a member, and damages one of its files before it starts again.</summary>
 internal static class FileDamage
 {
+    private const string DamageError = "is damaged";
+
     public static Task FlipBitAsync(ActionContext context) => DamageAsync(context, "flipped a bit", (file, offset) =>
         {
             file.Position = offset;
@@ -30,11 +34,15 @@ internal static class FileDamage
 
             // Only Raft repairs a member, and only if the member can still read its identity.
             mustRepairItself = context.Cluster.Backend == Backend.Raft && Path.GetFileName(path) != "member";
-            server.MayExitWithError |= !mustRepairItself;
+            if (!mustRepairItself)
+            {
+                server.ExpectedErrors.Add(DamageError);
+            }
 
-            // A log segment ends with zeros that have never been used.
-            var usedLength = (await File.ReadAllBytesAsync(path)).AsSpan().TrimEnd((byte)0).Length;
-            var offset = context.Random.Next(usedLength);
+            var content = await File.ReadAllBytesAsync(path);
+            var offset = context.Random.Next(
+                Path.GetExtension(path) == ".log" ? FindLastRecord(content) : content.Length
+            );
             await using var file = File.Open(path, FileMode.Open);
             damage(file, offset);
             file.Flush(flushToDisk: true);
@@ -50,7 +58,6 @@ internal static class FileDamage
         }
 
         // The member either tolerates the damage, or refuses to start and has to be replaced.
-        var restartTime = context.Now;
         await Retry.UntilSuccessAsync(
             $"Starting the damaged {member.Host}",
             () => HasRefused() ? Task.CompletedTask : context.Run.Probe.CheckReadyAsync(member.Host),
@@ -61,7 +68,35 @@ internal static class FileDamage
             await Membership.ReplaceAsync(context, member);
         }
 
-        bool HasRefused() => server.LastExitTime > restartTime;
+        bool HasRefused() => server.ObservedErrors.Contains(DamageError);
+    }
+
+    /// <summary>Returns the offset of the last record of a log segment (see docs/internals/formats.md).</summary>
+    /// <remarks>
+    /// Damage beyond that record has no effect. Damage within it looks like an interrupted write, which amounts to a
+    /// disk that loses flushed data. Ordo's guarantees exclude that.
+    /// </remarks>
+    private static int FindLastRecord(ReadOnlySpan<byte> segment)
+    {
+        const int SegmentHeaderBytes = 64;
+        const int RecordHeaderBytes = 32;
+        var expectedNumber = BinaryPrimitives.ReadInt64LittleEndian(segment[48..]);
+        var last = SegmentHeaderBytes;
+        for (var offset = last; offset + RecordHeaderBytes <= segment.Length; expectedNumber++)
+        {
+            var record = segment[offset..];
+            var number = BinaryPrimitives.ReadInt64LittleEndian(record[16..]);
+            if (!record.StartsWith("OREC"u8) || number != expectedNumber)
+            {
+                break;
+            }
+
+            var paddedLength = (BinaryPrimitives.ReadInt32LittleEndian(record[8..]) + 7) / 8 * 8;
+            last = offset;
+            offset += RecordHeaderBytes + paddedLength;
+        }
+
+        return last;
     }
 
     private static bool HoldsData(string path) =>

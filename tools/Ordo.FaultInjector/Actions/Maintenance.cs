@@ -27,7 +27,7 @@ internal static class Maintenance
         }
     }
 
-    /// <summary>Replaces the CA and all certificates without restarts, as the security guide describes.</summary>
+    /// <summary>Replaces the CA and all certificates  in three steps, while the members keep running.</summary>
     public static async Task RotateCertificatesAsync(ActionContext context)
     {
         var start = context.Now;

@@ -68,7 +68,7 @@ internal static class Membership
         {
             await RequestAsync(context, new { Remove = removed.Id }, remaining);
 
-            // The removed member keeps running for a while, and must neither disturb the others nor serve stale data.
+            // The removed member runs until the faults end, and must not disturb the others.
             await context.FaultsEnded;
         }
 
@@ -83,19 +83,25 @@ internal static class Membership
     }
 
     /// <summary>Repeats a request until it succeeds, or an attempt with a lost reply turns out to have succeeded.</summary>
-    private static Task RequestAsync(ActionContext context, object change, IReadOnlyList<Member> expected) =>
-        Retry.UntilSuccessAsync(
-            $"The membership change {change}",
-            async () =>
+    private static Task RequestAsync(ActionContext context, object change, IReadOnlyList<Member> expected)
+    {
+        var probe = context.Run.Probe;
+        var isRetry = false;
+        return Retry.UntilSuccessAsync($"The membership change {change}", SendAsync, context.Deadline);
+
+        async Task SendAsync()
+        {
+            if (
+                isRetry
+                && context.FaultsEnded.IsCompleted
+                && await RequestErrors.TryAsync(() => probe.CheckAsync(expected))
+            )
             {
-                var isDone =
-                    context.FaultsEnded.IsCompleted
-                    && await RequestErrors.TryAsync(() => context.Run.Probe.CheckAsync(expected));
-                if (!isDone)
-                {
-                    await context.Run.Probe.Api.SendAsync(HttpMethod.Post, "/v1/cluster/members", change);
-                }
-            },
-            context.Deadline
-        );
+                return;
+            }
+
+            isRetry = true;
+            await probe.Api.SendAsync(HttpMethod.Post, "/v1/cluster/members", change);
+        }
+    }
 }

@@ -2,11 +2,11 @@ namespace Ordo.FaultInjector;
 
 internal static class ProcessFaults
 {
-    /// <summary>Kills some servers up to three times in quick succession, so that some die while they start.</summary>
+    /// <summary>Kills some servers up to five times in quick succession, so that some die while they start.</summary>
     public static async Task KillAsync(ActionContext context)
     {
         var victims = context.PickVictims(includeEtcd: true);
-        for (var remaining = context.Random.Next(1, 4); remaining > 0; remaining--)
+        for (var remaining = context.Random.Next(1, 6); remaining > 0; remaining--)
         {
             var downtime = context.Random.Milliseconds(0, 800);
             await Task.WhenAll(victims.Select(host => KillAsync(context, host, () => Task.Delay(downtime))));
@@ -18,14 +18,16 @@ internal static class ProcessFaults
     public static async Task KillAsync(ActionContext context, Host host, Func<Task> whileDown)
     {
         var start = context.Now;
+        var kind = "";
         var wasRunning = await host.Server.RestartAsync(Signal.Kill, () =>
         {
             start = context.Now;
+            kind = host.Server.HasStarted ? "kill" : "kill during startup";
             return whileDown();
         });
         if (wasRunning)
         {
-            context.Record(context.Cluster.EtcdHosts.Contains(host) ? "etcd kill" : "kill", host.Name, start);
+            context.Record(context.Cluster.EtcdHosts.Contains(host) ? "etcd kill" : kind, host.Name, start);
         }
     }
 

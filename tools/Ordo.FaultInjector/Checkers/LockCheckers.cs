@@ -24,11 +24,21 @@ internal static class LockCheckers
     public static IEnumerable<string> CheckFencing(History history)
     {
         var holds = history.All<LockHold>().OrderBy(hold => hold.Token).ToList();
+        var logs = history.All<ConsumerLog>().ToLookup(log => log.Counter);
         var tokens = holds.ConvertAll(hold => hold.Token);
         foreach (var counter in CounterHistory.Split(history))
         {
+            // Consumers reveal where the writes without a reply took effect.
+            var delivered =
+                from log in logs[counter.Name]
+                from delivery in log.Deliveries
+                join write in counter.UnknownWrites on delivery.WriteId equals write.WriteId
+                select write with
+                {
+                    Reply = new Reply(delivery.Offset),
+                };
             long highestToken = 0;
-            foreach (var write in counter.AcknowledgedWrites.OrderBy(write => write.Reply.Value))
+            foreach (var write in counter.AcknowledgedWrites.Concat(delivered).OrderBy(write => write.Reply.Value))
             {
                 if (write.Token is not { } token)
                 {

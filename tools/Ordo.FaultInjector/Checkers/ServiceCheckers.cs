@@ -18,6 +18,8 @@ internal static class ServiceCheckers
         nameof(OrdoErrorCode.TopicQuotaExceeded),
     ];
 
+    public static bool IsExpected(string? errorCode) => errorCode is null || ExpectedErrorCodes.Contains(errorCode);
+
     /// <summary>No request is accepted if it starts after the revocation of its user was acknowledged.</summary>
     public static IEnumerable<string> CheckRevocation(History history) =>
         from attempt in history.All<AccessAttempt>()
@@ -36,6 +38,6 @@ internal static class ServiceCheckers
     /// <summary>A fault must not cause a misleading error, such as "not found" or "unauthenticated".</summary>
     public static IEnumerable<string> CheckErrorCodes(History history) =>
         from attempt in history.All<Attempt>()
-        where attempt.ErrorCode is { } code && !ExpectedErrorCodes.Contains(code)
+        where !IsExpected(attempt.ErrorCode)
         select $"Unexpected error: {attempt}.";
 }

@@ -1,6 +1,6 @@
 namespace Ordo.FaultInjector;
 
-/// <summary>Checks that no watch misses, repeats or reorders a change of its node.</summary>
+/// <summary>Checks that no watch misses a change, and that a continuous watch reports each once, in order.</summary>
 internal static class WatchChecker
 {
     public static IEnumerable<string> Check(History history) =>

@@ -4,7 +4,8 @@ using System.Text.Json.Nodes;
 namespace Ordo.FaultInjector;
 
 /// <summary>Sends each request to a random member, unless the caller names a host. It is thread-safe.</summary>
-internal sealed class HttpApi(Cluster cluster, User user) : IApi
+/// <param name="preferredHost">A host that gets all requests while it belongs to the cluster.</param>
+internal sealed class HttpApi(Cluster cluster, User user, Host? preferredHost = null) : IApi
 {
     private readonly HttpClient _client = new(CreateHandler(cluster)) { Timeout = IApi.Timeout };
 
@@ -84,7 +85,7 @@ internal sealed class HttpApi(Cluster cluster, User user) : IApi
     }
 
     private HttpRequestMessage CreateRequest(HttpMethod method, string path, object? body, Host? host = null) =>
-        new(method, (host ?? cluster.PickHost()).ApiUrl + path)
+        new(method, (host ?? cluster.PickHost(preferredHost)).ApiUrl + path)
         {
             Headers = { Authorization = new("Bearer", User.Token) },
             Content = body switch

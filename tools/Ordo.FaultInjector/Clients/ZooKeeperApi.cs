@@ -31,13 +31,14 @@ internal sealed class ZooKeeperApi(Cluster cluster, User user) : IApi
     /// <summary>Returns the current connection, and opens one if there is none.</summary>
     public async Task<ZkConnection> ConnectAsync()
     {
-        if (_connection is null && !await RequestErrors.TryAsync(OpenConnectionAsync))
+        try
         {
-            await DisconnectAsync();
-            throw new ErrorResponseException("unavailable", "The client could not connect, and sent no request.");
+            return _connection ?? await OpenConnectionAsync();
         }
-
-        return _connection!;
+        catch (Exception error) when (RequestErrors.Classify(error) is (_, Code: null))
+        {
+            throw new ErrorResponseException("unavailable", $"The client could not connect. {error.Message}");
+        }
     }
 
     public async Task<ZkReply> SendAsync(ZkRequest request)
@@ -75,7 +76,7 @@ internal sealed class ZooKeeperApi(Cluster cluster, User user) : IApi
 
     public async ValueTask DisposeAsync() => await DisconnectAsync();
 
-    private async Task OpenConnectionAsync()
+    private async Task<ZkConnection> OpenConnectionAsync()
     {
         var host = cluster.PickHost();
         using var timeout = new CancellationTokenSource(IApi.Timeout);
@@ -87,5 +88,6 @@ internal sealed class ZooKeeperApi(Cluster cluster, User user) : IApi
             cancellationToken: timeout.Token
         );
         await SendAsync(ZkRequest.Auth("digest", $"{user.Name}:{user.Token}"));
+        return _connection;
     }
 }

@@ -93,7 +93,7 @@ internal static class RunReport
             ("watch events in ZooKeeper", history.All<OneTimeWatch>().Count(watch => watch.Fired)),
             ("lock grants", history.All<LockHold>().Count()),
             ("revoked users", history.All<Revocation>().Count()),
-            ("seconds for the longest recovery, including its operation", recoveryTimes.DefaultIfEmpty().Max()),
+            ("seconds for the longest recovery", recoveryTimes.DefaultIfEmpty().Max()),
         ];
     }
 

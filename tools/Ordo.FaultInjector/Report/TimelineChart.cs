@@ -22,7 +22,7 @@ internal static class TimelineChart
         var model = new PlotModel
         {
             DefaultFont = "Helvetica",
-            Padding = new OxyThickness(30, 8, 8, 8),
+            Padding = new OxyThickness(50, 8, 8, 8),
             Legends =
             {
                 new Legend
@@ -30,6 +30,8 @@ internal static class TimelineChart
                     LegendPlacement = LegendPlacement.Outside,
                     LegendPosition = LegendPosition.BottomLeft,
                     LegendOrientation = LegendOrientation.Horizontal,
+                    LegendItemSpacing = 60,
+                    LegendPadding = 30,
                 },
             },
             Axes =

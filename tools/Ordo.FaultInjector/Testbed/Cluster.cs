@@ -158,8 +158,9 @@ internal sealed class Cluster
         host.Server.Command = [.. host.ClockVariables, Executable, "serve", "--config", host.GetPath("ordo.json")];
     }
 
-    /// <summary>Returns the host of a random member.</summary>
-    public Host PickHost() => Random.Shared.Pick(Members).Host;
+    /// <summary>Returns the preferred host if it has a member, and otherwise the host of a random member.</summary>
+    public Host PickHost(Host? preferred = null) =>
+        (Members.FirstOrDefault(member => member.Host == preferred) ?? Random.Shared.Pick(Members)).Host;
 
     /// <summary>Creates a .NET client whose calls retry until the timeout.</summary>
     public OrdoClient CreateClient(User user, TimeSpan timeout)

@@ -36,7 +36,11 @@ internal sealed class Disk(string directory)
     public Task FillAsync()
     {
         // The allocation fails, but ext4 keeps the blocks that it has allocated up to that point.
-        return Linux.RunAsync("sh", "-ec", $"! fallocate --length {Size} {FillerPath}; sync {FillerPath}");
+        return Linux.RunAsync(
+            "sh",
+            "-ec",
+            $"LC_ALL=C fallocate --length {Size} {FillerPath} 2>&1 | grep 'No space left'; sync {FillerPath}"
+        );
     }
 
     public Task RemoveFillerAsync() => Linux.RunAsync("sh", "-ec", $": > {FillerPath}; sync {FillerPath}");

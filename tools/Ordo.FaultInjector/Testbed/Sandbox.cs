@@ -72,6 +72,10 @@ internal static class Sandbox
         // Many processes share few cores, so idle threads should sleep instead of spinning.
         startInfo.Environment["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit"] = "0";
 
+        // No process needs the machine's CA certificates, and loading them slows down every restart.
+        startInfo.Environment["SSL_CERT_FILE"] = "/dev/null";
+        startInfo.Environment["SSL_CERT_DIR"] = "/nonexistent";
+
         // The user's own settings must not reach the members, and no proxy is reachable from the sandbox.
         foreach (var name in startInfo.Environment.Keys.ToList())
         {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 
 namespace Ordo.FaultInjector;
@@ -14,16 +15,20 @@ internal sealed class SupervisedProcess(string name, string address, History his
 
     private readonly SemaphoreSlim _lock = new(1);
     private readonly TextWriter _log = TextWriter.Synchronized(new StreamWriter(logPath) { AutoFlush = true });
+    private readonly ConcurrentQueue<string> _output = new();
     private Process? _process;
 
     /// <summary>The arguments of <c>env</c> for the next start, or null if the server should stay down.</summary>
     public string[]? Command { get; set; }
 
-    /// <summary>Whether a current fault entitles the server to exit with an error message.</summary>
-    public bool MayExitWithError { get; set; }
+    /// <summary>Parts of the error messages with which the current faults entitle the server to exit.</summary>
+    public ConcurrentBag<string> ExpectedErrors { get; } = [];
 
-    /// <summary>The time at which the server was last found to have exited by itself.</summary>
-    public double LastExitTime { get; private set; }
+    /// <summary>Those of the <see cref="ExpectedErrors"/> with which the server did exit.</summary>
+    public ConcurrentBag<string> ObservedErrors { get; } = [];
+
+    /// <summary>Whether the latest process of a member has printed the line that ends its startup.</summary>
+    public bool HasStarted => HasPrinted(" listens at ");
 
     /// <summary>Runs an action while no other caller can start or stop the process, which is null if it is down.</summary>
     public async Task WithProcessAsync(Func<Process?, Task> action)
@@ -60,6 +65,8 @@ internal sealed class SupervisedProcess(string name, string address, History his
         _lock.Dispose();
     }
 
+    private bool HasPrinted(string text) => _output.Any(line => line.Contains(text, StringComparison.Ordinal));
+
     private void Start()
     {
         if (Command is not { } command)
@@ -67,6 +74,7 @@ internal sealed class SupervisedProcess(string name, string address, History his
             return;
         }
 
+        _output.Clear();
         Log("--- start");
         _process = Linux.Start("nsenter", [Network.NamespaceOption(address), "env", .. command]);
         _process.OutputDataReceived += (_, line) => Log(line.Data);
@@ -99,7 +107,11 @@ internal sealed class SupervisedProcess(string name, string address, History his
         var exitCode = process.ExitCode;
         Log($"--- exit code {exitCode}");
         var wasStopped = wasRunning && (exitCode == 0 || exitCode == 128 + (int)signal);
-        if (!wasStopped && !(exitCode == ErrorExitCode && MayExitWithError))
+        if (exitCode == ErrorExitCode && ExpectedErrors.FirstOrDefault(HasPrinted) is { } error)
+        {
+            ObservedErrors.Add(error);
+        }
+        else if (!wasStopped)
         {
             history.Add(new Crash(history.Now, $"{name} exited with code {exitCode}. See {name}.log."));
         }
@@ -117,7 +129,6 @@ internal sealed class SupervisedProcess(string name, string address, History his
             {
                 if (current == process)
                 {
-                    LastExitTime = history.Now;
                     await StopAsync(Signal.Kill);
                     Start();
                 }
@@ -129,6 +140,7 @@ internal sealed class SupervisedProcess(string name, string address, History his
     {
         if (line is not null)
         {
+            _output.Enqueue(line);
             _log.WriteLine($"{history.Now, 9:F3} {line}");
         }
     }

@@ -2,18 +2,18 @@ using System.Text;
 
 namespace Ordo.FaultInjector;
 
-/// <summary>Reads the topic from its beginning, until it has caught up after the faults.</summary>
+/// <summary>Reads a topic from its beginning, until it has caught up after the faults.</summary>
 internal static class ConsumerWorkloads
 {
     /// <summary>Uses one subscription, which the client library moves between members.</summary>
-    public static async Task RunDotNetAsync(WorkloadClient client)
+    public static async Task RunDotNetAsync(WorkloadClient client, Counter topic)
     {
         await using var api = new DotNetApi(client.Cluster, client.Cluster.Application);
         await using var messages = api
-            .Client.GetTopic(client.Set.Topic.Name)
+            .Client.GetTopic(topic.Name)
             .ReadAsync(from: 1, client.Set.Aborted)
             .GetAsyncEnumerator();
-        await ConsumeAsync(client, api, async deliveries =>
+        await ConsumeAsync(client, topic, api, async deliveries =>
         {
             await messages.MoveNextAsync();
             deliveries.Add(new Delivery(messages.Current.Offset, messages.Current.Text));
@@ -21,19 +21,19 @@ internal static class ConsumerWorkloads
     }
 
     /// <summary>Reads each page from a random member, with the cursor of the previous page.</summary>
-    public static async Task RunHttpAsync(WorkloadClient client)
+    public static async Task RunHttpAsync(WorkloadClient client, Counter topic)
     {
         await using var api = new HttpApi(client.Cluster, client.Cluster.Application);
         var cursor = "1";
-        await ConsumeAsync(client, api, async deliveries =>
+        await ConsumeAsync(client, topic, api, async deliveries =>
         {
             await client.Set.PauseAsync();
-            await RequestErrors.TryAsync(() => ReadPageAsync(deliveries));
+            await client.TryAsync(() => ReadPageAsync(deliveries));
         });
 
-        async Task ReadPageAsync(List<Delivery> deliveries)
+        async Task<bool> ReadPageAsync(List<Delivery> deliveries)
         {
-            var page = await api.GetAsync($"/v1/topics/{client.Set.Topic.Name}/messages?from={cursor}");
+            var page = await api.GetAsync($"/v1/topics/{topic.Name}/messages?from={cursor}");
             foreach (var message in page["messages"]!.AsArray())
             {
                 var text = (string?)message!["data"]
@@ -42,11 +42,17 @@ internal static class ConsumerWorkloads
             }
 
             cursor = (string)page["cursor"]!;
+            return true;
         }
     }
 
     /// <summary>Repeatedly looks up the last offset, and receives the messages up to there.</summary>
-    private static async Task ConsumeAsync(WorkloadClient client, IApi api, Func<List<Delivery>, Task> receive)
+    private static async Task ConsumeAsync(
+        WorkloadClient client,
+        Counter topic,
+        IApi api,
+        Func<List<Delivery>, Task> receive
+    )
     {
         List<Delivery> deliveries = [];
         double completeAsOf = 0;
@@ -54,7 +60,7 @@ internal static class ConsumerWorkloads
         {
             await client.RepeatAsync(async () =>
             {
-                var end = await client.ReadUntilSuccessAsync(api, client.Set.Topic);
+                var end = await client.UntilSuccessAsync(() => client.ReadAsync(api, topic));
                 while (deliveries.LastOrDefault().Offset < end.Reply.Value)
                 {
                     await receive(deliveries);
@@ -66,7 +72,7 @@ internal static class ConsumerWorkloads
         }
         finally
         {
-            client.History.Add(new ConsumerLog(client.Name, client.Set.Topic.Name, deliveries, completeAsOf));
+            client.History.Add(new ConsumerLog(client.Name, topic.Name, deliveries, completeAsOf));
         }
     }
 }

@@ -35,10 +35,9 @@ internal static class CounterWorkload
             }
 
             // A write with an unknown outcome could excuse a gap, so the client retries until it has the value.
-            while (attempt.Outcome != Outcome.Ok)
+            if (attempt.Outcome == Outcome.Unknown)
             {
-                await client.Set.PauseAsync();
-                attempt = await client.WriteAsync(api, write);
+                attempt = await client.UntilSuccessAsync(() => client.WriteAsync(api, write));
             }
 
             acknowledged.Add(write);

@@ -14,15 +14,15 @@ internal static class LockWorkloads
     {
         await using var api = new DotNetApi(client.Cluster, client.Cluster.Application);
         var mutex = api.Client.Lock(LockName, new LockOptions { Ttl = TimeSpan.FromSeconds(TtlSeconds) });
-        await client.RepeatAsync(() => RequestErrors.TryAsync(HoldOnceAsync));
+        await client.RepeatAsync(() => client.TryAsync(HoldOnceAsync));
 
-        async Task HoldOnceAsync()
+        async Task<bool> HoldOnceAsync()
         {
             var held = await mutex.AcquireAsync(client.Set.Aborted);
+            var write = WriteAsync(client, api, held.Fence);
             await using (held)
             {
                 // The client keeps checking IsHeld while the write is pending, which can last as long as a fault.
-                var write = WriteAsync(client, api, held.Fence);
                 var start = client.History.Now;
                 double? lastHeld = null;
                 for (var now = start; held.IsHeld; now = client.History.Now)
@@ -46,6 +46,7 @@ internal static class LockWorkloads
 
             await client.Set.PauseAsync();
             await WriteAsync(client, api, held.Fence);
+            return (await write).Outcome == Outcome.Ok;
         }
     }
 
@@ -53,9 +54,11 @@ internal static class LockWorkloads
     public static async Task RunHttpAsync(WorkloadClient client)
     {
         await using var api = new HttpApi(client.Cluster, client.Cluster.Application);
-        await client.RepeatAsync(() => RequestErrors.TryAsync(HoldOnceAsync));
+        await client.RepeatAsync(() =>
+            client.TryAsync(HoldOnceAsync, nameof(OrdoErrorCode.LockHeld), nameof(OrdoErrorCode.LeaseNotFound))
+        );
 
-        async Task HoldOnceAsync()
+        async Task<bool> HoldOnceAsync()
         {
             var end = client.History.Now + TtlSeconds;
             var lease = await api.SendAsync(HttpMethod.Post, "/v1/leases", new { TtlSeconds });
@@ -67,11 +70,14 @@ internal static class LockWorkloads
                 client.History.Add(new LockHold(client.Name, fence.Token, start, end));
             }
 
+            var hasWritten = false;
             while (client.History.Now < end + (client.Set.IsStopping ? 0 : TtlSeconds))
             {
-                await WriteAsync(client, api, fence);
+                hasWritten |= (await WriteAsync(client, api, fence)).Outcome == Outcome.Ok;
                 await Task.Delay(Random.Shared.Milliseconds(0, 400), client.Set.Aborted);
             }
+
+            return hasWritten;
         }
     }
 

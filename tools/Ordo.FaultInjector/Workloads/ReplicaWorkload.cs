@@ -11,19 +11,21 @@ internal static class ReplicaWorkload
     {
         await using var api = new DotNetApi(client.Cluster, client.Cluster.Application);
         var topic = api.Client.GetTopic(client.Set.ReplicaTopic.Name);
-        await client.RepeatAsync(() => RequestErrors.TryAsync(() => JoinAndWriteAsync(client, topic)));
+        await client.RepeatAsync(() => client.TryAsync(() => JoinAndWriteAsync(client, topic)));
     }
 
-    private static async Task JoinAndWriteAsync(WorkloadClient client, ITopic topic)
+    private static async Task<bool> JoinAndWriteAsync(WorkloadClient client, ITopic topic)
     {
         var options = new ReplicaOptions { CheckpointInterval = 100 };
         await using var replica = await topic.JoinAsync<ReplicatedList>(options, client.Set.Aborted);
-        for (var count = 0; count < MaxWritesPerJoin && !client.Set.IsStopping; count++)
+        var hasWritten = false;
+        for (var count = 0; count < MaxWritesPerJoin && !(hasWritten && client.Set.IsStopping); count++)
         {
             var write = new Write(client.Set.ReplicaTopic, HasKey: Random.Shared.OneIn(2));
-            await client.RecordAsync(new Attempt(client.Name, topic.Name, write.Id), async () =>
+            var attempt = await client.RecordAsync(new Attempt(client.Name, topic.Name, write.Id), async () =>
                 new Reply(await replica.SubmitAsync(write.Id, write.Key))
             );
+            hasWritten |= attempt.Outcome == Outcome.Ok;
             await client.Set.PauseAsync();
         }
 
@@ -31,6 +33,7 @@ internal static class ReplicaWorkload
         await replica.SyncAsync(client.Set.Aborted);
         var deliveries = replica.Read(list => list.Items.Select((id, index) => new Delivery(index + 1, id)).ToList());
         client.History.Add(new ConsumerLog(client.Name, topic.Name, deliveries, syncStart));
+        return hasWritten;
     }
 
     private sealed class ReplicatedList : IReplicatedState<string, long>

@@ -35,21 +35,26 @@ internal sealed class RevokedUserWorkload
         await using var http = new HttpApi(client.Cluster, user);
         await using var grpc = new GrpcApi(client.Cluster, user);
         await using var zooKeeper = new ZooKeeperApi(client.Cluster, user);
-        var accepted = await ReadThroughEachApiAsync();
+        (IApi Api, Counter Counter)[] reads =
+        [
+            (http, client.Set.Ids),
+            (grpc, client.Set.Ids),
+            (zooKeeper, client.Set.Node),
+        ];
+        var authorized = await Task.WhenAll(reads.Select(read => client.ReadAsync(read.Api, read.Counter)));
         await Task.Delay(Random.Shared.Milliseconds(0, 1_500), client.Set.Aborted);
 
         await admin.RevokeAsync(user.Name, client.Set.Aborted);
         client.History.Add(new Revocation(user.Name, client.History.Now));
         _recentlyRevoked = [user, .. _recentlyRevoked.Take(RecentUserCount - 1)];
-        await ReadThroughEachApiAsync();
-        return !accepted.Contains(false);
-
-        Task<bool[]> ReadThroughEachApiAsync() =>
-            Task.WhenAll(
-                RecordAsync(client, user, "HTTP read", () => http.ReadAsync(client.Set.Ids)),
-                RecordAsync(client, user, "gRPC read", () => grpc.ReadAsync(client.Set.Ids)),
-                RecordAsync(client, user, "ZooKeeper read", () => zooKeeper.ReadAsync(client.Set.Node))
-            );
+        await Task.WhenAll(
+            reads.Select(read =>
+                RecordAsync(client, user, $"read with {read.Api.GetType().Name}", () =>
+                    read.Api.ReadAsync(read.Counter)
+                )
+            )
+        );
+        return authorized.All(attempt => attempt.Outcome == Outcome.Ok);
     }
 
     /// <summary>Sends requests to one host, so that some arrive just after its member has restarted.</summary>

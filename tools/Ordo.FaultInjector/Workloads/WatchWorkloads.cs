@@ -27,6 +27,12 @@ internal static class WatchWorkloads
 
         async Task<bool> CatchUpAsync()
         {
+            // A watch that only ever reports missed changes must not pass, so it has to report a change at the end.
+            if (client.Set.IsStopping)
+            {
+                await client.WriteAsync(api, new Write(client.Set.Node, HasKey: false));
+            }
+
             var node = await api.Client.Tree.GetMetadataAsync(path, client.Set.Aborted);
             while (through < node!.ModifiedPosition && await changes.MoveNextAsync())
             {
@@ -45,7 +51,7 @@ internal static class WatchWorkloads
                 through = changes.Current.Position;
             }
 
-            return true;
+            return positions.Count > 0;
         }
 
         void Record() => client.History.Add(new WatchLog(client.Name, path, after, through, positions));
@@ -57,9 +63,9 @@ internal static class WatchWorkloads
         await using var api = new ZooKeeperApi(client.Cluster, client.Cluster.Application);
         var path = client.Set.Node.Name;
         (ZkConnection Connection, ZkReply Reply)? previous = null;
-        await client.RepeatAsync(() => RequestErrors.TryAsync(ReadAsync));
+        await client.RepeatAsync(() => client.TryAsync(ReadAsync));
 
-        async Task ReadAsync()
+        async Task<bool> ReadAsync()
         {
             if (Random.Shared.OneIn(20))
             {
@@ -93,6 +99,7 @@ internal static class WatchWorkloads
             }
 
             previous = (connection, reply);
+            return true;
         }
     }
 }

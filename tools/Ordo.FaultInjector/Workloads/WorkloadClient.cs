@@ -7,16 +7,23 @@ internal sealed record WorkloadClient(string Name, WorkloadSet Set)
 
     public Cluster Cluster => Set.Cluster;
 
-    /// <summary>
-    /// Repeats a step until it has returned true after the faults. A workload can therefore finish only if it works.
-    /// </summary>
+    /// <summary>The time at which the workload last completed a request or a step successfully.</summary>
+    public double LastSuccessTime { get; private set; }
+
+    /// <summary>Repeats a step until one that began after the last fault returns true, which means success.</summary>
     public async Task RepeatAsync(Func<Task<bool>> step)
     {
         while (true)
         {
             await Set.PauseAsync();
             var isStopping = Set.IsStopping;
-            if (await step() && isStopping)
+            if (!await step())
+            {
+                continue;
+            }
+
+            LastSuccessTime = History.Now;
+            if (isStopping)
             {
                 return;
             }
@@ -31,16 +38,32 @@ internal sealed record WorkloadClient(string Name, WorkloadSet Set)
             api.WriteAsync(write)
         );
 
-    public async Task<Attempt> ReadUntilSuccessAsync(IApi api, Counter counter)
+    public async Task<Attempt> UntilSuccessAsync(Func<Task<Attempt>> send)
     {
         while (true)
         {
-            if (await ReadAsync(api, counter) is { Outcome: Outcome.Ok } read)
+            if (await send() is { Outcome: Outcome.Ok } attempt)
             {
-                return read;
+                return attempt;
             }
 
             await Set.PauseAsync();
+        }
+    }
+
+    /// <summary>Runs a step, and returns false if a fault interrupts it. Any other error fails the workload.</summary>
+    public async Task<bool> TryAsync(Func<Task<bool>> step, params string[] otherExpectedCodes)
+    {
+        try
+        {
+            return await step();
+        }
+        catch (Exception error)
+            when (RequestErrors.Classify(error) is var (_, code)
+                && (ServiceCheckers.IsExpected(code) || otherExpectedCodes.Contains(code))
+            )
+        {
+            return false;
         }
     }
 
@@ -51,6 +74,7 @@ internal sealed record WorkloadClient(string Name, WorkloadSet Set)
         try
         {
             attempt = attempt with { Reply = await send().WaitAsync(Set.Aborted), Outcome = Outcome.Ok };
+            LastSuccessTime = History.Now;
         }
         catch (Exception error) when (RequestErrors.Classify(error) is var (outcome, code))
         {

@@ -9,10 +9,13 @@ namespace Ordo.FaultInjector;
 /// </remarks>
 internal sealed class WorkloadSet(Cluster cluster, History history, Func<DateOnly> today) : IDisposable
 {
-    private const int MaxPauseMs = 60;
+    private const int MaxPauseMs = 100;
+
+    /// <summary>Invoices are dated on this many recent days, so that several periods are in use at once.</summary>
+    private const int InvoiceDays = 3;
 
     private readonly CancellationTokenSource _abort = new();
-    private readonly List<(string Name, Task Task)> _workloads = [];
+    private readonly List<(WorkloadClient Client, Task Task)> _workloads = [];
     private volatile bool _isStopping;
 
     public Cluster Cluster => cluster;
@@ -48,11 +51,17 @@ internal sealed class WorkloadSet(Cluster cluster, History history, Func<DateOnl
 
         var user = cluster.Application;
         Func<Counter>[] keyedCounters = [() => Ids, () => Topic, PickInvoices];
+
+        // Clients that choose members at random soon all wait for a faulty one. These keep every member busy.
+        foreach (var host in cluster.Hosts)
+        {
+            Start($"http-{host}", client =>
+                CounterWorkload.RunAsync(client, new HttpApi(cluster, user, host), [.. keyedCounters, () => Node])
+            );
+        }
+
         for (var number = 1; number <= 2; number++)
         {
-            Start($"http-{number}", client =>
-                CounterWorkload.RunAsync(client, new HttpApi(cluster, user), [.. keyedCounters, () => Node])
-            );
             Start($"grpc-{number}", client =>
                 CounterWorkload.RunAsync(client, new GrpcApi(cluster, user), keyedCounters)
             );
@@ -65,8 +74,8 @@ internal sealed class WorkloadSet(Cluster cluster, History history, Func<DateOnl
 
         Start("zookeeper", client => CounterWorkload.RunAsync(client, new ZooKeeperApi(cluster, user), [() => Node]));
         Start("http-lock", LockWorkloads.RunHttpAsync);
-        Start("dotnet-consumer", ConsumerWorkloads.RunDotNetAsync);
-        Start("http-consumer", ConsumerWorkloads.RunHttpAsync);
+        Start("dotnet-consumer", client => ConsumerWorkloads.RunDotNetAsync(client, Topic));
+        Start("http-consumer", client => ConsumerWorkloads.RunHttpAsync(client, Topic));
         Start("dotnet-watch", WatchWorkloads.RunDotNetAsync);
         Start("zookeeper-watch", WatchWorkloads.RunZooKeeperAsync);
         Start("revoked-users", revokedUsers.RunAsync);
@@ -75,19 +84,37 @@ internal sealed class WorkloadSet(Cluster cluster, History history, Func<DateOnl
     /// <summary>Waits a short random time, which limits the load.</summary>
     public Task PauseAsync() => Task.Delay(Random.Shared.Milliseconds(1, MaxPauseMs), Aborted);
 
-    /// <summary>Lets every workload complete its work. Then reads the counters, which reveals lost writes.</summary>
-    /// <exception cref="TimeoutException">A workload or a read was still running at the deadline.</exception>
+    /// <summary>Waits until every workload has succeeded again.</summary>
+    public async Task WaitForProgressAsync(CancellationToken deadline)
+    {
+        var start = history.Now;
+        foreach (var (client, task) in _workloads)
+        {
+            await Retry.UntilSuccessAsync(
+                $"The workload {client.Name}",
+                () =>
+                    task.IsCompleted || client.LastSuccessTime > start
+                        ? Task.CompletedTask
+                        : throw new TimeoutException($"Its last success was at {client.LastSuccessTime:F1} s."),
+                deadline
+            );
+        }
+    }
+
+    /// <summary>Lets every workload complete its work. Then writes once more, which reveals lost writes.</summary>
+    /// <exception cref="TimeoutException">A workload was still running at the deadline.</exception>
     public async Task StopAsync(CancellationToken deadline)
     {
         _isStopping = true;
         await WaitForWorkloadsAsync(deadline);
-        Start("final-reader", async client =>
+        Start("final-consumer", client => ConsumerWorkloads.RunHttpAsync(client, FencedTopic));
+        Start("final-writer", async client =>
         {
             await using var api = new HttpApi(cluster, cluster.Application);
-            var invoices = Enumerable.Range(0, 3).Select(age => new Counter.Invoices(today().AddDays(-age)));
-            foreach (var counter in invoices.Concat([Ids, Topic, FencedTopic, ReplicaTopic, Node]))
+            var invoices = Enumerable.Range(0, InvoiceDays).Select(age => new Counter.Invoices(today().AddDays(-age)));
+            foreach (var write in invoices.Concat([Ids, Topic]).Select(counter => new Write(counter, HasKey: true)))
             {
-                await client.ReadUntilSuccessAsync(api, counter);
+                await client.UntilSuccessAsync(() => client.WriteAsync(api, write));
             }
         });
         await WaitForWorkloadsAsync(deadline);
@@ -105,26 +132,26 @@ internal sealed class WorkloadSet(Cluster cluster, History history, Func<DateOnl
 
     public void Dispose() => _abort.Dispose();
 
-    /// <summary>Invoices are dated up to two days back, so that several periods are in use at once.</summary>
-    private Counter.Invoices PickInvoices() => new(today().AddDays(-Random.Shared.Next(3)));
+    private Counter.Invoices PickInvoices() => new(today().AddDays(-Random.Shared.Next(InvoiceDays)));
 
     private async Task WaitForWorkloadsAsync(CancellationToken deadline)
     {
-        foreach (var (name, task) in _workloads)
+        foreach (var (client, task) in _workloads)
         {
-            await Retry.UntilSuccessAsync($"The workload {name}", () => task, deadline);
+            await Retry.UntilSuccessAsync($"The workload {client.Name}", () => task, deadline);
         }
     }
 
     private void Start(string name, Func<WorkloadClient, Task> workload)
     {
-        _workloads.Add((name, Task.Run(RunAsync)));
+        var client = new WorkloadClient(name, this);
+        _workloads.Add((client, Task.Run(RunAsync)));
 
         async Task RunAsync()
         {
             try
             {
-                await workload(new WorkloadClient(name, this));
+                await workload(client);
             }
             catch (Exception error) when (!_abort.IsCancellationRequested)
             {

@@ -1,0 +1,60 @@
+using Grpc.Core;
+using Grpc.Net.Client;
+using Ordo.Protocol.V1;
+using Ordo.Server.Tests.Hosting;
+using Ordo.Server.Tests.ZooKeeper.Wire;
+using Ordo.ZooKeeper.TestKit;
+using static Ordo.Server.Tests.Access.TestUsers;
+
+namespace Ordo.Server.Tests.Access;
+
+/// <summary>A member without a quorum may have missed a grant, so it must not deny a request for good.</summary>
+public sealed class UnconfirmedDenialTests : IAsyncLifetime
+{
+    private readonly TestCluster _cluster = new(2, opensZooKeeperPorts: true)
+    {
+        ConfigureOptions = options => options with { RequestDeadline = TimeSpan.FromSeconds(2) },
+    };
+
+    public async ValueTask InitializeAsync()
+    {
+        await Task.WhenAll(_cluster.StartMemberAsync(1), _cluster.StartMemberAsync(2));
+        var api = _cluster.CreateApiClient(1);
+        var admin = await CreateUserAndGetAuthHeaderAsync(api, "root", "admin");
+        await CreateUserAndGetAuthHeaderAsync(api, "reader", "read", admin);
+    }
+
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+
+    [Fact]
+    public async Task Every_item_of_a_stream_frame_is_unavailable()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        await _cluster.StopMemberAsync(2);
+        using var channel = GrpcChannel.ForAddress(_cluster.CreateApiClient(1).BaseAddress);
+        using var call = new Sequences.SequencesClient(channel).NextStream(
+            [new("authorization", "Bearer token-of-reader")],
+            cancellationToken: cancellation
+        );
+
+        NextItem[] items = [new() { Number = 1, Name = "ids" }, new() { Number = 2, Name = "ids" }];
+        await call.RequestStream.WriteAsync(new NextFrame { Items = { items } }, cancellation);
+        await call.RequestStream.CompleteAsync();
+
+        var frames = await call.ResponseStream.ReadAllAsync(cancellation).ToListAsync(cancellation);
+        Assert.Equal(
+            [StatusCode.Unavailable, StatusCode.Unavailable],
+            frames.SelectMany(frame => frame.Items).Select(item => (StatusCode)item.Code)
+        );
+    }
+
+    [Fact]
+    public async Task ZooKeeper_client_is_disconnected_instead_of_failing_authentication()
+    {
+        var port = _cluster.MemberConfigEntries[0].ZooKeeperPort;
+        await using var client = await ZkConnectionExtensions.ConnectWithRetryAsync(port, request: null, ping: false);
+        await _cluster.StopMemberAsync(2);
+
+        await Assert.ThrowsAnyAsync<IOException>(() => client.SendAsync(ZkRequest.Auth("digest", "reader:new-token")));
+    }
+}
