@@ -1,0 +1,187 @@
+using Ordo.Client;
+
+namespace Ordo.FaultInjector;
+
+/// <summary>Bootstraps a cluster, and runs the rounds of a schedule against it while the workloads use it.</summary>
+internal sealed class FaultRun(RunOptions options, History history, Cluster cluster, HealthProbe probe)
+{
+    /// <summary>Waiting for every workload takes seconds, so it is done only after this many rounds.</summary>
+    private const int RoundsPerProgressCheck = 4;
+
+    /// <summary>The time after a round in which the members and the clients must work again.</summary>
+    private static readonly TimeSpan RecoveryLimit = TimeSpan.FromSeconds(60);
+
+    /// <summary>The time for the faults and the operation of a round. An operation can need many restarts.</summary>
+    private static readonly TimeSpan RoundLimit = TimeSpan.FromSeconds(180);
+
+    /// <summary>The time after the limit in which a step can still report what it was waiting for.</summary>
+    private static readonly TimeSpan ReportingTime = TimeSpan.FromSeconds(5);
+
+    private readonly RevokedUserWorkload _revokedUsers = new();
+
+    /// <summary>The date on new invoices. Ordo takes it from the requests, so it need not match any clock.</summary>
+    private DateOnly _today = new(2026, 1, 1);
+
+    public RunOptions Options => options;
+
+    public History History => history;
+
+    public Cluster Cluster => cluster;
+
+    public HealthProbe Probe => probe;
+
+    /// <summary>The current workloads, or null before the cluster has started.</summary>
+    public WorkloadSet? Workloads { get; private set; }
+
+    /// <summary>Performs a run inside the sandbox, writes its report, and returns whether it passed.</summary>
+    public static async Task<bool> ExecuteAsync(RunOptions options)
+    {
+        var history = new History();
+        var cluster = await Cluster.CreateAsync(options, history);
+        await using var admin = new HttpApi(cluster, cluster.Admin);
+        var run = new FaultRun(options, history, cluster, new HealthProbe(cluster, admin));
+        try
+        {
+            await run.RunScheduleAsync();
+        }
+        catch (NoRecoveryException)
+        {
+            Console.WriteLine("The run ends early, because a time limit has expired.");
+        }
+        catch (Exception error)
+        {
+            history.Add(new Crash(history.Now, $"the run could not continue: {error}"));
+        }
+
+        await (run.Workloads?.AbortAsync() ?? Task.CompletedTask);
+        var violations = Checker.CheckAll(history);
+        if (violations.Count > 0)
+        {
+            await run.SaveDataDirectoriesAsync();
+        }
+
+        RunReport.Write(options, history, violations);
+        return violations.Count == 0;
+    }
+
+    public void AdvanceDate(int days) => _today = _today.AddDays(days);
+
+    public Task StartWorkloadsAsync(OrdoClient admin)
+    {
+        Workloads?.Dispose();
+        Workloads = new WorkloadSet(cluster, history, () => _today);
+        return Workloads.StartAsync(admin, _revokedUsers);
+    }
+
+    private async Task RunScheduleAsync()
+    {
+        await RunWithinAsync(RecoveryLimit, BootstrapAsync);
+        var end = history.Now + options.Seconds;
+        var rounds = Schedule.Generate(options.Seed, options.Only, upgradeFirst: options.UpgradeFrom is not null);
+        foreach (var (index, round) in rounds.TakeWhile(_ => history.Now < end).Index())
+        {
+            Console.WriteLine($"{history.Now, 7:F1} s  round {index + 1}, {cluster.Members.Count} members: {round}");
+            await RunWithinAsync(RoundLimit, deadline => RunRoundAsync(round, deadline));
+
+            var start = history.Now;
+            await RunWithinAsync(RecoveryLimit, probe.WaitUntilHealthyAsync);
+            if ((index + 1) % RoundsPerProgressCheck == 0)
+            {
+                await RunWithinAsync(RecoveryLimit, Workloads!.WaitForProgressAsync);
+            }
+
+            history.Add(new Recovery(start, history.Now, Problem: null));
+            CleanUpAfterRound();
+        }
+
+        await RunWithinAsync(RecoveryLimit, Workloads!.StopAsync);
+    }
+
+    private async Task BootstrapAsync(CancellationToken deadline)
+    {
+        await cluster.ResetAsync(options.MemberCount, bootstrap: true);
+        await cluster.StartAllAsync();
+        await probe.WaitUntilHealthyAsync(deadline);
+        cluster.ConfigureAll(bootstrap: false);
+
+        await using var admin = new DotNetApi(cluster, cluster.Admin);
+        var (name, token) = cluster.Application;
+        await admin.Client.Admin.GrantAsync(
+            name,
+            new UserPermissions { Write = [""] },
+            token,
+            quotaPercent: 100,
+            deadline
+        );
+        await admin
+            .Client.GetTopic(HealthProbe.TopicName)
+            .SetRetentionAsync(new TopicRetention(MaxMessages: 1), deadline);
+        await StartWorkloadsAsync(admin.Client);
+    }
+
+    private Task RunRoundAsync(Round round, CancellationToken deadline)
+    {
+        AdvanceDate(days: 1);
+        var faults = Task.WhenAll(round.Faults.Select(fault => RunActionAsync(fault, Task.CompletedTask, deadline)));
+        return round.Operation is null
+            ? faults
+            : Task.WhenAll(faults, RunActionAsync(round.Operation, faults, deadline));
+    }
+
+    private async Task RunActionAsync(PlannedAction planned, Task faultsEnded, CancellationToken deadline)
+    {
+        // The delay varies the order in which the actions of a round begin.
+        var random = new Random(planned.Seed);
+        await Task.Delay(random.Milliseconds(200, 1_200), deadline);
+        await planned.Action.RunAsync(new ActionContext(this, random, faultsEnded, deadline));
+    }
+
+    /// <exception cref="NoRecoveryException">The step did not finish in time, which is in the history.</exception>
+    private async Task RunWithinAsync(TimeSpan limit, Func<CancellationToken, Task> step)
+    {
+        var start = history.Now;
+        using var deadline = new CancellationTokenSource(limit);
+        try
+        {
+            await step(deadline.Token).WaitAsync(limit + ReportingTime);
+        }
+        catch (Exception error) when (deadline.IsCancellationRequested)
+        {
+            history.Add(new Recovery(start, history.Now, error.Message));
+            throw new NoRecoveryException();
+        }
+    }
+
+    private void CleanUpAfterRound()
+    {
+        foreach (var host in cluster.Hosts)
+        {
+            host.Server.ExpectedErrors.Clear();
+            host.Server.ObservedErrors.Clear();
+        }
+
+        foreach (var (_, host) in cluster.Members)
+        {
+            foreach (var directory in Directory.GetDirectories(host.Disk.DataDirectory, "quarantine-*"))
+            {
+                Directory.Delete(directory, recursive: true);
+                history.Add(new TimelineEvent("quarantine", host.Name, history.Now, history.Now));
+            }
+        }
+    }
+
+    /// <summary>Copies the members' files out of the sandbox, for <c>ordo wal</c>.</summary>
+    private async Task SaveDataDirectoriesAsync()
+    {
+        foreach (var host in cluster.Hosts.Where(host => Directory.Exists(host.Disk.DataDirectory)))
+        {
+            var copy = Path.Combine(options.OutputDirectory, host.Name);
+            host.Server.Command = null;
+            await host.Server.RestartAsync(Signal.Kill, () =>
+                Linux.RunAsync("cp", "-rT", "--sparse=always", host.Disk.DataDirectory, copy)
+            );
+        }
+    }
+
+    private sealed class NoRecoveryException : Exception;
+}
