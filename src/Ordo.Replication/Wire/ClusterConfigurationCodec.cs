@@ -39,7 +39,9 @@ public static class ClusterConfigurationCodec
             ClusterOrigin = ReadClusterOrigin(ref reader),
             DiscoveredClusterId = ReadGuid(ref reader),
         };
-        return reader.IsFullyConsumed ? identity : null;
+        return reader.IsFullyConsumed && identity is not { HasEverStarted: true, Configuration: null }
+            ? identity
+            : null;
     }
 
     private static void WriteClusterOrigin(ByteWriter writer, ClusterOrigin origin)
@@ -134,10 +136,27 @@ public static class ClusterConfigurationCodec
             );
         }
 
-        return new ClusterConfiguration(clusterId, members, reader.ReadVarInt64(), reader.ReadBool())
+        var configuration = new ClusterConfiguration(clusterId, members, reader.ReadVarInt64(), reader.ReadBool())
         {
             LogBackendName = reader.ReadString(),
         };
+        if (!HasValidMembers(configuration))
+        {
+            reader.MarkFailed();
+        }
+
+        return configuration;
+    }
+
+    /// <summary>
+    /// A member saves a newer configuration from a handshake. It could not start again with one that Raft rejects.
+    /// </summary>
+    private static bool HasValidMembers(ClusterConfiguration configuration)
+    {
+        var members = configuration.Members;
+        var needsVoter = configuration.LogBackendName == ClusterConfiguration.DefaultLogBackendName;
+        return members.DistinctBy(entry => entry.Id.Value).Count() == members.Count
+            && (!needsVoter || configuration.Voters.Count > 0);
     }
 
     private static void WriteGuid(ByteWriter writer, Guid value) =>

@@ -29,6 +29,11 @@ internal static class RaftEntryCodec
     {
         const int minEntryBytes = 3;
         var count = reader.ReadBoundedVarInt32(reader.RemainingBytes / minEntryBytes);
+        if (prevLogIndex.Value > long.MaxValue - count)
+        {
+            reader.MarkFailed();
+        }
+
         var entries = new RaftEntry[count];
         for (var i = 0; i < count && !reader.HasFailed; i++)
         {

@@ -137,19 +137,26 @@ internal sealed class LogScanner
     private void LoadSegment(SegmentInfo segment)
     {
         var length = (int)segment.Header.SegmentSizeBytes;
-        if (_segmentBuffer.Length < length)
+        using var file = _disk.OpenFile(segment.FileName, FileAccess.Read);
+
+        // Compare the sizes first, so that the header of a small file cannot cause a huge allocation.
+        var actualLength = file.Length;
+        if (actualLength == length)
         {
-            _segmentBuffer = new byte[length];
+            if (_segmentBuffer.Length < length)
+            {
+                _segmentBuffer = new byte[length];
+            }
+
+            actualLength = file.Read(0, _segmentBuffer.AsSpan(0, length));
         }
 
-        using var file = _disk.OpenFile(segment.FileName, FileAccess.Read);
-        var read = file.Read(0, _segmentBuffer.AsSpan(0, length));
-        if (read != length || file.Length != length)
+        if (actualLength != length)
         {
             throw new CorruptLogException(
                 segment.FileName,
-                read,
-                $"the file has {file.Length} bytes instead of {length}"
+                Math.Min(actualLength, length),
+                $"the file has {actualLength} bytes instead of {length}"
             );
         }
     }

@@ -26,6 +26,9 @@ internal readonly record struct SegmentHeader(
 
     public const int FirstRecordNumberOffset = 48;
 
+    /// <summary>No log gets near this number, and counting on from it cannot overflow.</summary>
+    private const ulong MaxFirstRecordNumber = 1_000_000_000_000_000_000;
+
     private const int IdentityOffset = FileFormatHeader.Size;
     private const int ChecksumOffset = IdentityOffset + StorageIdentity.Size;
     private const int GenerationOffset = ChecksumOffset + 4;
@@ -73,7 +76,8 @@ internal readonly record struct SegmentHeader(
             BinaryPrimitives.ReadUInt64LittleEndian(bytes[FirstRecordNumberOffset..]),
             BinaryPrimitives.ReadInt64LittleEndian(bytes[(FirstRecordNumberOffset + 8)..])
         );
-        return header.FirstRecordNumber > 0 && header.SegmentSizeBytes is >= Size and <= WalOptions.MaxSegmentBytes;
+        return header.FirstRecordNumber is > 0 and <= MaxFirstRecordNumber
+            && header.SegmentSizeBytes is >= Size and <= WalOptions.MaxSegmentBytes;
     }
 
     private static uint ComputeChecksum(ReadOnlySpan<byte> bytes) =>

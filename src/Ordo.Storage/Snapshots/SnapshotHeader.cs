@@ -71,7 +71,11 @@ internal readonly record struct SnapshotHeader(StorageIdentity Identity, Snapsho
             BinaryPrimitives.ReadInt64LittleEndian(bytes[(LastIncludedIndexOffset + 16)..])
         );
         header = new SnapshotHeader(StorageIdentity.Read(bytes[IdentityOffset..]), info);
-        return info.StateSizeBytes is >= 0 and < long.MaxValue / 2 && info.FileName == file;
+
+        // Raft's indexes and terms are signed.
+        return info is { LastIncludedIndex: <= long.MaxValue, LastIncludedTerm: <= long.MaxValue }
+            && info.StateSizeBytes is >= 0 and < long.MaxValue / 2
+            && info.FileName == file;
     }
 
     private static uint ComputeChecksum(ReadOnlySpan<byte> bytes) =>

@@ -20,7 +20,10 @@ internal readonly record struct ApplyProgressRow(ulong LastAppliedPosition, long
     public static ApplyProgressRow Read(ref ByteReader reader)
     {
         var row = new ApplyProgressRow(reader.ReadUInt64(), (long)reader.ReadUInt64(), reader.ReadUInt64());
-        if (row.ClusterTimeMs is < 0 or > CommandCodec.MaxUnixTimeMs)
+        if (
+            row.LastAppliedPosition > StateSnapshot.MaxCounter
+            || row.ClusterTimeMs is < 0 or > CommandCodec.MaxUnixTimeMs
+        )
         {
             reader.MarkFailed();
         }

@@ -89,6 +89,12 @@ internal abstract class StateModule
         ReadOnlySpan<byte> record,
         CommandContext context
     );
+
+    /// <summary>
+    /// Checks what no single record can show, such as that none is missing. The loader calls this method after the
+    /// last record of the snapshot.
+    /// </summary>
+    public virtual bool AreLoadedRecordsConsistent() => true;
 }
 
 /// <summary>The services that <see cref="OrdoState"/> shares with all feature modules.</summary>

@@ -27,6 +27,12 @@ public sealed class StateSnapshot
     /// <summary>The kind of the record that ends the snapshot.</summary>
     internal const byte EndKind = 255;
 
+    /// <summary>
+    /// The highest log position or topic offset that a snapshot may contain. No cluster gets near it, and counting on
+    /// from it cannot overflow.
+    /// </summary>
+    internal const long MaxCounter = 1_000_000_000_000_000_000;
+
     private readonly List<(string Name, byte Version, List<ISnapshotPart> Parts)> _sections = [];
 
     internal StateSnapshot(OrdoState state)

@@ -1,4 +1,5 @@
 using System;
+using System.Linq;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
@@ -27,6 +28,9 @@ public sealed class StateSnapshotLoader
     public StateSnapshotLoader(ModuleSet? modules = null) => _state = new OrdoState(modules ?? OrdoModules.Default);
 
     internal StateSnapshotLoader(StateLimits limits) => _state = new OrdoState(limits);
+
+    /// <summary>The hash of the records that have been loaded so far. The end record must contain it.</summary>
+    internal ulong ContentHash => _state.Hash.ContentHash;
 
     /// <summary>Loads the next bytes of the snapshot.</summary>
     /// <exception cref="StateCorruptException">The snapshot is corrupt.</exception>
@@ -62,12 +66,17 @@ public sealed class StateSnapshotLoader
     }
 
     /// <summary>Returns the state, after all chunks have been loaded.</summary>
-    /// <exception cref="StateCorruptException">The snapshot is incomplete.</exception>
+    /// <exception cref="StateCorruptException">The snapshot is incomplete or inconsistent.</exception>
     public OrdoState VerifyCompleteAndGetState()
     {
         if (_lastKind != StateSnapshot.EndKind || _partialRecord.Length > 0)
         {
             throw CreateCorruptException("it is truncated, or has data after its end");
+        }
+
+        if (_state.Registry.Modules.FirstOrDefault(module => !module.AreLoadedRecordsConsistent()) is { } invalid)
+        {
+            throw CreateCorruptException($"the records of the section '{invalid.SectionName}' contradict each other");
         }
 
         _state.FinishLoading();
@@ -207,7 +216,7 @@ public sealed class StateSnapshotLoader
     }
 
     private bool IsValidEndRecord(ref ByteReader reader) =>
-        reader.ReadUInt64() == _recordCount && reader.ReadUInt64() == _state.Hash.ContentHash;
+        reader.ReadUInt64() == _recordCount && reader.ReadUInt64() == ContentHash;
 
     private StateCorruptException CreateCorruptException(string reason) =>
         new($"The snapshot is corrupt after record {_recordCount}: {reason}.");

@@ -43,9 +43,10 @@ public sealed record NumberTemplate(DateOnly DocumentDate, string Prefix, int Mi
 
     public IEnumerable<string> FormatRange(long first, long last)
     {
-        for (var id = first; id <= last; id++)
+        // The loop counts the previous ID, so that it also ends if the last ID is long.MaxValue.
+        for (var previous = first - 1; previous < last; previous++)
         {
-            yield return Format(id);
+            yield return Format(previous + 1);
         }
     }
 

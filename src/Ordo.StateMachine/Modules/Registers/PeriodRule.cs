@@ -128,6 +128,8 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
             PeriodKind.Day => date,
             PeriodKind.Month => new DateOnly(date.Year, date.Month, 1),
             PeriodKind.Week => date.AddDays(-(((int)date.DayOfWeek + 6) % 7)),
+            // A fiscal year would begin before the calendar does. Only a damaged snapshot contains such a date.
+            PeriodKind.Quarter or PeriodKind.Year when date.Year == DateOnly.MinValue.Year => default,
             PeriodKind.Quarter => GetYearStartDate(GetYear(date)).AddMonths(3 * (GetQuarter(date) - 1)),
             PeriodKind.Year => GetYearStartDate(GetYear(date)),
             _ => default,
@@ -223,7 +225,13 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
 
     /// <summary>Returns whether a period can begin on a date. The date may come from a damaged snapshot.</summary>
     internal bool IsPeriodStartDate(DateOnly date) =>
-        (Kind == PeriodKind.None || date.Year > DateOnly.MinValue.Year) && GetPeriodStartDate(date) == date;
+        (Kind == PeriodKind.None || date.Year > DateOnly.MinValue.Year)
+        && date.Year < DateOnly.MaxValue.Year
+        && GetPeriodStartDate(date) == date;
+
+    /// <summary>Returns whether a number of a period can have a date, which may come from a damaged snapshot.</summary>
+    internal bool IsInPeriod(DateOnly documentDate, DateOnly periodStart) =>
+        documentDate <= MaxDocumentDate && GetPeriodStartDate(documentDate) == periodStart;
 
     private bool TryParseQuarterOrWeekName(string name, out DateOnly periodStart)
     {

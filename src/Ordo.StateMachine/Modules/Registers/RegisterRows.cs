@@ -172,6 +172,7 @@ internal readonly record struct PeriodRow(
         if (
             start < 0
             || last < start - 1
+            || last == long.MaxValue
             || firstRetainedId < start
             || firstRetainedId - 1 > last
             || row.ClosedAtMs is < 0 or > CommandCodec.MaxUnixTimeMs

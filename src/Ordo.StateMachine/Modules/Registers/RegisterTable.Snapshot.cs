@@ -47,7 +47,8 @@ internal sealed partial class RegisterTable
                 return PeriodRow.Read(ref fields) is var period && !fields.HasFailed && TryLoadSnapshotRow(period);
             case RegisterRecordKind.IssuedNumber:
                 fields.ReadBytes(fields.RemainingBytes);
-                return IssuedNumberRow.TryRead(record, out _) && TryLoadIssuedNumber(record);
+                return IssuedNumberRow.TryRead(record, out var number)
+                    && TryLoadIssuedNumber(record, number.DocumentDate);
             case RegisterRecordKind.VoidedNumber:
                 return VoidedNumberRow.Read(ref fields) is var voidRow
                     && !fields.HasFailed
@@ -56,6 +57,9 @@ internal sealed partial class RegisterTable
                 return false;
         }
     }
+
+    public override bool AreLoadedRecordsConsistent() =>
+        _sequences.All.Select(static sequence => sequence.NumberRegister).OfType<Register>().All(IsConsistent);
 
     public override CommandResult? FindResultByIdempotencyKey(Command command, long clusterTimeMs)
     {
@@ -80,6 +84,20 @@ internal sealed partial class RegisterTable
             Replay = ReplaySource.None,
         };
     }
+
+    private static bool IsConsistent(Register register) =>
+        register.FormatRows.Count > 0
+        && register.FormatRows.All(row => register.GetFormat(row.EffectiveFromDate).HasSeries == register.HasSeries)
+        && register.Periods.All(period => HasAllRetainedNumbers(period) && AgreesAboutSeries(register, period.Row));
+
+    private static bool HasAllRetainedNumbers(Period period) =>
+        period.IssuedNumbers.Count - 1 == period.Row.LastIssuedId - period.Row.FirstRetainedId;
+
+    /// <summary>In a register with series, a period without a series holds settings and issues no numbers.</summary>
+    private static bool AgreesAboutSeries(Register register, PeriodRow period) =>
+        register.HasSeries
+            ? period.Series.Length > 0 || period.LastIssuedId < period.StartId
+            : period.Series.Length == 0;
 
     private Register AddRegister(Sequence sequence, RegisterRow row)
     {
@@ -131,6 +149,10 @@ internal sealed partial class RegisterTable
         var isValid =
             register is { FormatRows.Count: > 0 }
             && register.Row.PeriodRule.IsPeriodStartDate(row.PeriodStartDate)
+            && (
+                row.LastDocumentDate == default
+                || register.Row.PeriodRule.IsInPeriod(row.LastDocumentDate, row.PeriodStartDate)
+            )
             && register.FindPeriod(row.Key) is null
             && register.Series.IsConsistentWith(row);
         (_lastLoadedRegister, _lastLoadedPeriod) = isValid ? (register, register!.AddPeriod(row)) : default;
@@ -138,11 +160,12 @@ internal sealed partial class RegisterTable
     }
 
     /// <summary>Loads an issued number from a snapshot, and adds it to the most recently loaded period.</summary>
-    private bool TryLoadIssuedNumber(ReadOnlySpan<byte> record)
+    private bool TryLoadIssuedNumber(ReadOnlySpan<byte> record, DateOnly documentDate)
     {
         var isValid =
             _lastLoadedPeriod is { } period
             && period.IssuedNumbers.Count <= period.Row.LastIssuedId - period.Row.FirstRetainedId
+            && _lastLoadedRegister!.Row.PeriodRule.IsInPeriod(documentDate, period.Row.PeriodStartDate)
             && RetainedNumberCount < _limits.MaxRetainedRegisterNumbers;
         if (isValid)
         {
@@ -158,6 +181,8 @@ internal sealed partial class RegisterTable
         var register = _sequences.Find(row.RegisterName)?.NumberRegister;
         var isValid =
             register?.FindPeriod(key) is { } period
+            && row.VoidedAtMs is >= 0 and <= CommandCodec.MaxUnixTimeMs
+            && HasAllRetainedNumbers(period)
             && period.TryFindRetainedNumber(row.NumberId, out _)
             && period.FindVoidedNumberIndex(row.NumberId) < 0;
         if (isValid)

@@ -191,7 +191,7 @@ internal readonly record struct TopicRow(
         if (
             !ResourceNameRules.IsValid(name)
             || row.Id is 0 or > TopicIds.Max
-            || row.FirstRetainedOffset < 1
+            || row.FirstRetainedOffset is < 1 or > StateSnapshot.MaxCounter
             || row.Retention.Validate() is not null
         )
         {

@@ -100,6 +100,25 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
         return addedHash == IncrementalStateHash.ComputeRecordHash(record, seed: 0);
     }
 
+    /// <summary>Checks the child counts. A count that is too low would let a client delete a parent.</summary>
+    public override bool AreLoadedRecordsConsistent()
+    {
+        var countedNodes = 1; // The root is the only node that is not a child.
+        foreach (var record in Current.ChildRecords.EnumerateFrom([]))
+        {
+            var fields = new ByteReader(record.AsSpan(1));
+            var childCount = Current.EnumerateChildren(TreeKey.ReadPath(ref fields)).Count();
+            if (childCount != ChildStatistics.Read(TreeKey.SkipRecordHeader(record).Span).Count)
+            {
+                return false;
+            }
+
+            countedNodes += childCount;
+        }
+
+        return countedNodes == Current.NodeCount;
+    }
+
     private static TreeVersion CreateInitialTree()
     {
         var readOnly = NodeAcl.Resolve([AclEntry.Open with { Permissions = NodePermissions.Read }], AclIdentity.Anyone);
@@ -123,7 +142,8 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
         && (node.Lifetime == NodeLifetime.Ephemeral ? _leases.Find(node.LeaseId) is not null : node.LeaseId == 0)
         && (
             node.Path == TreePath.Root
-            || _committed.Find(TreePath.GetParent(node.Path).ToString()) is { Lifetime: not NodeLifetime.Ephemeral }
+                ? node is { IsBuiltIn: true, Lifetime: NodeLifetime.Persistent }
+                : _committed.Find(TreePath.GetParent(node.Path).ToString()) is { Lifetime: not NodeLifetime.Ephemeral }
         );
 
     private CommandResult Update(UpdateTreeCommand command, CommandContext context)

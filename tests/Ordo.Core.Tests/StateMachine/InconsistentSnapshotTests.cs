@@ -1,0 +1,147 @@
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine.Tests;
+
+/// <summary>Tests snapshots whose hash is correct, but whose records no sequence of commands can produce.</summary>
+public sealed class InconsistentSnapshotTests
+{
+    private static readonly DateOnly Day = new(2026, 1, 1);
+    private static readonly RegisterRow Yearly = new("a", new PeriodRule(PeriodKind.Year), EnforcesDateOrder: true);
+    private static readonly NumberFormatRow Format = new("a", default, "{yyyy}-{id}", OwnerUserId: 0);
+    private static readonly NumberFormatRow SeriesFormat = Format with { FormatPattern = "{series}-{yyyy}-{id}" };
+    private static readonly PeriodRow Used = new("a", Day, StartId: 1, FirstRetainedId: 1, LastIssuedId: 1, Day, 0);
+    private static readonly PeriodRow Archived = Used with { FirstRetainedId = 2, LastDocumentDate = default };
+    private static readonly PeriodRow InSeries = Archived with { Series = "X", SeriesIndex = 1 };
+    private static readonly VoidedNumberRow Voided = new("a", Day, NumberId: 1, 1, VoidedAtMs: 1, "typo", 0, "");
+    private static readonly TopicRow Topic = new("t", Id: 1, FirstRetainedOffset: 1, default, OwnerUserId: 0);
+    private static readonly TreeNode Root = new("/");
+    private static readonly TreeNode Child = new("/a") { CreatedPosition = 1 };
+
+    private static readonly Dictionary<string, IStateRecord[]> InvalidSnapshots = new()
+    {
+        ["register without a format"] = Registers(Yearly),
+        ["formats disagree about series"] = Registers(Yearly, Format, SeriesFormat with { EffectiveFromDate = Day }),
+        ["series that the format lacks"] = Registers(Yearly, Format, InSeries),
+        ["numbers without a series"] = Registers(Yearly, SeriesFormat, Archived),
+        ["missing number"] = Registers(Yearly, Format, Used),
+        ["missing number is void"] = Registers(Yearly, Format, Used, Voided),
+        ["number outside its period"] = Registers(Yearly, Format, Used, Number(Day.AddYears(1))),
+        ["void time out of range"] = Registers(
+            Yearly,
+            Format,
+            Used,
+            Number(Day),
+            Voided with
+            {
+                VoidedAtMs = long.MaxValue,
+            }
+        ),
+        ["period without a successor"] = Registers(Yearly, Format, Archived with { PeriodStartDate = new(9999, 1, 1) }),
+        ["date out of range"] = Registers(
+            Yearly,
+            Format,
+            Archived with
+            {
+                PeriodStartDate = new(2100, 1, 1),
+                LastDocumentDate = new(2100, 1, 1),
+            }
+        ),
+        ["ID without a successor"] = Registers(
+            Yearly,
+            Format,
+            Used with
+            {
+                FirstRetainedId = long.MaxValue,
+                LastIssuedId = long.MaxValue,
+            },
+            Number(Day)
+        ),
+        ["position without a successor"] = [Section("core"), new ApplyProgressRow(ulong.MaxValue, 0, 0)],
+        ["offset without a successor"] = [Section("topics"), Topic with { FirstRetainedOffset = long.MaxValue }],
+        ["child is not counted"] = Tree(Root, Child),
+        ["child count is too high"] = [.. Tree(Root, Child), RootChildCount(2)],
+        ["root can be deleted"] = Tree(Root with { CreatedPosition = 1 }),
+        ["root expires"] = Tree(Root with { Lifetime = NodeLifetime.Ttl }),
+    };
+
+    public static TheoryData<string> InvalidSnapshotNames => [.. InvalidSnapshots.Keys];
+
+    [Fact]
+    public void Accepts_the_snapshots_from_which_the_invalid_ones_are_derived()
+    {
+        Load(Registers(Yearly, Format, Used, Number(Day), Voided));
+        Load(Registers(Yearly, Format, Archived));
+        Load(Registers(Yearly, SeriesFormat, Used with { LastIssuedId = 0 }, InSeries));
+        Load([Section("core"), new ApplyProgressRow(1, 0, 0), Section("topics"), Topic]);
+        Load(Tree(Root));
+        Load([.. Tree(Root, Child), RootChildCount(1)]);
+    }
+
+    [Theory]
+    [MemberData(nameof(InvalidSnapshotNames))]
+    public void Rejects_an_inconsistent_snapshot(string name) =>
+        Assert.Throws<StateCorruptException>(() => Load(InvalidSnapshots[name]));
+
+    [Theory]
+    [InlineData(PeriodKind.Year)]
+    [InlineData(PeriodKind.Quarter)]
+    public void Stored_date_in_fiscal_year_zero_does_not_overflow(PeriodKind kind) =>
+        Assert.Equal(default, new PeriodRule(kind, YearStartMonthDay: 401).GetPeriodStartDate(DateOnly.MinValue));
+
+    [Fact]
+    public void Stored_range_that_ends_at_the_largest_ID_is_finite() =>
+        Assert.Single(new NumberTemplate(Day, "", 1, "").FormatRange(long.MaxValue, long.MaxValue).Take(2));
+
+    private static IStateRecord[] Registers(params IStateRecord[] records) =>
+        [
+            Section("sequences"),
+            SequenceState.Create("a", start: 1, step: 1, IdempotencyKeyRules.DefaultRetentionMs),
+            Section("registers"),
+            .. records,
+        ];
+
+    private static IStateRecord[] Tree(params TreeNode[] nodes) =>
+        [Section("tree"), .. nodes.Select(node => new RawRecord(node.WriteTo))];
+
+    private static RawRecord RootChildCount(int count) =>
+        new(writer => new ChildStatistics { Count = count }.WriteTo(writer, "/"));
+
+    private static RawRecord Number(DateOnly date) =>
+        new(writer => IssuedNumberRow.Write(writer, position: 1, date, timeMs: 1, owner: 0, key: []));
+
+    private static RawRecord Section(string name) =>
+        new(writer =>
+        {
+            writer.WriteByte(StateSnapshot.SectionHeaderKind);
+            writer.WriteString(name);
+            writer.WriteByte(1);
+        });
+
+    private static void Load(IStateRecord[] records)
+    {
+        var loader = new StateSnapshotLoader();
+        var end = new RawRecord(writer =>
+        {
+            writer.WriteByte(StateSnapshot.EndKind);
+            writer.WriteUInt64((ulong)records.Length);
+            writer.WriteUInt64(loader.ContentHash);
+        });
+
+        loader.LoadChunk([StateSnapshot.FormatVersion]);
+        foreach (var record in records.Append(end))
+        {
+            var fields = new ByteWriter();
+            record.WriteTo(fields);
+            var chunk = new ByteWriter();
+            chunk.WriteLengthPrefixedBytes(fields.WrittenSpan);
+            loader.LoadChunk(chunk.WrittenSpan);
+        }
+
+        loader.VerifyCompleteAndGetState();
+    }
+
+    private sealed class RawRecord(Action<ByteWriter> write) : IStateRecord
+    {
+        public void WriteTo(ByteWriter writer) => write(writer);
+    }
+}
