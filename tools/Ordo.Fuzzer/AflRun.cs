@@ -1,29 +1,26 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Globalization;
 
 namespace Ordo.Fuzzer;
 
 /// <summary>One run of AFL++ against an instrumented copy of this program.</summary>
 /// <remarks>The current directory must be the root of the repository.</remarks>
-internal sealed class AflRun(FuzzTarget target)
+internal sealed class AflRun(TargetDefinition definition)
 {
     public const string WorkerOption = "--worker";
 
     private const int MaxInputBytes = 8 * 1024;
     private const int HangTimeoutMs = 20_000;
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(30);
-    private static readonly string[] InstrumentedAssemblies =
-    [
-        "Ordo.Primitives.dll",
-        "Ordo.StateMachine.dll",
-        "Ordo.Replication.dll",
-        "Ordo.Raft.dll",
-    ];
+
+    /// <summary>SharpFuzz numbers the branches with a static generator.</summary>
+    private static readonly Lock InstrumentationLock = new();
 
     private readonly string _directory = Path.Combine(
         "artifacts",
         "fuzz",
-        $"{target.Name}-{DateTime.UtcNow:yyyyMMdd-HHmmss}"
+        $"{definition.Name}-{DateTime.UtcNow:yyyyMMdd-HHmmss}"
     );
 
     /// <summary>Runs the inputs that AFL++ sends, in a child process that is replaced if it hangs or dies.</summary>
@@ -35,45 +32,38 @@ internal sealed class AflRun(FuzzTarget target)
             target.Run(input.ToArray());
         });
 
-    /// <summary>Returns 0 if nothing was found, 1 if there are findings, and 2 if AFL++ could not run.</summary>
-    public int Run(int seconds, bool savesCorpus)
+    public FuzzResult Run(int seconds, bool savesCorpus)
     {
-        Console.WriteLine($"Fuzzing {target.Name} for {seconds} s in {_directory}");
-        var corpus = new CorpusFile(".", target);
-        var inputs = WriteInputs(target.CreateSeeds().Concat(corpus.Read()));
-
-        // AFL++ would merely skip an initial input that fails.
-        var findings = Directory
-            .GetFiles(inputs)
-            .Where(file => target.FindFailure(File.ReadAllBytes(file)) is not null)
-            .ToList();
-        if (findings.Count == 0)
+        Console.WriteLine($"Fuzzing {definition.Name} for {seconds} s in {_directory}");
+        var corpus = new CorpusFile(".", definition.Name);
+        string inputs;
+        using (var target = definition.Create())
         {
-            if (!TryRunAfl(CreateStartInfo(inputs, CreateInstrumentedCopy(), seconds)))
+            inputs = WriteInputs(target.CreateSeeds().Concat(corpus.Read()));
+
+            // AFL++ would merely skip an initial input that fails.
+            var failing = Directory
+                .GetFiles(inputs)
+                .Where(file => target.FindFailure(File.ReadAllBytes(file)) is not null)
+                .ToList();
+            if (failing.Count > 0)
             {
-                return 2;
+                return new FuzzResult(definition.Name, failing, Statistics: null);
             }
-
-            findings = ListFindings();
-            Console.WriteLine(
-                $"Ran {ReadStatistic("execs_done")} inputs, which covered {ReadStatistic("edges_found")} edges."
-            );
         }
 
-        PrintFindings(findings);
-        if (findings.Count > 0)
-        {
-            return 1;
-        }
-
-        if (savesCorpus)
+        var statistics = TryRunAfl(CreateStartInfo(inputs, CreateInstrumentedCopy(), seconds))
+            ? new AflStatistics(ReadStatistic("run_time"), ReadStatistic("execs_done"), ReadStatistic("edges_found"))
+            : null;
+        var result = new FuzzResult(definition.Name, ListFindings(), statistics);
+        if (savesCorpus && result.ExitCode == 0)
         {
             // AFL++ marks an input as redundant if smaller or faster inputs cover all of its edges.
             var redundant = ListOutput("queue/.state/redundant_edges").Select(Path.GetFileName);
             corpus.Write(ListOutput("queue").ExceptBy(redundant, Path.GetFileName).Select(File.ReadAllBytes));
         }
 
-        return 0;
+        return result;
     }
 
     private string WriteInputs(IEnumerable<byte[]> inputs)
@@ -95,9 +85,16 @@ internal sealed class AflRun(FuzzTarget target)
             File.Copy(file, Path.Combine(directory, Path.GetFileName(file)));
         }
 
-        foreach (var assembly in InstrumentedAssemblies)
+        foreach (var assembly in definition.Namespaces.GroupBy(name => string.Join('.', name.Split('.')[..2])))
         {
-            SharpFuzz.Fuzzer.Instrument(Path.Combine(directory, assembly), _ => true, SharpFuzz.Options.Value);
+            lock (InstrumentationLock)
+            {
+                SharpFuzz.Fuzzer.Instrument(
+                    Path.Combine(directory, $"{assembly.Key}.dll"),
+                    type => assembly.Any(name => type.StartsWith(name, StringComparison.Ordinal)),
+                    SharpFuzz.Options.Value
+                );
+            }
         }
 
         return Path.Combine(directory, "Ordo.Fuzzer.dll");
@@ -106,7 +103,7 @@ internal sealed class AflRun(FuzzTarget target)
     private ProcessStartInfo CreateStartInfo(string inputs, string program, int seconds)
     {
         string[] limits = ["-V", $"{seconds}", "-t", $"{HangTimeoutMs}", "-G", $"{MaxInputBytes}"];
-        string[] worker = ["dotnet", program, target.Name, WorkerOption];
+        string[] worker = ["dotnet", program, definition.Name, WorkerOption];
         return new ProcessStartInfo("afl-fuzz", ["-i", inputs, "-o", _directory, .. limits, "--", .. worker])
         {
             UseShellExecute = false,
@@ -117,6 +114,8 @@ internal sealed class AflRun(FuzzTarget target)
                 // The instrumentation is in the assemblies, where AFL++ cannot see it. SharpFuzz uses a 64 KiB map.
                 ["AFL_SKIP_BIN_CHECK"] = "1",
                 ["AFL_MAP_SIZE"] = "65536",
+                // Measure each new input with fewer runs, and leave more of the time for mutations.
+                ["AFL_FAST_CAL"] = "1",
                 // Run on a shared machine, without changes to the kernel's settings.
                 ["AFL_NO_AFFINITY"] = "1",
                 ["AFL_SKIP_CPUFREQ"] = "1",
@@ -145,7 +144,7 @@ internal sealed class AflRun(FuzzTarget target)
         while (!afl.WaitForExit(ProgressInterval))
         {
             Console.WriteLine(
-                $"Inputs in the queue: {ListOutput("queue").Length}. Findings so far: {ListFindings().Count}."
+                $"{definition.Name}: {ListOutput("queue").Length} inputs in the queue, {ListFindings().Count} findings"
             );
         }
 
@@ -153,16 +152,9 @@ internal sealed class AflRun(FuzzTarget target)
         if (afl.ExitCode != 0)
         {
             Console.Error.WriteLine($"afl-fuzz failed with exit code {afl.ExitCode}. See {logPath}.");
-            PrintFindings(ListFindings());
         }
 
         return afl.ExitCode == 0;
-    }
-
-    private void PrintFindings(List<string> findings)
-    {
-        Console.WriteLine($"Findings: {findings.Count}");
-        findings.ForEach(file => Console.WriteLine($"  ./test fuzz {target.Name} --replay '{file}'"));
     }
 
     private List<string> ListFindings() => [.. ListOutput("crashes"), .. ListOutput("hangs")];
@@ -170,10 +162,12 @@ internal sealed class AflRun(FuzzTarget target)
     private string[] ListOutput(string folder) =>
         Directory.Exists(GetOutputPath(folder)) ? Directory.GetFiles(GetOutputPath(folder), "id:*") : [];
 
-    private string ReadStatistic(string name) =>
+    private long ReadStatistic(string name) =>
         File.ReadLines(GetOutputPath("fuzzer_stats"))
             .Select(line => line.Split(':', StringSplitOptions.TrimEntries))
-            .Single(fields => fields[0] == name)[1];
+            .Where(fields => fields[0] == name)
+            .Select(fields => long.Parse(fields[1], CultureInfo.InvariantCulture))
+            .Single();
 
     private string GetOutputPath(string name) => Path.Combine(_directory, "default", name);
 }

@@ -1,6 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
-using Ordo.Fuzzer.Targets;
-
 namespace Ordo.Fuzzer;
 
 /// <summary>Passes arbitrary bytes to a part of Ordo, and checks what must hold for every input.</summary>
@@ -8,24 +5,21 @@ namespace Ordo.Fuzzer;
 /// Constructors and field initializers must not call Ordo. Instrumented code crashes if it runs before SharpFuzz has
 /// attached to AFL++.
 /// </remarks>
-internal abstract class FuzzTarget(string name)
+internal abstract class FuzzTarget : IDisposable
 {
-    public static IReadOnlyList<FuzzTarget> All { get; } =
-    [
-        new CommandTarget(),
-        new StateMachineTarget(),
-        new SnapshotTarget(),
-        new PeerMessageTarget(),
-        new NumberFormatTarget(),
-    ];
-
-    public string Name { get; } = name;
-
-    public static FuzzTarget Get(string name) => All.Single(target => target.Name == name);
+    /// <summary>How many bytes one input may allocate on the calling thread, including garbage.</summary>
+    protected virtual long MaxAllocatedBytes => 32 * 1024 * 1024;
 
     /// <summary>Runs one input. Any exception that leaves this method is a finding.</summary>
     /// <returns>Whether Ordo accepted the input as well-formed.</returns>
-    public abstract bool Run(byte[] input);
+    public bool Run(byte[] input)
+    {
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var isAccepted = Execute([.. input]);
+        var allocated = GC.GetAllocatedBytesForCurrentThread() - before;
+        Check(allocated <= MaxAllocatedBytes, $"The input caused allocations of {allocated} bytes.");
+        return isAccepted;
+    }
 
     /// <summary>Creates well-formed inputs in the current format, from which the fuzzer starts.</summary>
     public abstract IEnumerable<byte[]> CreateSeeds();
@@ -44,11 +38,8 @@ internal abstract class FuzzTarget(string name)
         }
     }
 
-    protected static void Check([DoesNotReturnIf(false)] bool condition, string violation)
-    {
-        if (!condition)
-        {
-            throw new InvalidOperationException(violation);
-        }
-    }
+    public virtual void Dispose() { }
+
+    /// <summary>Implements <see cref="Run"/>. The method may change the input, for example to repair it.</summary>
+    protected abstract bool Execute(byte[] input);
 }

@@ -25,14 +25,15 @@ public sealed class ReferenceSystemIsolationTests
     }
 
     [Fact]
-    public void System_internals_are_visible_only_to_its_own_projects()
+    public void System_internals_are_visible_only_to_its_own_projects_and_the_fuzzer()
     {
         Assert.All(ProjectFile.ReferenceSystemProjects, system =>
             Assert.All(
                 ProjectAssembly
                     .Load(system.Name)
                     .GetCustomAttributes(typeof(InternalsVisibleToAttribute), inherit: false)
-                    .Cast<InternalsVisibleToAttribute>(),
+                    .Cast<InternalsVisibleToAttribute>()
+                    .Where(friend => friend.AssemblyName != "Ordo.Fuzzer"),
                 friend => Assert.StartsWith($"{system.Name}.", friend.AssemblyName, StringComparison.Ordinal)
             )
         );

@@ -1,17 +1,18 @@
 using Ordo.Fuzzer;
+using Ordo.StateMachine;
 
 namespace Ordo.Simulation.Tests.Fuzzing;
 
 /// <summary>Replays the inputs of the fuzzer, which needs neither AFL++ nor instrumented code.</summary>
 public sealed class FuzzCorpusTests
 {
-    public static TheoryData<string> TargetNames => [.. FuzzTarget.All.Select(target => target.Name)];
+    public static TheoryData<string> TargetNames => [.. TargetDefinition.All.Select(target => target.Name)];
 
     [Theory]
     [MemberData(nameof(TargetNames))]
     public void Every_seed_is_well_formed(string name)
     {
-        var target = FuzzTarget.Get(name);
+        using var target = TargetDefinition.Get(name).Create();
         var seeds = target.CreateSeeds().ToList();
 
         Assert.NotEmpty(seeds);
@@ -22,10 +23,46 @@ public sealed class FuzzCorpusTests
     [MemberData(nameof(TargetNames))]
     public void No_input_of_the_corpus_fails(string name)
     {
-        var target = FuzzTarget.Get(name);
-        var inputs = new CorpusFile(Repository.GetFullPath("."), target).Read();
+        using var target = TargetDefinition.Get(name).Create();
+        var inputs = new CorpusFile(Repository.GetFullPath("."), name).Read();
 
         Assert.All(inputs, input => target.Run(input));
         Assert.True(inputs.Exists(target.Run), $"The corpus is outdated. Run ./test fuzz {name} --save-corpus.");
+    }
+
+    [Theory]
+    [InlineData("command")]
+    [InlineData("state-machine")]
+    public void Seeds_contain_every_kind_of_command(string name)
+    {
+        using var target = TargetDefinition.Get(name).Create();
+        var kinds = target
+            .CreateSeeds()
+            .SelectMany(FuzzInput.Split)
+            .Select(bytes => CommandCodec.TryRead(bytes, out var entry) ? entry.Command.GetDefinition() : null);
+
+        var missing = OrdoModules.Default.Commands.Except(kinds).Select(definition => definition!.Kind).ToList();
+
+        Assert.True(
+            missing.Count == 0,
+            $"No seed has the command kinds {string.Join(", ", missing)}. Extend SampleLog."
+        );
+    }
+
+    [Theory(Timeout = TieredTestFramework.LongTimeoutMs)]
+    [Tier(TestTier.All)]
+    [MemberData(nameof(TargetNames))]
+    public void No_single_change_to_a_seed_fails(string name)
+    {
+        const int MaxInputs = 20_000;
+        using var target = TargetDefinition.Get(name).Create();
+        foreach (var input in target.CreateSeeds().SelectMany(FuzzInput.GetNeighbors).Take(MaxInputs))
+        {
+            TestContext.Current.CancellationToken.ThrowIfCancellationRequested();
+            if (target.FindFailure(input) is { } failure)
+            {
+                Assert.Fail($"This input, in base64, fails: {Convert.ToBase64String(input)}\n{failure}");
+            }
+        }
     }
 }

@@ -4,7 +4,7 @@ using Ordo.StateMachine;
 namespace Ordo.Fuzzer.Targets;
 
 /// <summary>Checks that every command that can be decoded has a stable encoding.</summary>
-internal sealed class CommandTarget() : FuzzTarget("command")
+internal sealed class CommandTarget : FuzzTarget
 {
     public static byte[] Encode(CommandEnvelope entry)
     {
@@ -21,7 +21,7 @@ internal sealed class CommandTarget() : FuzzTarget("command")
         return writer.ToArray();
     }
 
-    public override bool Run(byte[] input)
+    protected override bool Execute(byte[] input)
     {
         if (!CommandCodec.TryRead(input, out var command))
         {
@@ -38,6 +38,6 @@ internal sealed class CommandTarget() : FuzzTarget("command")
         SampleLog
             .CreateAll()
             .SelectMany(log => log.Entries)
-            .DistinctBy(entry => entry.Command.GetType())
+            .DistinctBy(entry => entry.Command.GetDefinition())
             .Select(Encode);
 }

@@ -8,7 +8,7 @@ namespace Ordo.Fuzzer.Targets;
 /// Checks that the text of a number reveals its period, series and ID. This implies that no two numbers of one format
 /// have the same text.
 /// </summary>
-internal sealed class NumberFormatTarget() : FuzzTarget("number-format")
+internal sealed class NumberFormatTarget : FuzzTarget
 {
     // The fields are the period, the start of the year, the format, a date, a series, an ID, and any text to parse.
     private static readonly string[] Seeds =
@@ -22,7 +22,7 @@ internal sealed class NumberFormatTarget() : FuzzTarget("number-format")
         "day|01-01|{yyyy}{MM}{dd}-{id}|2028-02-29|A|10|20280229-1",
     ];
 
-    public override bool Run(byte[] input)
+    protected override bool Execute(byte[] input)
     {
         var fields = Encoding.UTF8.GetString(input).Split('|');
         if (fields is not [var period, var yearStart, var pattern, var dateText, var series, var idText, var anyText])

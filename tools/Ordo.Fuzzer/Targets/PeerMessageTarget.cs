@@ -5,21 +5,10 @@ using Ordo.Simulation;
 namespace Ordo.Fuzzer.Targets;
 
 /// <summary>Checks that every message between members that can be decoded has a stable encoding.</summary>
-internal sealed class PeerMessageTarget() : FuzzTarget("peer-message")
+internal sealed class PeerMessageTarget : FuzzTarget
 {
-    public override bool Run(byte[] input)
-    {
-        if (PeerMessageCodec.TryRead(input) is not { } message)
-        {
-            return false;
-        }
-
-        var encoded = Encode(message);
-        var copy = PeerMessageCodec.TryRead(encoded);
-        Check(copy is not null, "The encoded message cannot be decoded.");
-        Check(Encode(copy).SequenceEqual(encoded), "The message changed in a round trip.");
-        return true;
-    }
+    protected override bool Execute(byte[] input) =>
+        CheckStableEncoding(input, bytes => PeerMessageCodec.TryRead(bytes), Encode);
 
     /// <summary>Records the first message of each kind in a simulated cluster.</summary>
     public override IEnumerable<byte[]> CreateSeeds()

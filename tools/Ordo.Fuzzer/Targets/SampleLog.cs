@@ -18,7 +18,13 @@ internal sealed class SampleLog
     public List<CommandEnvelope> Entries { get; } = [];
 
     public static IEnumerable<SampleLog> CreateAll() =>
-        [CreateWithLocks(), CreateWithTree(), .. Enumerable.Range(1, GeneratedLogCount).Select(Generate)];
+        [
+            CreateWithLocks(),
+            CreateWithTree(),
+            CreateWithRegisters(),
+            CreateWithTopic(),
+            .. Enumerable.Range(1, GeneratedLogCount).Select(Generate),
+        ];
 
     /// <summary>Returns the origin that the next command needs if member 1 has sent all commands so far.</summary>
     public static Origin GetNextOrigin(OrdoState state) => new(new MemberId(1), Incarnation: 1, state.Position + 1);
@@ -58,6 +64,10 @@ internal sealed class SampleLog
         log.Append(new RenewLeasesCommand(leases));
         log.Append(new ExpireLeaseCommand(leases[0], log.State.Position));
         log.Append(new RevokeLeaseCommand(leases[1]));
+
+        var passwordHash = new byte[LeaseRules.PasswordHashLength];
+        var resumable = log.Append(new GrantLeaseCommand(TtlMs, passwordHash)).GetPayload<GrantedLease>().LeaseId;
+        log.Append(new ResumeLeaseCommand(resumable, passwordHash, TtlMs, log.State.Position));
         return log;
     }
 
@@ -78,6 +88,38 @@ internal sealed class SampleLog
             log.Append(new UpdateTreeCommand(operations, AclIdentity.Anyone, lease));
         }
 
+        log.Append(new SweepTreeCommand());
+        return log;
+    }
+
+    public static SampleLog CreateWithRegisters()
+    {
+        var log = new SampleLog();
+        var date = new DateOnly(2026, 5, 1);
+        var yearly = PeriodRule.Parse("year", "01-01");
+        log.Append(new CreateRegisterCommand("a", "{series}-{yyyy}-{id}", yearly));
+        log.Append(new IssueNumbersCommand("a", date, Count: 2, IdempotencyKey: "key") { Series = "X" });
+        log.Append(new VoidNumberCommand("a", "X-2026-1", "typo"));
+        log.Append(new ChangeFormatCommand("a", "{series}/{yyyy}/{id}"));
+        log.Append(new CreateRegisterCommand("b", "{yy}-{id:000}", yearly));
+        log.Append(new IssueNumbersCommand("b", date));
+        log.Append(new SetFormatCommand("b", "B{yyyy}/{id}"));
+        log.Append(new ClosePeriodCommand("b", "2026"));
+        log.Append(new ArchiveNumbersCommand("b", "2026", log.State.Position));
+        return log;
+    }
+
+    private static SampleLog CreateWithTopic()
+    {
+        var log = new SampleLog();
+        var message = new MessageContent(new byte[1]);
+        log.Append(new SetTopicCommand("t", new TopicRetention(MaxAgeMs: TtlMs)));
+        log.Append(new PublishCommand("t", [message, message, message], IdempotencyKey: "key"));
+        log.Append(new SetConsumerOffsetCommand("t", "reader", NextOffset: 2));
+        log.Append(new SkipMessageCommand("t", Offset: 3));
+        log.Append(new CheckpointPartCommand("t", UploadId: 1, PartIndex: 0, new byte[1]));
+        log.Append(new SealCheckpointCommand("t", UploadId: 1, PartCount: 1, LastCoveredOffset: 2));
+        log.Append(new TrimTopicCommand("t", BeforeOffset: 2));
         return log;
     }
 

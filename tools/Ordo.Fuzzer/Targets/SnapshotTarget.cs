@@ -4,47 +4,106 @@ using Ordo.StateMachine;
 
 namespace Ordo.Fuzzer.Targets;
 
-/// <summary>Checks that the contents of a snapshot either load or fail with a documented exception.</summary>
-internal sealed class SnapshotTarget() : FuzzTarget("snapshot")
+/// <summary>Checks that a snapshot either fails with a documented exception, or results in a usable state.</summary>
+/// <remarks>Each part of the input is one record. The target adds the lengths and a correct end record.</remarks>
+internal sealed class SnapshotTarget : FuzzTarget
 {
     /// <summary>The chunks are small, so that many records span two of them.</summary>
     private const int ChunkBytes = 100;
 
-    public static OrdoState Reload(OrdoState state) => Load(Save(state));
+    private const long RestoreTimeMs = 1_800_000_000_000;
 
-    public override bool Run(byte[] input)
+    public static OrdoState Reload(OrdoState state)
+    {
+        var loader = new StateSnapshotLoader(state.Modules);
+        foreach (var chunk in Save(state).Chunk(ChunkBytes))
+        {
+            loader.LoadChunk(chunk);
+        }
+
+        return loader.VerifyCompleteAndGetState();
+    }
+
+    public static byte[] Save(OrdoState state) =>
+        FuzzInput.Write(writer => state.CreateSnapshot().VerifyAndWriteInChunks(writer.WriteBytes));
+
+    public override IEnumerable<byte[]> CreateSeeds()
+    {
+        var restored = SampleLog.CreateWithRegisters().State;
+        restored.PrepareForRestoredCluster(configuration: [], RestoreTimeMs);
+        return SampleLog.CreateAll().Select(log => log.State).Append(restored).Select(Save).Select(SplitIntoRecords);
+    }
+
+    protected override bool Execute(byte[] input)
     {
         OrdoState state;
         try
         {
-            state = Load(input);
+            state = LoadRecords(FuzzInput.Split(input));
         }
         catch (Exception failure) when (failure is StateCorruptException or SnapshotFormatException)
         {
             return false;
         }
 
-        Check(Reload(state).Hash == state.Hash, "The state changed in a round trip.");
+        var copy = Reload(state);
+        StateMachineTarget.CheckSameReads(state, copy);
+
+        ApplyAndReload(state, StateExercises.UseEverything(state));
+        ApplyAndReload(state, StateExercises.RemoveNodesAndLeases(state));
+
+        // The time of this command makes everything expire that can expire.
+        copy.PrepareForRestoredCluster(configuration: [], RestoreTimeMs);
+        var origin = new Origin(new MemberId(1), Incarnation: 1, CommandNumber: 1);
+        var sweep = new CommandEnvelope(
+            origin,
+            CommandCodec.MaxUnixTimeMs,
+            null,
+            new SweepTreeCommand(),
+            RestoreTimeMs,
+            Principal.System
+        );
+        copy.Apply(CommandTarget.Encode(sweep));
+        Reload(copy);
         return true;
     }
 
-    public override IEnumerable<byte[]> CreateSeeds() => SampleLog.CreateAll().Select(log => Save(log.State));
-
-    private static byte[] Save(OrdoState state)
+    private static void ApplyAndReload(OrdoState state, IEnumerable<Command> commands)
     {
-        var writer = new ByteWriter();
-        state.CreateSnapshot().VerifyAndWriteInChunks(writer.WriteBytes);
-        return writer.ToArray();
-    }
-
-    private static OrdoState Load(byte[] snapshot)
-    {
-        var loader = new StateSnapshotLoader(CounterModule.Modules);
-        foreach (var chunk in snapshot.Chunk(ChunkBytes))
+        foreach (var command in commands.Where(command => command.Validate() is null).ToList())
         {
-            loader.LoadChunk(chunk);
+            state.ApplyDuringRestore(command, RestoreTimeMs);
         }
 
+        Reload(state);
+    }
+
+    private static OrdoState LoadRecords(List<byte[]> records)
+    {
+        var loader = new StateSnapshotLoader(CounterModule.Modules);
+        loader.LoadChunk([StateSnapshot.FormatVersion]);
+        records.ForEach(LoadRecord);
+
+        var end = new ByteWriter();
+        end.WriteByte(StateSnapshot.EndKind);
+        end.WriteUInt64((ulong)records.Count);
+        end.WriteUInt64(loader.ContentHash);
+        LoadRecord(end.ToArray());
         return loader.VerifyCompleteAndGetState();
+
+        void LoadRecord(byte[] record) =>
+            loader.LoadChunk(FuzzInput.Write(writer => writer.WriteLengthPrefixedBytes(record)));
+    }
+
+    private static byte[] SplitIntoRecords(byte[] snapshot)
+    {
+        List<byte[]> records = [];
+        var reader = new ByteReader(snapshot.AsSpan(1));
+        while (reader.ReadLengthPrefixedBytes() is [not StateSnapshot.EndKind, ..] record)
+        {
+            records.Add(record.ToArray());
+        }
+
+        return FuzzInput.Join(records);
     }
 }

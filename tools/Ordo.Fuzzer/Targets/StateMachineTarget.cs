@@ -8,23 +8,33 @@ namespace Ordo.Fuzzer.Targets;
 /// Applies commands to two state machines. Between the commands, only one of them is read and reloaded from its
 /// snapshots. Both must produce the same results and hashes, and finally answer every read in the same way.
 /// </summary>
-internal sealed class StateMachineTarget() : FuzzTarget("state-machine")
+internal sealed class StateMachineTarget : FuzzTarget
 {
     private const double ReloadChance = 0.1;
 
-    /// <summary>Ends each command. Unlike a length prefix, it stays valid when the fuzzer inserts bytes.</summary>
-    private static ReadOnlySpan<byte> Terminator => "\n#\n"u8;
+    /// <summary>One small command can issue thousands of numbers, so only the heap limit applies.</summary>
+    protected override long MaxAllocatedBytes => long.MaxValue;
 
-    public override bool Run(byte[] input)
+    public static void CheckSameReads(OrdoState reference, OrdoState reloaded)
+    {
+        Check(reloaded.Hash == reference.Hash, "The hashes differ after a snapshot.");
+        foreach (var read in StateReads.All)
+        {
+            var expected = read.Run(reference, new SeededRandom(1));
+            Check(read.Run(reloaded, new SeededRandom(1)) == expected, $"{read.Name} differs after a snapshot.");
+        }
+    }
+
+    protected override bool Execute(byte[] input)
     {
         var random = new SeededRandom(1);
 
         // The reads come from the simulator, and one of them needs its counter module.
         var reference = new OrdoState(CounterModule.Modules);
         var reloaded = new OrdoState(CounterModule.Modules);
-        foreach (var range in MemoryExtensions.Split(input, Terminator))
+        foreach (var part in FuzzInput.Split(input))
         {
-            if (!CommandCodec.TryRead(input.AsSpan(range), out var entry) || NeedsNewerVersion(entry.Command))
+            if (!CommandCodec.TryRead(part, out var entry) || NeedsNewerVersion(entry.Command))
             {
                 continue;
             }
@@ -44,32 +54,14 @@ internal sealed class StateMachineTarget() : FuzzTarget("state-machine")
             }
         }
 
-        reloaded = SnapshotTarget.Reload(reloaded);
-        Check(reloaded.Hash == reference.Hash, "The hashes differ after the last snapshot.");
-        foreach (var read in StateReads.All)
-        {
-            var expected = read.Run(reference, new SeededRandom(1));
-            Check(read.Run(reloaded, new SeededRandom(1)) == expected, $"{read.Name} differs after a snapshot.");
-        }
-
+        CheckSameReads(reference, SnapshotTarget.Reload(reloaded));
         return reference.Position > 0;
     }
 
-    public override IEnumerable<byte[]> CreateSeeds() => SampleLog.CreateAll().Select(Encode);
+    public override IEnumerable<byte[]> CreateSeeds() =>
+        SampleLog.CreateAll().Select(log => FuzzInput.Join(log.Entries.Select(CommandTarget.Encode)));
 
     /// <summary>Such a command is skipped, because Ordo rightly rejects a snapshot of the resulting state.</summary>
     private static bool NeedsNewerVersion(Command command) =>
         command is RaiseFeatureLevelCommand raise && raise.TargetLevel > CounterModule.Modules.MaxFeatureLevel;
-
-    private static byte[] Encode(SampleLog log)
-    {
-        var writer = new ByteWriter();
-        foreach (var entry in log.Entries)
-        {
-            writer.WriteBytes(CommandTarget.Encode(entry));
-            writer.WriteBytes(Terminator);
-        }
-
-        return writer.ToArray();
-    }
 }

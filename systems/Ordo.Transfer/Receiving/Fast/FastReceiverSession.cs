@@ -16,7 +16,7 @@ namespace Ordo.Transfer.Receiving.Fast;
 internal sealed class FastReceiverSession : IDisposable
 {
     /// <summary>Higher packet numbers are ignored to prevent arithmetic overflow.</summary>
-    private const ulong MaxPacketNumber = 1UL << 62;
+    public const ulong MaxPacketNumber = 1UL << 62;
 
     /// <summary>
     /// The file worker pauses when the sender has this many replies left to acknowledge. A sender announces up to 64

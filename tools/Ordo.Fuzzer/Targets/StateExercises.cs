@@ -1,0 +1,90 @@
+using Ordo.StateMachine;
+
+namespace Ordo.Fuzzer.Targets;
+
+/// <summary>Creates commands for whatever a state contains. List all of them before you apply the first.</summary>
+internal static class StateExercises
+{
+    private const long TtlMs = 5000;
+
+    /// <summary>Reads every resource, and returns commands that change it. Some of them may be invalid.</summary>
+    public static IEnumerable<Command> UseEverything(IStateView state)
+    {
+        yield return new OpenSessionCommand();
+        yield return new GrantLeaseCommand(TtlMs);
+        foreach (var sequence in state.Sequences.List("", int.MaxValue))
+        {
+            yield return new ReleaseFenceCommand(sequence.Name);
+            yield return new NextIdsCommand(sequence.Name, IdempotencyKey: "key");
+            foreach (var command in UseRegister(state, sequence.Name))
+            {
+                yield return command;
+            }
+        }
+
+        foreach (var topic in state.Topics.List("", int.MaxValue))
+        {
+            _ = state.Topics.ReadPage(topic.Name, default);
+            yield return new PublishCommand(topic.Name, [new MessageContent(new byte[1])]);
+            yield return new TrimTopicCommand(topic.Name, topic.LastOffset);
+        }
+
+        foreach (var path in ListChildrenFirst(state.Tree, TreePath.Root))
+        {
+            _ = new TreeAccess(null, AclIdentity.Anyone).GetVisibleAcl(state.Tree.Find(path)!);
+            yield return new UpdateTreeCommand([new SetNodeData(path, [1])], AclIdentity.Anyone);
+            yield return AsSuperUser(new CreateNode(Combine(path, "n"), [], IsSequential: true));
+        }
+    }
+
+    public static IEnumerable<Command> RemoveNodesAndLeases(IStateView state) =>
+        [
+            .. ListChildrenFirst(state.Tree, TreePath.Root)
+                .Where(path => !state.Tree.Find(path)!.IsBuiltIn)
+                .Select(path => AsSuperUser(new DeleteNode(path))),
+            .. state.Leases.EnumerateAfter(0).Select(lease => new ExpireLeaseCommand(lease.Id, lease.RenewalPosition)),
+        ];
+
+    public static UpdateTreeCommand AsSuperUser(TreeOperation operation) =>
+        new([operation], AclIdentity.Anyone with { IsSuperUser = true });
+
+    private static IEnumerable<Command> UseRegister(IStateView state, string name)
+    {
+        if (state.Registers.DescribeRegister(name) is not { } register)
+        {
+            yield break;
+        }
+
+        var numbers = state
+            .Registers.ReadPage(name, new RegisterQuery(), default, ulong.MaxValue, limit: 100)
+            .Page!.Numbers;
+        foreach (var number in numbers.DistinctBy(number => (number.PeriodName, number.Series)))
+        {
+            // The front ends convert this time.
+            _ = DateTimeOffset.FromUnixTimeMilliseconds(number.VoidedAtMs);
+            var date = number.DocumentDate ?? PeriodRule.MinDocumentDate;
+            yield return new IssueNumbersCommand(name, date, Count: 2, IdempotencyKey: "key")
+            {
+                Series = number.Series,
+            };
+            yield return new IssueNumbersCommand(name, date) { Series = number.Series };
+            yield return new VoidNumberCommand(name, number.FormattedNumber, "typo");
+        }
+
+        yield return new ChangeFormatCommand(name, $"Z/{register.Formats[^1].Format}");
+        foreach (var period in register.Periods)
+        {
+            yield return new ClosePeriodCommand(name, period.Name);
+            yield return new ArchiveNumbersCommand(name, period.Name, state.Position);
+        }
+    }
+
+    private static List<string> ListChildrenFirst(TreeVersion tree, string path)
+    {
+        var children = tree.EnumerateChildren(path).ToList();
+        Check(children.Count == tree.Find(path)!.Stat.ChildCount, "A node reports a wrong number of children.");
+        return [.. children.SelectMany(child => ListChildrenFirst(tree, Combine(path, child))), path];
+    }
+
+    private static string Combine(string path, string child) => $"{path.TrimEnd('/')}/{child}";
+}
