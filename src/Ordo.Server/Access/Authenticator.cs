@@ -21,6 +21,10 @@ internal sealed class Authenticator(
     private readonly IReadOnlyList<AccessUser> _usersBeforeFirstAdminCreated =
         firstAdminToken.Length == 0 ? [] : [CreateFirstAdmin(firstAdminToken)];
 
+    private readonly Lock _sharedCatchUpLock = new();
+    private Task<OperationError?> _sharedCatchUp = Task.FromResult<OperationError?>(null);
+    private bool _hasSharedCatchUpStarted = true;
+
     /// <summary>Whether a quorum has confirmed this member's state since the process started.</summary>
     private volatile bool _hasCaughtUp;
 
@@ -57,8 +61,24 @@ internal sealed class Authenticator(
         return null;
     }
 
-    /// <summary>Calls <see cref="CatchUpAsync"/> with a limit of one election timeout, and ignores a failure.</summary>
-    public Task TryCatchUpAsync() => CatchUpAsync(host.ElectionTimeoutMax);
+    /// <summary>
+    /// Works like <see cref="CatchUpAsync"/>, but concurrent callers share one read. Clients with invalid credentials
+    /// therefore cannot fill the member's queue of reads.
+    /// </summary>
+    public Task<OperationError?> CatchUpSharedAsync()
+    {
+        lock (_sharedCatchUpLock)
+        {
+            // A read that has already started may miss a grant that the caller knows about.
+            if (_hasSharedCatchUpStarted)
+            {
+                _hasSharedCatchUpStarted = false;
+                _sharedCatchUp = CatchUpAfterAsync(_sharedCatchUp);
+            }
+
+            return _sharedCatchUp;
+        }
+    }
 
     /// <summary>
     /// Waits until the member has loaded its user list after startup. Returns null on success, or an error if the list
@@ -83,7 +103,7 @@ internal sealed class Authenticator(
         {
             // Continue even if no quorum answers, because operators need the cluster status most during an outage. The
             // request is then checked against the user list that the member loaded from its disk.
-            await TryCatchUpAsync();
+            await CatchUpAsync(host.ElectionTimeoutMax);
             return null;
         }
 
@@ -95,6 +115,18 @@ internal sealed class Authenticator(
         return await CompletesBeforeDeadlineAsync(host.FirstAdminCreatedTask)
             ? null
             : OperationError.Unavailable(ReadinessProbe.NoFirstAdminMessage);
+    }
+
+    private async Task<OperationError?> CatchUpAfterAsync(Task previous)
+    {
+        await previous.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.SuppressThrowing);
+        lock (_sharedCatchUpLock)
+        {
+            _hasSharedCatchUpStarted = true;
+        }
+
+        // A caller can have to wait for two reads.
+        return await CatchUpAsync(deadline / 2);
     }
 
     private async ValueTask<bool> CompletesBeforeDeadlineAsync(Task task)
