@@ -9,6 +9,7 @@ internal static class GrpcClientCommand
     public static CliCommand Create()
     {
         var server = CliOptions.AddressArgument("server", "The address of the server.");
+        var timeout = ResponseTimeoutOption.Create();
         var command = new CliCommand(
             "grpc-client",
             "Send commands from standard input to a gRPC text server. The commands are 'reverse <text>', "
@@ -19,6 +20,7 @@ internal static class GrpcClientCommand
         )
         {
             server,
+            timeout,
         };
         command.SetAction(
             async (parseResult, _) =>
@@ -28,7 +30,8 @@ internal static class GrpcClientCommand
                     parseResult.GetRequiredValue(server),
                     StandardInput.Reader,
                     Console.Out,
-                    StandardError.WriteLine
+                    StandardError.WriteLine,
+                    parseResult.GetValue(timeout) ?? ResponseTimeoutOption.Default
                 );
                 return await session.RunAsync(shutdown.ShutdownToken) ? 0 : CommandException.FailureExitCode;
             }

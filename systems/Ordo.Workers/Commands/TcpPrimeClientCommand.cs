@@ -19,16 +19,18 @@ internal static class TcpPrimeClientCommand
             Arity = ArgumentArity.ZeroOrMore,
             CustomParser = ParseNumbers,
         };
+        var timeout = ResponseTimeoutOption.Create();
         var command = new CliCommand(
             "tcp-client",
             "Send numbers to a TCP prime server and print the results. "
-                + "The exit code is 1 if the server is unreachable or disconnects.",
+                + "The exit code is 1 if the server is unreachable, disconnects or does not respond in time.",
             "ordo work tcp-client 127.0.0.1:7700",
             "ordo work tcp-client 127.0.0.1:7700 2 10 9223372036854775783"
         )
         {
             server,
             numbers,
+            timeout,
         };
         command.SetAction(
             async (parseResult, _) =>
@@ -39,7 +41,8 @@ internal static class TcpPrimeClientCommand
                 return await PrimeClient.RunAsync(
                     parseResult.GetRequiredValue(server),
                     numbersToTest,
-                    parseResult.InvocationConfiguration.Output
+                    parseResult.InvocationConfiguration.Output,
+                    parseResult.GetValue(timeout) ?? ResponseTimeoutOption.Default
                 )
                     ? 0
                     : CommandException.FailureExitCode;

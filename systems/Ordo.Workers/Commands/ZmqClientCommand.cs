@@ -20,12 +20,13 @@ internal static class ZmqClientCommand
             "client_outputs"
         );
         var host = ZmqArguments.CreateBrokerHostOption();
+        var timeout = ResponseTimeoutOption.Create();
         var command = new CliCommand(
             "client",
             "Send lines from standard input to a broker, "
                 + "and print what the broker publishes. 'isprime N' and 'gcd A B' go to "
                 + "the workers, and other lines go to all clients. Press Ctrl-C to stop. "
-                + "The exit code is 1 if the input ends and a line could not be delivered.",
+                + "The exit code is 1 if the input ends and a line could not be delivered or a result is missing.",
             "ordo work zmq client 5000 5001",
             "echo isprime 11 | ordo work zmq client 5000 5001"
         )
@@ -33,17 +34,19 @@ internal static class ZmqClientCommand
             inputPort,
             outputPort,
             host,
+            timeout,
         };
         command.SetAction(parseResult =>
             Run(
                 ZmqEndpoint.ForTcp(parseResult.GetRequiredValue(host), parseResult.GetRequiredValue(inputPort)),
-                ZmqEndpoint.ForTcp(parseResult.GetRequiredValue(host), parseResult.GetRequiredValue(outputPort))
+                ZmqEndpoint.ForTcp(parseResult.GetRequiredValue(host), parseResult.GetRequiredValue(outputPort)),
+                parseResult.GetValue(timeout) ?? ResponseTimeoutOption.Default
             )
         );
         return command;
     }
 
-    private static int Run(string inputEndpoint, string outputEndpoint)
+    private static int Run(string inputEndpoint, string outputEndpoint, TimeSpan resultTimeout)
     {
         LibzmqLoader.EnsureLoaded();
         var console = new ClientConsole(
@@ -56,7 +59,8 @@ internal static class ZmqClientCommand
             StandardInput.Reader,
             console,
             StandardError.WriteLine,
-            TimeProvider.System
+            TimeProvider.System,
+            resultTimeout
         );
         using var shutdown = new ShutdownSignals(client.Stop);
         client.Run();
@@ -66,6 +70,6 @@ internal static class ZmqClientCommand
             return 0;
         }
 
-        return client.HasUndeliveredLines ? CommandException.FailureExitCode : 0;
+        return client.HasUndeliveredLines || client.HasMissingResults ? CommandException.FailureExitCode : 0;
     }
 }

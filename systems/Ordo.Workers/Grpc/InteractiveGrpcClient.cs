@@ -13,22 +13,18 @@ namespace Ordo.Workers.Grpc;
 /// command or a failed call.
 /// </summary>
 /// <param name="reportError">Receives a one-line message for each failed command.</param>
+/// <param name="responseTimeout">How long to wait for each response. A stream may take longer in total.</param>
 internal sealed class InteractiveGrpcClient(
     HostAndPort server,
     TextReader input,
     TextWriter output,
-    Action<string> reportError
+    Action<string> reportError,
+    TimeSpan responseTimeout
 ) : IDisposable
 {
     private const string Prompt = ">";
     private const string ShutdownMessage = "Shutting down";
     private const string SplitDelimiter = " ";
-
-    /// <summary>
-    /// The timeout of the <c>reverse</c> and <c>split</c> calls. Primality tests have no timeout, because non-Ordo
-    /// servers may use slow trial division.
-    /// </summary>
-    private static readonly TimeSpan UnaryCallTimeout = TimeSpan.FromSeconds(30);
 
     private readonly GrpcChannel _channel = GrpcChannelFactory.Create(server.ToUri());
 
@@ -126,7 +122,7 @@ internal sealed class InteractiveGrpcClient(
         var client = new Reverse.ReverseClient(_channel);
         var response = await client.reverseAsync(
             request,
-            deadline: DateTime.UtcNow + UnaryCallTimeout,
+            deadline: DateTime.UtcNow + responseTimeout,
             cancellationToken: stop
         );
         output.WriteLine($"message: {ProtobufText.Quote(response.Message)}");
@@ -139,7 +135,7 @@ internal sealed class InteractiveGrpcClient(
         var client = new Split.SplitClient(_channel);
         var response = await client.splitAsync(
             request,
-            deadline: DateTime.UtcNow + UnaryCallTimeout,
+            deadline: DateTime.UtcNow + responseTimeout,
             cancellationToken: stop
         );
         output.WriteLine($"number: {response.N}");
@@ -153,11 +149,25 @@ internal sealed class InteractiveGrpcClient(
 
     private async Task CheckPrimesAsync(IReadOnlyList<int> numbers, CancellationToken stop)
     {
-        using var call = new Isprime.IsprimeClient(_channel).isprime(cancellationToken: stop);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        using var call = new Isprime.IsprimeClient(_channel).isprime(cancellationToken: timeout.Token);
         var sendTask = SendNumbersAsync(call.RequestStream, numbers);
-        await foreach (var response in call.ResponseStream.ReadAllAsync(CancellationToken.None))
+        try
         {
-            output.WriteLine(LineSanitizer.Sanitize(response.Text));
+            timeout.CancelAfter(responseTimeout);
+            await foreach (var response in call.ResponseStream.ReadAllAsync(CancellationToken.None))
+            {
+                // Writing can block on a full pipe, which is not the server's delay.
+                timeout.CancelAfter(Timeout.InfiniteTimeSpan);
+                output.WriteLine(LineSanitizer.Sanitize(response.Text));
+                timeout.CancelAfter(responseTimeout);
+            }
+        }
+        catch (RpcException) when (timeout.IsCancellationRequested && !stop.IsCancellationRequested)
+        {
+            var error =
+                $"The server sent no result within {responseTimeout.TotalSeconds} s. Try again, or raise --timeout.";
+            throw new RpcException(new Status(StatusCode.DeadlineExceeded, error));
         }
 
         await sendTask;

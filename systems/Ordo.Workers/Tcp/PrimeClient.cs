@@ -28,8 +28,8 @@ internal static class PrimeClient
     ];
 
     /// <summary>
-    /// The idle time before TCP keep-alive probes start. The probes detect a dead server. A response timeout would not
-    /// work, because a client may have to wait a long time for a free server thread.
+    /// The idle time before TCP keep-alive probes start. The probes detect a dead machine even if the user has
+    /// chosen a long response timeout.
     /// </summary>
     private const int KeepAliveIdleSeconds = 5;
 
@@ -53,7 +53,13 @@ internal static class PrimeClient
 
     /// <summary>Tests all numbers and prints the results.</summary>
     /// <returns>False if the server was unreachable or disconnected.</returns>
-    public static async Task<bool> RunAsync(HostAndPort server, IReadOnlyList<long> numbers, TextWriter output)
+    /// <exception cref="CommandException">The server did not respond within the timeout.</exception>
+    public static async Task<bool> RunAsync(
+        HostAndPort server,
+        IReadOnlyList<long> numbers,
+        TextWriter output,
+        TimeSpan responseTimeout
+    )
     {
         try
         {
@@ -61,7 +67,7 @@ internal static class PrimeClient
             output.WriteLine($"Connected to {PythonAddressFormatter.Format(server.Host, server.Port)}");
             foreach (var number in numbers)
             {
-                var response = QueryPrimality(socket, number);
+                var response = await QueryWithTimeoutAsync(socket, number, responseTimeout);
                 output.WriteLine(
                     response.StartsWith($"{number} ", StringComparison.Ordinal) ? response : $"{number} {response}"
                 );
@@ -97,17 +103,33 @@ internal static class PrimeClient
         }
     }
 
+    private static async Task<string> QueryWithTimeoutAsync(Socket socket, long number, TimeSpan timeout)
+    {
+        using var cancellation = new CancellationTokenSource(timeout);
+        try
+        {
+            return await QueryPrimalityAsync(socket, number, cancellation.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            throw new CommandException(
+                $"The server sent no result for {number} within {timeout.TotalSeconds} s. All of its workers may be "
+                    + "busy. Try again, or raise --timeout."
+            );
+        }
+    }
+
     /// <summary>
     /// Sends a number and returns the server's response. The response does not have to end with a newline.
     /// </summary>
-    private static string QueryPrimality(Socket socket, long number)
+    private static async Task<string> QueryPrimalityAsync(Socket socket, long number, CancellationToken cancellation)
     {
-        socket.Send(Encoding.ASCII.GetBytes($"{number}"));
+        await socket.SendAsync(Encoding.ASCII.GetBytes($"{number}"), cancellation);
         var buffer = new byte[MaxResponseBytes];
         var (length, text) = (0, "");
         do
         {
-            var bytesRead = socket.Receive(buffer.AsSpan(length));
+            var bytesRead = await socket.ReceiveAsync(buffer.AsMemory(length), cancellation);
             if (bytesRead == 0)
             {
                 throw new EndOfStreamException($"The server disconnected before sending the result for {number}.");

@@ -20,7 +20,7 @@ internal sealed class BrokerClient : IDisposable
     /// </summary>
     private static readonly TimeSpan SubscriptionPropagationDelay = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>How long to wait for results after the input has ended and all lines are acknowledged.</summary>
+    /// <summary>How long to wait for chat lines after the input has ended and nothing else is outstanding.</summary>
     private static readonly TimeSpan BroadcastDrainTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>
@@ -34,6 +34,8 @@ internal sealed class BrokerClient : IDisposable
     private readonly ZmqConnection _subscriberConnection;
     private readonly ZmqConnection _requestConnection;
     private readonly BackgroundLineReader _inputReader;
+    private readonly PendingResults _pendingResults = new();
+    private readonly TimeSpan _resultTimeout;
     private byte[]? _unacknowledgedLine;
     private Instant? _connectedSinceAtLastSend;
     private long _requestNumber;
@@ -44,16 +46,19 @@ internal sealed class BrokerClient : IDisposable
     /// <summary>Starts connecting to a broker in the background. The broker does not have to be running yet.</summary>
     /// <param name="inputEndpoint">The broker's client_inputs endpoint.</param>
     /// <param name="outputEndpoint">The broker's client_outputs endpoint.</param>
+    /// <param name="resultTimeout">How long to wait for each missing result after the input has ended.</param>
     public BrokerClient(
         string inputEndpoint,
         string outputEndpoint,
         TextReader input,
         ClientConsole console,
         Action<string> log,
-        TimeProvider time
+        TimeProvider time,
+        TimeSpan resultTimeout
     )
     {
         (_console, _log) = (console, log);
+        _resultTimeout = resultTimeout;
         _loop = new ZmqEventLoop(time);
         _subscriberConnection = new ZmqConnection(_loop, outputEndpoint, CreateSubscriberSocket, HandleBroadcast, Log);
         _requestConnection = new ZmqConnection(_loop, inputEndpoint, CreateRequestSocket, HandleAcknowledgment, Log);
@@ -65,11 +70,23 @@ internal sealed class BrokerClient : IDisposable
     /// <summary>Whether an input line was too long to send, or was never acknowledged.</summary>
     public bool HasUndeliveredLines { get; private set; }
 
-    private Instant ExitDeadline =>
-        _hasInputEnded
-            ? _lastActivityAt
-                + (_unacknowledgedLine is null && _inputReader.IsQueueEmpty ? BroadcastDrainTimeout : FinalAckTimeout)
-            : Instant.DistantFuture;
+    /// <summary>Whether a request that the client has sent has no result.</summary>
+    public bool HasMissingResults => _pendingResults.Count > 0;
+
+    private Instant ExitDeadline => _hasInputEnded ? _lastActivityAt + ExitDelay : Instant.DistantFuture;
+
+    private TimeSpan ExitDelay
+    {
+        get
+        {
+            if (_unacknowledgedLine is not null || !_inputReader.IsQueueEmpty)
+            {
+                return FinalAckTimeout;
+            }
+
+            return HasMissingResults ? _resultTimeout : BroadcastDrainTimeout;
+        }
+    }
 
     /// <summary>
     /// The time at which the next line may be sent. The value is <see cref="Instant.DistantFuture"/> while the socket's
@@ -166,12 +183,12 @@ internal sealed class BrokerClient : IDisposable
 
         if (_loop.Now >= ExitDeadline)
         {
-            ReportUnacknowledgedLines();
+            ReportOutstandingWork();
             _loop.Stop();
         }
     }
 
-    private void ReportUnacknowledgedLines()
+    private void ReportOutstandingWork()
     {
         if (_unacknowledgedLine is not null || !_inputReader.IsQueueEmpty)
         {
@@ -180,6 +197,13 @@ internal sealed class BrokerClient : IDisposable
                 "Some input lines were not acknowledged by the broker within "
                     + $"{FinalAckTimeout.TotalSeconds} s, so they may not have been delivered. Check that the "
                     + "broker is running."
+            );
+        }
+        else if (HasMissingResults)
+        {
+            Log(
+                $"No result arrived within {_resultTimeout.TotalSeconds} s for {_pendingResults.Count} of the "
+                    + "requests. Check that the workers are running, or raise --timeout."
             );
         }
     }
@@ -192,6 +216,7 @@ internal sealed class BrokerClient : IDisposable
             if (bytes.Length is > 0 and <= ZmqLimits.MaxFrameBytes)
             {
                 _requestNumber++;
+                _pendingResults.AddIfRequest(text);
                 return bytes;
             }
 
@@ -225,6 +250,10 @@ internal sealed class BrokerClient : IDisposable
         if (message is [var frame] && MessageText.TryDecode(frame) is { } text)
         {
             _console.WriteLine(MessageText.SanitizeForConsole(text));
+            if (_pendingResults.TryComplete(text))
+            {
+                _lastActivityAt = _loop.Now;
+            }
         }
     }
 

@@ -78,7 +78,7 @@ public sealed class GrpcPythonInteropTests
         var input = new FakeConsoleInput();
         using var output = new StringWriter();
         var errors = new List<string>();
-        using var session = new InteractiveGrpcClient(address, input, output, errors.Add);
+        using var session = new InteractiveGrpcClient(address, input, output, errors.Add, Eventually.DefaultTimeout);
         var running = session.RunAsync(TestCancellationToken);
         await using (var first = await StartPythonServerAsync(address))
         {

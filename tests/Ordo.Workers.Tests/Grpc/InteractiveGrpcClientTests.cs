@@ -101,7 +101,13 @@ public sealed class InteractiveGrpcClientTests
         var output = new StringWriter();
         var errors = new List<string>();
         var first = await GrpcServerFixture.StartAsync();
-        using var session = new InteractiveGrpcClient(first.Address, input, output, errors.Add);
+        using var session = new InteractiveGrpcClient(
+            first.Address,
+            input,
+            output,
+            errors.Add,
+            Eventually.DefaultTimeout
+        );
         var running = session.RunAsync(TestCancellationToken);
         await EnterLineAndWaitAsync(input, "isprime 7");
         await first.DisposeAsync();
@@ -145,7 +151,13 @@ public sealed class InteractiveGrpcClientTests
         using var stop = new CancellationTokenSource();
         var input = new FakeConsoleInput();
         var output = new StringWriter();
-        using var session = new InteractiveGrpcClient(FreeAddress.Allocate(), input, output, Assert.Fail);
+        using var session = new InteractiveGrpcClient(
+            FreeAddress.Allocate(),
+            input,
+            output,
+            Assert.Fail,
+            Eventually.DefaultTimeout
+        );
         var running = session.RunAsync(stop.Token);
         await input.WaitUntilAllLinesProcessedAsync();
         await stop.CancelAsync();
@@ -179,7 +191,8 @@ public sealed class InteractiveGrpcClientTests
             server,
             new StringReader(string.Join('\n', lines)),
             output,
-            errors.Add
+            errors.Add,
+            Eventually.DefaultTimeout
         );
         var allSucceeded = await session
             .RunAsync(TestCancellationToken)

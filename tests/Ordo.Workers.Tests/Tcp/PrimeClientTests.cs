@@ -86,7 +86,8 @@ public sealed class PrimeClientTests
             await PrimeClient.RunAsync(
                 new HostAndPort("localhost", server.Address.Port),
                 [2, -7, long.MaxValue],
-                output
+                output,
+                Eventually.DefaultTimeout
             )
         );
         Assert.Equal(
@@ -105,7 +106,8 @@ public sealed class PrimeClientTests
         var isComplete = await PrimeClient.RunAsync(
             new HostAndPort("127.0.0.1", port),
             PrimeClient.DefaultNumbers,
-            output
+            output,
+            Eventually.DefaultTimeout
         );
         return (isComplete, output.ToString().TrimEnd().Split('\n'), port);
     }

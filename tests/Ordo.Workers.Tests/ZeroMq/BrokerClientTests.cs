@@ -63,7 +63,8 @@ public sealed class BrokerClientTests
             new StringReader(input),
             new ClientConsole(TextWriter.Null, isTerminal: false),
             static _ => { },
-            TimeProvider.System
+            TimeProvider.System,
+            Eventually.DefaultTimeout
         );
 
     private static async Task<byte[][]> ReceiveAsync(ZmqSocket socket)

@@ -37,7 +37,8 @@ public sealed class IncompatiblePeerTests
                 input,
                 new ClientConsole(output, isTerminal: false),
                 static _ => { },
-                TimeProvider.System
+                TimeProvider.System,
+                Eventually.DefaultTimeout
             ),
             client => client.Run(),
             client => client.Stop()
