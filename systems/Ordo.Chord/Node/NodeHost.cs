@@ -65,6 +65,7 @@ internal sealed class NodeHost : IAsyncDisposable
     public NodeHost(
         ChordOptions options,
         HostAndPort address,
+        RescueFile rescueFile,
         TimeProvider clock,
         Action<string> print,
         Action<string> warn
@@ -72,6 +73,7 @@ internal sealed class NodeHost : IAsyncDisposable
     {
         Options = options;
         Address = address.ToString();
+        RescueFile = rescueFile;
         _clock = clock;
         _print = print;
         _warn = warn;
@@ -80,13 +82,15 @@ internal sealed class NodeHost : IAsyncDisposable
             lostAddress => _ = EnqueueEventUnlessStoppedAsync(new ConnectionLost(lostAddress)),
             warn
         );
-        _legacyForwarder = new LegacyProtocolForwarder(options, envelope =>
+        _legacyForwarder = new LegacyProtocolForwarder(options, rescueFile, envelope =>
             _ = EnqueueEventUnlessStoppedAsync(new LegacyReplyPosted(envelope))
         );
         _timer = clock.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     public ChordOptions Options { get; }
+
+    public RescueFile RescueFile { get; }
 
     /// <summary>The address that all nodes of this host advertise.</summary>
     public string Address { get; }

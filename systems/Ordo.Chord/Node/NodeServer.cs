@@ -133,6 +133,9 @@ internal sealed class NodeServer : IAsyncDisposable
         var error = await NodeHost.InvokeOnEventLoopAsync(
             (nodes, _) => nodes.Select(node => node.LeaveError).FirstOrDefault(error => error is not null)
         );
+        var advice = error is null
+            ? "The remaining keys were rescued; see the earlier warning."
+            : "Keys without a copy on another node are lost; save them again.";
         if (_registryClient is not null)
         {
             await _registryClient.DeregisterAsync();
@@ -144,10 +147,7 @@ internal sealed class NodeServer : IAsyncDisposable
         _printer.EnqueueLine(LegacyProtocolStrings.ShuttingDownMessage);
         if (error is not null)
         {
-            throw new CommandException(
-                $"could not hand over this node's keys: {error}. "
-                    + "Keys without a copy on another node are lost; save them again."
-            );
+            throw new CommandException($"could not hand over this node's keys: {error}. {advice}");
         }
     }
 
@@ -280,7 +280,15 @@ internal sealed class NodeServer : IAsyncDisposable
 
     private NodeHost StartNodeHost(ChordOptions chordOptions, IReadOnlyList<ChordNode> nodes)
     {
-        _nodeHost = new NodeHost(chordOptions, _options.Address, _options.TimeProvider, _printer.EnqueueLine, _warn);
+        var rescueFile = new RescueFile(_options.RescueFilePath, chordOptions.IdSpace, _warn);
+        _nodeHost = new NodeHost(
+            chordOptions,
+            _options.Address,
+            rescueFile,
+            _options.TimeProvider,
+            _printer.EnqueueLine,
+            _warn
+        );
         _nodeHost.Start(nodes);
         return _nodeHost;
     }

@@ -26,6 +26,9 @@ internal sealed record NodeServerOptions(HostAndPort Address)
     /// <summary>The port of the web page, or null to disable it.</summary>
     public int? WebPort { get; init; }
 
+    /// <summary>The path of the <see cref="RegistryMode.RescueFile"/>, which is created only when needed.</summary>
+    public string RescueFilePath { get; init; } = Path.Combine("ordo-data", $"chord-rescued-{Address.Port}.jsonl");
+
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 
     public ChordOptions ToChordOptions(IdSpace space) =>

@@ -21,12 +21,13 @@ internal sealed class LegacyKeyHandover(NodeHost host, PeerProtocolDetector peer
     private static readonly TimeSpan TablePropagationDelay = TimeSpan.FromSeconds(1.5);
 
     /// <summary>Fetches the keys in (from, to] if the successor is a non-Ordo node.</summary>
+    /// <returns>False if a call failed and should be repeated later.</returns>
     /// <exception cref="CommandException">The range is too large. No keys were fetched.</exception>
-    public async Task TakeOverKeysAsync(NodeRef successor, RingId from, RingId to, CancellationToken cancellation)
+    public async Task<bool> TakeOverKeysAsync(NodeRef successor, RingId from, RingId to, CancellationToken cancellation)
     {
         if (GetLegacyAddress(successor) is not { } address)
         {
-            return;
+            return true;
         }
 
         using var peer = new LegacyProtocolClient(address, CallTimeout);
@@ -53,12 +54,15 @@ internal sealed class LegacyKeyHandover(NodeHost host, PeerProtocolDetector peer
                 $"node {space.FormatId(successor.Id)} at {successor.Address} did not hand over the keys "
                     + $"that now belong to this node: {failure.Status.Detail}"
             );
+            return failure.StatusCode is not (StatusCode.Unavailable or StatusCode.DeadlineExceeded);
         }
+
+        return true;
     }
 
     /// <summary>
     /// Saves this node's keys on its successor if the successor is a non-Ordo node. The method first gives the other
-    /// nodes time to see that this node has deregistered.
+    /// nodes time to see that this node has deregistered. Keys that the successor does not accept are rescued.
     /// </summary>
     /// <returns>Why some keys were not handed over, or null on success.</returns>
     public async Task<string?> HandOverKeysToSuccessorAsync()
@@ -73,7 +77,7 @@ internal sealed class LegacyKeyHandover(NodeHost host, PeerProtocolDetector peer
 
         await Task.Delay(TablePropagationDelay);
         using var peer = new LegacyProtocolClient(address, CallTimeout);
-        var savedCount = 0;
+        var savedNames = new HashSet<EntryName>();
         try
         {
             foreach (var entry in entries)
@@ -82,11 +86,11 @@ internal sealed class LegacyKeyHandover(NodeHost host, PeerProtocolDetector peer
                 var saved = await peer.SaveAsync(key, entry.Text!);
                 if (saved.State)
                 {
-                    savedCount++;
+                    savedNames.Add(entry.Name);
                 }
             }
 
-            return savedCount == entries.Count
+            return savedNames.Count == entries.Count
                 ? null
                 : FormatError("it already has values for the other keys, or for keys with the same IDs");
         }
@@ -94,9 +98,13 @@ internal sealed class LegacyKeyHandover(NodeHost host, PeerProtocolDetector peer
         {
             return FormatError(failure.Status.Detail);
         }
+        finally
+        {
+            host.RescueFile.Append(entries.Where(entry => !savedNames.Contains(entry.Name)));
+        }
 
         string FormatError(string cause) =>
-            $"{successor.Address} accepted only {savedCount} of {entries.Count} ({cause})";
+            $"{successor.Address} accepted only {savedNames.Count} of {entries.Count} ({cause})";
     }
 
     /// <summary>

@@ -18,7 +18,8 @@ namespace Ordo.Chord.RegistryMode;
 /// table for lookups. Without these answers, the non-Ordo nodes would be considered dead.
 /// </remarks>
 /// <param name="post">Delivers a response to the requesting node.</param>
-internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envelope> post) : IDisposable
+internal sealed class LegacyProtocolForwarder(ChordOptions options, RescueFile rescueFile, Action<Envelope> post)
+    : IDisposable
 {
     /// <summary>
     /// The maximum number of concurrent calls to non-Ordo nodes. Such a node handles ten calls at a time and queues the
@@ -147,7 +148,7 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
 
     /// <summary>
     /// Saves entries on the non-Ordo node that now owns them, for example after an Ordo node has failed. The non-Ordo
-    /// node keeps any value that it already has.
+    /// node keeps any value that it already has. The sender then deletes its copies, so refused entries are rescued.
     /// </summary>
     private async Task SaveEntriesOnPeerAsync(
         LegacyProtocolClient peer,
@@ -159,11 +160,13 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
         var isFull = false;
         try
         {
-            await Task.WhenAll(
-                request
-                    .Entries.Where(entry => !entry.IsTombstone)
-                    .Select(entry => peer.SaveAsync(LegacyRangeCodec.GetLegacyKey(options.IdSpace, entry), entry.Text!))
+            var entries = request.Entries.Where(entry => !entry.IsTombstone).ToList();
+            var responses = await Task.WhenAll(
+                entries.Select(entry =>
+                    peer.SaveAsync(LegacyRangeCodec.GetLegacyKey(options.IdSpace, entry), entry.Text!)
+                )
             );
+            rescueFile.Append(entries.Where((_, index) => !responses[index].State));
         }
         catch (Exception failure) when (failure is RpcException or ObjectDisposedException)
         {

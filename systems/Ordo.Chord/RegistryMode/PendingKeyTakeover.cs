@@ -13,17 +13,20 @@ internal sealed class PendingKeyTakeover(RegistryView table, PeerProtocolDetecto
     private List<NodeRef> _candidates = [.. table.GetSuccessors()];
 
     /// <summary>Takes over the keys from the closest remaining successor whose protocol is known, if any.</summary>
-    public Task ContinueAsync(LegacyKeyHandover handover, CancellationToken cancellation)
+    public async Task ContinueAsync(LegacyKeyHandover handover, CancellationToken cancellation)
     {
         var index = _candidates.FindIndex(peerDetector.IsProtocolKnown);
         if (index < 0)
         {
-            return Task.CompletedTask;
+            return;
         }
 
         var successor = _candidates[index];
         _candidates = _candidates[..index];
         var rangeStart = table.FilterNodes(peerDetector.IsProtocolKnown).GetRangeStart(table.Self);
-        return handover.TakeOverKeysAsync(successor, rangeStart, table.Self.Id, cancellation);
+        if (!await handover.TakeOverKeysAsync(successor, rangeStart, table.Self.Id, cancellation))
+        {
+            _candidates.Add(successor); // The next poll tries again, unless the successor has left the registry.
+        }
     }
 }

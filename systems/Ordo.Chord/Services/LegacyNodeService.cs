@@ -104,7 +104,8 @@ internal sealed class LegacyNodeService(Task<NodeHost> hostReady, Func<int, Canc
         await refreshTable(request.Ids[0], context.CancellationToken);
         var space = host.Options.IdSpace;
         var ids = request.Ids.Select(id => space.NumberToId(id)).ToHashSet();
-        return await host.InvokeOnEventLoopAsync(
+        var deleted = new List<StoreEntry>();
+        var response = await host.InvokeOnEventLoopAsync(
             (nodes, _) =>
             {
                 var output = new deligate_output();
@@ -123,13 +124,19 @@ internal sealed class LegacyNodeService(Task<NodeHost> hostReady, Func<int, Canc
                     if (!nodes[0].OwnedRange.Owns(entry.Name.KeyId))
                     {
                         nodes[0].DeleteEntry(entry);
+                        deleted.Add(entry);
                     }
                 }
 
                 return output;
             },
-            context.CancellationToken
+            CancellationToken.None
         );
+
+        // The caller may keep only one of the values that share an ID, and does not say which.
+        var collisions = deleted.GroupBy(entry => entry.Name.KeyId).Where(group => group.Count() > 1);
+        host.RescueFile.Append(collisions.SelectMany(group => group));
+        return response;
     }
 
     public override async Task<gft_output> get_finger_table(gft_input request, ServerCallContext context)

@@ -1,3 +1,4 @@
+using Grpc.Core;
 using Ordo.Chord.Legacy;
 using Ordo.Chord.Node;
 using Ordo.Chord.Tests.Client;
@@ -43,7 +44,7 @@ public sealed class LegacyKeyHandoverTests : IDisposable
     }
 
     [Fact]
-    public async Task A_leaving_node_reports_a_refused_key_and_still_saves_the_others()
+    public async Task A_leaving_node_rescues_a_refused_key_and_still_saves_the_others()
     {
         await using var registry = await RegistryHarness.StartAsync(_tempFolder["data"]);
         await using var node = await StartNodeAsync(registry);
@@ -66,6 +67,53 @@ public sealed class LegacyKeyHandoverTests : IDisposable
         var failure = await Assert.ThrowsAsync<CommandException>(node.Server.LeaveRingAndStopListeningAsync);
 
         Assert.Contains("accepted only 2 of 3", failure.Message, StringComparison.Ordinal);
+        Assert.Equal(["""{"id":7,"key":"alpha","text":"text"}"""], File.ReadLines(node.RescueFilePath));
+    }
+
+    [Fact]
+    public async Task Keys_that_share_an_ID_are_rescued_when_a_joining_node_fetches_them()
+    {
+        await using var registry = await RegistryHarness.StartAsync(_tempFolder["data"]);
+        await using var node = await StartNodeAsync(registry);
+        foreach (var key in new[] { "x", "X", "y" })
+        {
+            Assert.True((await node.LegacyClient.SaveAsync(key, $"text {key}", CancellationToken)).State);
+        }
+
+        await using var joiner = await new FakePeer().StartAsync();
+        await registry.Client.RegisterAsync(joiner.Address, CancellationToken);
+        await WaitForOwnedKeyCountAsync(node, 0);
+
+        var response = await node.LegacyClient.RequestKeyHandoverAsync(
+            new deligate_input { Ids = { 25, 26 } },
+            CancellationToken
+        );
+
+        Assert.Equal([25, 25, 26], response.Key);
+        Assert.Equal(
+            ["""{"id":25,"key":"X","text":"text X"}""", """{"id":25,"key":"x","text":"text x"}"""],
+            File.ReadLines(node.RescueFilePath)
+        );
+    }
+
+    [Fact]
+    public async Task A_node_repeats_a_failed_request_for_its_keys()
+    {
+        var callCount = 0;
+        await using var registry = await RegistryHarness.StartAsync(_tempFolder["data"]);
+        await using var successor = new FakePeer
+        {
+            KeyHandoverHandler = request =>
+                Interlocked.Increment(ref callCount) == 1
+                    ? throw new RpcException(new Status(StatusCode.Unavailable, "busy"))
+                    : HandOverEveryRequestedId(request),
+        };
+        await successor.StartAsync();
+        await registry.Client.RegisterAsync(successor.Address, CancellationToken);
+
+        await using var node = await StartNodeAsync(registry);
+
+        await WaitForOwnedKeyCountAsync(node, 2);
     }
 
     [Fact]

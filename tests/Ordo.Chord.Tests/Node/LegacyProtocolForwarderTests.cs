@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Grpc.Core;
 using Ordo.Chord.Core;
+using Ordo.Chord.Core.Keys;
 using Ordo.Chord.Core.Messages;
 using Ordo.Chord.Legacy;
 using Ordo.Chord.RegistryMode;
@@ -111,12 +112,44 @@ public sealed class LegacyProtocolForwarderTests
         Assert.Equal(OutcomeKind.Unknown, (await ForwardAsync(peer, OperationKind.Put, isRetry: true)).Kind);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_refused_entry_is_rescued_before_its_sender_may_delete_it(bool isFileWritable)
+    {
+        await using var peer = new FakePeer { SaveHandler = save => new save_output { State = save.Key == "a" } };
+        await peer.StartAsync();
+        using var folder = new TemporaryFolder();
+        var path = isFileWritable ? folder["rescued"] : folder.Path;
+        var warnings = new List<string>();
+        var reply = new TaskCompletionSource<Envelope>(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var forwarder = new LegacyProtocolForwarder(
+            new ChordOptions(IdSpace),
+            new RescueFile(path, IdSpace, warnings.Add),
+            reply.SetResult
+        );
+        var origin = new NodeRef(IdSpace.NumberToId(16), "127.0.0.1:1");
+        var target = new NodeRef(IdSpace.NumberToId(2), $"{peer.Address}");
+        var request = new StoreEntriesRequest(1, [CreateEntry("a"), CreateEntry("A")], ReplicaRangeStart: null);
+
+        forwarder.ForwardOrRespond(new Envelope(origin, target, request));
+        await reply.Task;
+
+        var rescued = isFileWritable ? File.ReadLines(path) : warnings.Skip(1);
+        Assert.Equal("""{"id":2,"key":"A","text":"text"}""", Assert.Single(rescued));
+
+        static StoreEntry CreateEntry(string key) =>
+            new(new EntryName(IdSpace.HashKey(key), key), "text", new EntryVersion(1, 1), []);
+    }
+
     private static async Task<OperationOutcome> ForwardAsync(FakePeer peer, OperationKind kind, bool isRetry = false)
     {
         var origin = new NodeRef(IdSpace.NumberToId(2), "127.0.0.1:1");
         var target = new NodeRef(IdSpace.NumberToId(26), $"{peer.Address}");
         var reply = new TaskCompletionSource<Envelope>(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var forwarder = new LegacyProtocolForwarder(new ChordOptions(IdSpace), reply.SetResult);
+        using var folder = new TemporaryFolder();
+        var rescueFile = new RescueFile(folder["rescued"], IdSpace, Assert.Fail);
+        using var forwarder = new LegacyProtocolForwarder(new ChordOptions(IdSpace), rescueFile, reply.SetResult);
         var operation = new Operation(
             origin,
             RequestId: 1,

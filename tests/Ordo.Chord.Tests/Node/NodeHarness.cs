@@ -12,6 +12,7 @@ namespace Ordo.Chord.Tests.Node;
 /// <summary>An in-process node with connected clients and captured output.</summary>
 internal sealed class NodeHarness : IAsyncDisposable
 {
+    private readonly TemporaryFolder _tempFolder = new();
     private readonly StringWriter _standardOutput = new();
     private readonly ConcurrentQueue<string> _errorLines = new();
 
@@ -23,6 +24,8 @@ internal sealed class NodeHarness : IAsyncDisposable
     }
 
     public HostAndPort Address { get; }
+
+    public string RescueFilePath => _tempFolder["rescued.jsonl"];
 
     public NodeServer Server { get; private set; } = null!;
 
@@ -67,7 +70,10 @@ internal sealed class NodeHarness : IAsyncDisposable
             try
             {
                 node.Server = await NodeServer.StartAndJoinRingAsync(
-                    createOptions(node.Address),
+                    createOptions(node.Address) with
+                    {
+                        RescueFilePath = node.RescueFilePath,
+                    },
                     new SynchronizedWriter(node._standardOutput),
                     node._errorLines.Enqueue,
                     TestContext.Current.CancellationToken
@@ -77,11 +83,13 @@ internal sealed class NodeHarness : IAsyncDisposable
             catch (ListenException failure)
             {
                 node.DisposeClients();
+                node._tempFolder.Dispose();
                 throw new TestSetupException(failure.Message, failure);
             }
             catch
             {
                 node.DisposeClients();
+                node._tempFolder.Dispose();
                 throw;
             }
         });
@@ -133,6 +141,10 @@ internal sealed class NodeHarness : IAsyncDisposable
     {
         DisposeClients();
         await Server.DisposeAsync();
+        if (Directory.Exists(_tempFolder.Path))
+        {
+            _tempFolder.Dispose();
+        }
     }
 
     private void DisposeClients()

@@ -95,7 +95,11 @@ public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output
             OneKeyPerRingId.Where(key => IdSpace.ToLegacyId(IdSpace.HashKey(key)) is not (25 or 26)),
             [.. ring.Nodes.Select(node => node.Address)]
         );
-        Assert.All(ring.Nodes, node => Assert.Empty(node.UnexpectedErrorLines));
+
+        // A former replica offers its copies to the new owner, and rescues them if the owner already has those IDs.
+        Assert.All(ring.Nodes.SelectMany(node => node.UnexpectedErrorLines), line =>
+            Assert.Contains("may not have stored some keys", line, StringComparison.Ordinal)
+        );
     }
 
     [Fact]
