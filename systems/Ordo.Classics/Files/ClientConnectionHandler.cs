@@ -12,8 +12,14 @@ namespace Ordo.Classics.Files;
 /// <summary>The client port. Each connection carries one command and its response.</summary>
 internal sealed class ClientConnectionHandler(NodeEventLoop<Message> loop, Action<string> print, CancellationToken stop)
 {
-    /// <summary>The length of the longest command in base64, with an optional CR LF.</summary>
-    private const int MaxRequestBytes = (FileCommand.MaxCommandLineLength / 3 * 4) + 2;
+    /// <summary>
+    /// A request that starts with this character ends only at a line feed, so that neither a pause nor a closed
+    /// connection can truncate it. The base64 decoder skips both characters.
+    /// </summary>
+    public const char TerminatedRequestPrefix = ' ';
+
+    /// <summary>The length of the longest command in base64, with the optional prefix and CR LF.</summary>
+    private const int MaxRequestBytes = (FileCommand.MaxCommandLineLength / 3 * 4) + 3;
 
     /// <summary>A long response is encoded and sent in chunks of this many characters.</summary>
     private const int ResponseChunkLength = 16 * 1024;
@@ -34,7 +40,7 @@ internal sealed class ClientConnectionHandler(NodeEventLoop<Message> loop, Actio
         print($"CLIENT_LISTENER: GOT CONNECTION FROM {client.RemoteEndPoint}");
         try
         {
-            if (await ReadRequestAsync(client.Transport.Input) is { } line)
+            if (await ReadRequestAsync(client.Transport.Input, stop) is { } line)
             {
                 KestrelHost.MarkConnectionActive(client);
                 await WriteResponseAsync(client.Transport.Output, await ParseAndSubmitCommandAsync(line));
@@ -51,7 +57,7 @@ internal sealed class ClientConnectionHandler(NodeEventLoop<Message> loop, Actio
     /// Reads and decodes the client's command. Returns an empty string if the request is invalid, and null if the
     /// client sent nothing.
     /// </summary>
-    private async Task<string?> ReadRequestAsync(PipeReader input)
+    internal static async Task<string?> ReadRequestAsync(PipeReader input, CancellationToken stop)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
         timeout.CancelAfter(ClientTimeout);
@@ -78,8 +84,11 @@ internal sealed class ClientConnectionHandler(NodeEventLoop<Message> loop, Actio
             var buffer = read.Buffer;
             var isEmpty = buffer.IsEmpty;
             var isTooLong = buffer.Length > MaxRequestBytes;
-            var hasEnded = read.IsCompleted || isTooLong || buffer.PositionOf((byte)'\n') is not null;
-            line = isTooLong ? null : Base64StringListCodec.Decode(Encoding.ASCII.GetString(buffer))?[0];
+            var hasLineFeed = buffer.PositionOf((byte)'\n') is not null;
+            var isIncomplete = buffer.FirstSpan is [(byte)TerminatedRequestPrefix, ..] && !hasLineFeed;
+            var hasEnded = read.IsCompleted || isTooLong || hasLineFeed;
+            line =
+                isTooLong || isIncomplete ? null : Base64StringListCodec.Decode(Encoding.ASCII.GetString(buffer))?[0];
             input.AdvanceTo(hasEnded ? buffer.End : buffer.Start, buffer.End);
             if (hasEnded)
             {

@@ -11,6 +11,9 @@ internal static class FilesClient
     private const string UsageText =
         "The commands are: create FILE, delete FILE, read FILE, append FILE TEXT, sleep SECONDS, exit.";
 
+    /// <summary>A request of this size fits into one TCP segment of the default size (RFC 9293, 3.7.1).</summary>
+    private const int MaxUnterminatedRequestBytes = 512;
+
     /// <summary>Reads commands until <c>exit</c> or the end of the input.</summary>
     /// <exception cref="CommandException">The server cannot be reached, or does not respond.</exception>
     public static async Task RunAsync(HostAndPort server, TextReader input, TextWriter output)
@@ -58,11 +61,23 @@ internal static class FilesClient
         }
     }
 
+    /// <summary>
+    /// Encodes a short command exactly as the original project's client does. A longer command can arrive in several
+    /// parts, so its end is marked.
+    /// </summary>
+    internal static string EncodeRequest(string line)
+    {
+        var request = Base64StringListCodec.Encode(line);
+        return request.Length <= MaxUnterminatedRequestBytes
+            ? request
+            : $"{ClientConnectionHandler.TerminatedRequestPrefix}{request}\n";
+    }
+
     private static async Task<string> SendCommandAsync(HostAndPort server, string line)
     {
         var response = await TcpRequestClient.SendAndReadResponseAsync(
             server,
-            Base64StringListCodec.Encode(line),
+            EncodeRequest(line),
             $"Cannot reach a server at {server}. Start one with 'ordo {SystemCommand.Name} files'."
         );
         return Base64StringListCodec.Decode(response) is [{ Length: > 0 } text, ..]
