@@ -74,7 +74,7 @@ public sealed class OrdoClientOptions
     /// A session is a record in the cluster that deduplicates the client's retries. Turn sessions off in a short-lived
     /// tool. The tool then leaves no record behind, and works even if the session quota is exhausted. Without sessions,
     /// requests are not batched, and only idempotent writes are retried after a lost response. Examples are writes with
-    /// an idempotency key, and creating or configuring a sequence. Other writes fail with
+    /// an idempotency key, and a consumer's acknowledgments. Other writes, including changes of settings, fail with
     /// <see cref="OrdoOutcomeUnknownException"/>.
     /// </remarks>
     public bool UseSessions { get; set; } = true;

@@ -38,22 +38,18 @@ internal sealed class SessionlessWriteInvoker(UnaryCallInvoker invoker, ClientSe
         }
     }
 
-    /// <summary>Whether executing the request twice has the same effect as executing it once.</summary>
+    /// <summary>Whether a second copy of the request is harmless, even if it arrives after later requests.</summary>
+    /// <remarks>
+    /// Creating or configuring something does not qualify. After a retry has reported success, the delayed first
+    /// attempt could overwrite a later change, or recreate a removed sequence and so repeat its IDs.
+    /// </remarks>
     private static bool IsIdempotent(object? request) =>
         request
             is NextRequest { Key.Length: > 0 }
                 or IssueRequest { Key.Length: > 0 }
                 or PublishRequest { Key.Length: > 0 }
-                or CreateRequest
                 or AcquireLockRequest
-                or CreateRegisterRequest
-                or SetKeyRetentionRequest
-                or SetFormatRequest
-                or SetSettingsRequest
-                or ClosePeriodRequest
-                or SetTopicRequest
-                or UpdateRetentionRequest
-                or SetConsumerOffsetRequest { Next: > 0 };
+                or SetConsumerOffsetRequest { Next: > 0, AllowRewind: false };
 
     private static bool MayHaveTakenEffect(MemberCallException failure) =>
         ErrorTable.TryParse(failure.ReasonCode, out var code)

@@ -67,8 +67,22 @@ public sealed class SessionlessWriteTests
     public async Task Rejection_after_an_unknown_outcome_is_reported_as_unknown()
     {
         await using var harness = await StartAsync(Unknown, Rejected);
-        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => harness.Client.GetSequence("a").CreateAsync());
-        Assert.Equal(["Create", "Create"], _writes);
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(async () =>
+            await harness.Client.GetSequence("a").NextAsync("key")
+        );
+        Assert.Equal(["Next", "Next"], _writes);
+    }
+
+    [Fact]
+    public async Task Creation_or_setting_is_not_retried_while_its_first_attempt_may_still_arrive()
+    {
+        await using var harness = await StartAsync(Unknown, Unknown);
+        var sequence = harness.Client.GetSequence("a");
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() =>
+            sequence.SetKeyRetentionAsync(TimeSpan.FromDays(1))
+        );
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => sequence.CreateAsync());
+        Assert.Equal(["SetKeyRetention", "Create"], _writes);
     }
 
     [Fact]
