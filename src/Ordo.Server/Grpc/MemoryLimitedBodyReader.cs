@@ -1,8 +1,10 @@
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using Grpc.AspNetCore.Server;
+using Grpc.Core;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -39,12 +41,19 @@ internal sealed class MemoryLimitedBodyReader(HttpContext context, RequestMemory
             }
         );
 
-    public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
-        var read = _inner.ReadAsync(cancellationToken);
-        return read.IsCompletedSuccessfully
-            ? new ValueTask<ReadResult>(ReserveMemory(read.Result))
-            : ReserveMemoryAsync(read);
+        try
+        {
+            return ReserveMemory(await _inner.ReadAsync(cancellationToken));
+        }
+        catch (Exception failure)
+            when (failure is (IOException and not BadHttpRequestException) or ConnectionAbortedException)
+        {
+            // Kestrel can fail the read before it cancels the call. The gRPC library would then log a server error.
+            throw new RpcException(new Status(StatusCode.Cancelled, failure.Message));
+        }
     }
 
     public override bool TryRead(out ReadResult result)
@@ -81,9 +90,6 @@ internal sealed class MemoryLimitedBodyReader(HttpContext context, RequestMemory
         _memoryReservation?.Dispose();
         _memoryReservation = null;
     }
-
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<ReadResult> ReserveMemoryAsync(ValueTask<ReadResult> read) => ReserveMemory(await read);
 
     private ReadResult ReserveMemory(ReadResult result)
     {
