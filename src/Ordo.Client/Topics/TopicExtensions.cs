@@ -80,7 +80,8 @@ public static class TopicExtensions
     /// Delivery is at least once. A message counts as processed when you request the next one. The offset is stored
     /// about once a second, so the last messages can be delivered again after a crash. A new consumer starts at the
     /// first retained message. On a handle from <see cref="ITopic.WithFence"/>, the read fails with
-    /// <see cref="OrdoErrorCode.StaleFencingToken"/> when it tries to store an offset after the lock is lost.
+    /// <see cref="OrdoErrorCode.StaleFencingToken"/> when it tries to store an offset after the lock is lost. It
+    /// fails with <see cref="OrdoErrorCode.Forbidden"/> if the consumer belongs to another user.
     /// </remarks>
     /// <param name="topic">The topic.</param>
     /// <param name="consumer">The name of the consumer, with the same rules as the name of a topic.</param>
@@ -150,7 +151,7 @@ public static class TopicExtensions
     /// <summary>
     /// Tries to store a consumer's offset. A failure does not end the read, because the offset can be stored later.
     /// </summary>
-    /// <exception cref="OrdoRejectedException">The fence is stale, so no later attempt can succeed.</exception>
+    /// <exception cref="OrdoRejectedException">The fence is stale, or the user may not move the consumer.</exception>
     private static async Task<bool> TryCommitCursorAsync(ITopic topic, string consumer, TopicCursor cursor)
     {
         try
@@ -160,7 +161,8 @@ public static class TopicExtensions
                 .ConfigureAwait(false);
             return true;
         }
-        catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.StaleFencingToken)
+        catch (OrdoRejectedException rejection)
+            when (rejection.ErrorCode is OrdoErrorCode.StaleFencingToken or OrdoErrorCode.Forbidden)
         {
             throw;
         }
