@@ -80,8 +80,7 @@ public static class TopicExtensions
     /// Delivery is at least once. A message counts as processed when you request the next one. The offset is stored
     /// about once a second, so the last messages can be delivered again after a crash. A new consumer starts at the
     /// first retained message. On a handle from <see cref="ITopic.WithFence"/>, the read fails with
-    /// <see cref="OrdoErrorCode.StaleFencingToken"/> when it tries to store an offset after the lock is lost. It
-    /// fails with <see cref="OrdoErrorCode.Forbidden"/> if the consumer belongs to another user.
+    /// <see cref="OrdoErrorCode.StaleFencingToken"/> when it tries to store an offset after the lock is lost.
     /// </remarks>
     /// <param name="topic">The topic.</param>
     /// <param name="consumer">The name of the consumer, with the same rules as the name of a topic.</param>
@@ -151,7 +150,7 @@ public static class TopicExtensions
     /// <summary>
     /// Tries to store a consumer's offset. A failure does not end the read, because the offset can be stored later.
     /// </summary>
-    /// <exception cref="OrdoRejectedException">The fence is stale, or the user may not move the consumer.</exception>
+    /// <exception cref="OrdoRejectedException">The fence is stale, so no later attempt can succeed.</exception>
     private static async Task<bool> TryCommitCursorAsync(ITopic topic, string consumer, TopicCursor cursor)
     {
         try
@@ -161,8 +160,7 @@ public static class TopicExtensions
                 .ConfigureAwait(false);
             return true;
         }
-        catch (OrdoRejectedException rejection)
-            when (rejection.ErrorCode is OrdoErrorCode.StaleFencingToken or OrdoErrorCode.Forbidden)
+        catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.StaleFencingToken)
         {
             throw;
         }

@@ -426,15 +426,6 @@ internal static class CommandErrors
 
     private static OperationError Forbidden(Command command)
     {
-        if (command is SetConsumerOffsetCommand move)
-        {
-            return new OperationError(
-                OrdoErrorCode.Forbidden,
-                $"The consumer '{move.ConsumerName}' belongs to another user, or this user may no longer read "
-                    + $"'{move.TopicName}'. Use another consumer name, or ask an admin to remove the consumer."
-            );
-        }
-
         // Creating or changing a sequence or topic needs the admin permission, so the error must say "admin".
         // RequiredPermission says "write" for these commands, but that suffices only if the command changes nothing.
         var isDeclaration = command is CreateSequenceCommand or CreateRegisterCommand or SetTopicCommand;

@@ -158,33 +158,6 @@ public sealed class PrincipalAuthorizationTests
         Assert.Equal(CommandStatus.Forbidden, ApplyAndGetStatus(writer, new SetTopicCommand("bank.stock", retention)));
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Only_its_owner_or_an_admin_can_move_or_remove_a_consumer(bool existedBeforeUsers)
-    {
-        var start = new SetConsumerOffsetCommand("events", "billing", NextOffset: 1, AllowRewind: true);
-        var skip = start with { NextOffset = 2, AllowRewind = false };
-        _driver.Apply(new PublishCommand("events", [new MessageContent(default)]));
-        if (existedBeforeUsers)
-        {
-            _driver.Apply(start);
-        }
-
-        var admin = _driver.CreateOrUpdateUserWithPermission("root", Permission.Admin).TokenPrincipal;
-        var owner = _driver.CreateOrUpdateUserWithPermission("billing", Permission.Read).TokenPrincipal;
-        var other = _driver.CreateOrUpdateUserWithPermission("shop", Permission.Write).TokenPrincipal;
-        Assert.Equal(CommandStatus.Ok, ApplyAndGetStatus(owner, start));
-
-        Assert.Equal(CommandStatus.Forbidden, ApplyAndGetStatus(other, skip));
-        Assert.Equal(CommandStatus.Forbidden, ApplyAndGetStatus(other, skip with { NextOffset = 0 }));
-        Assert.Equal(1, _driver.State.Topics.Find("events")!.NextOffsetByConsumer["billing"]);
-
-        // An admin's change leaves the consumer with its owner.
-        Assert.Equal(CommandStatus.Ok, ApplyAndGetStatus(admin, skip));
-        Assert.Equal(CommandStatus.Ok, ApplyAndGetStatus(owner, start));
-    }
-
     private CommandStatus ApplyAndGetStatus(Principal principal, Command command) =>
         _driver.ApplyAs(principal, command).Status;
 }

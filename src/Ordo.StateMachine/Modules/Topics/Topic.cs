@@ -84,7 +84,7 @@ internal sealed class Topic(TopicRow row)
 
 /// <summary>The stored cursor of a consumer.</summary>
 /// <param name="NextOffset">The offset that the consumer reads next.</param>
-/// <param name="OwnerUserId">The user who may move the consumer, and whose quota it counts against, or 0.</param>
+/// <param name="OwnerUserId">The user whose quota the consumer counts against, or 0.</param>
 internal readonly record struct ConsumerState(long NextOffset, ulong OwnerUserId);
 
 /// <summary>

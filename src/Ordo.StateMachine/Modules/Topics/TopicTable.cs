@@ -326,10 +326,6 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     /// <summary>
     /// Stores a consumer's offset, and creates the consumer if necessary. An offset of 0 removes the consumer.
     /// </summary>
-    /// <remarks>
-    /// Only the consumer's owner or an admin may do this, because any other reader could make the consumer skip
-    /// messages. A consumer from before the cluster had users passes to the first non-admin who moves it.
-    /// </remarks>
     private CommandResult SetConsumerOffset(SetConsumerOffsetCommand request, CommandContext context)
     {
         if (!TryFindTopic(request.TopicName, request.TopicId, out var topic, out var notFound))
@@ -365,13 +361,6 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             return CommandResult.Ok();
         }
 
-        var isOwnerOrAdmin =
-            consumer.OwnerUserId == context.OwnerUserId || context.HasAdminPermissionOn(request.TopicName);
-        if (!isOwnerOrAdmin && consumer.OwnerUserId != 0)
-        {
-            return CommandResult.Forbidden;
-        }
-
         if (!request.AllowRewind && request.NextOffset <= consumer.NextOffset && request.NextOffset > 0)
         {
             return CommandResult.Ok(); // Ignore a late or repeated acknowledgment.
@@ -382,11 +371,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         _quotas.SubtractUsage(QuotaResource.Consumers, consumer.OwnerUserId, TopicFootprint.ForConsumer(name.Length));
         if (request.NextOffset > 0)
         {
-            AddConsumer(
-                topic,
-                name,
-                new ConsumerState(request.NextOffset, isOwnerOrAdmin ? consumer.OwnerUserId : context.OwnerUserId)
-            );
+            AddConsumer(topic, name, consumer with { NextOffset = request.NextOffset });
         }
 
         return CommandResult.Ok();
