@@ -8,6 +8,8 @@
   href: decisions.md
 - name: Simulator
   href: simulator.md
+- name: Fault injection
+  href: fault-injection.md
 - name: Mutation testing
   href: mutation-testing.md
 - name: Testing

@@ -23,7 +23,7 @@ public sealed class ScheduleTests
         [
             .. Schedule
                 .Generate(seed, only, upgradeFirst: false)
-                .Take(13)
+                .Take(15)
                 .SelectMany(round => round.Faults.Append(round.Operation))
                 .OfType<PlannedAction>(),
         ];

@@ -37,6 +37,7 @@ internal static class Schedule
         new("partition", 2, NetworkFaults.PartitionAsync),
         new("one-way-partition", 2, NetworkFaults.PartitionOneWayAsync),
         new("flapping-partition", 2, NetworkFaults.FlapAsync),
+        new("isolated-restart", 2, NetworkFaults.RestartInIsolationAsync),
         new("packet-loss", 1, NetworkFaults.LosePacketsAsync),
         new("full-disk", 1, DiskFaults.FillAsync),
         new("slow-disk", 1, DiskFaults.DelayFlushesAsync),

@@ -41,10 +41,12 @@ public sealed class ClientTimeoutTests
         await harness.StartBrokerAsync();
         var client = harness.StartOrdoProcess("client", "--timeout", "3");
         await ZmqProcessHarness.ResendLineUntilOutputAppearsAsync(client, "here", "here");
-        var stopwatch = Stopwatch.StartNew();
 
         // No worker runs. The broker publishes the last line, which stands in for a worker's result.
-        await client.WriteAndCloseInputAsync("isprime 7\nisprime 11\n7 is prime\n");
+        await client.WriteInputLineAsync("isprime 7\nisprime 11\n7 is prime");
+        await client.WaitForOutputLineAsync(line => line == "7 is prime");
+        var stopwatch = Stopwatch.StartNew();
+        client.CloseInput();
 
         await AssertFailsAsync(client, "within 3 s for 1 of the requests");
         Assert.True(stopwatch.Elapsed > TimeSpan.FromSeconds(2.5), $"The client waited only {stopwatch.Elapsed}.");

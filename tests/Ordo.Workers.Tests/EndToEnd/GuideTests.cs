@@ -65,7 +65,7 @@ public sealed partial class GuideTests : IAsyncLifetime
 
     /// <summary>
     /// Repeats a command until its output matches an output block in the guide. One attempt can fail on a busy machine,
-    /// because the broker's client waits only one second for a response.
+    /// because the broker drops a request or a result whose receiver has not subscribed yet.
     /// </summary>
     private static async Task AssertDocumentedOutputAsync(string line, string page)
     {
@@ -75,11 +75,9 @@ public sealed partial class GuideTests : IAsyncLifetime
             async () =>
             {
                 await using var program = TestChildProcess.StartShellCommand(Path.GetTempPath(), line);
-                output = string.Join(
-                    '\n',
-                    (await program.WaitForResultAsync()).AssertSuccess().Select(text => text.TrimEnd())
-                );
-                return page.Contains($"```text\n{output}\n```", StringComparison.Ordinal);
+                var result = await program.WaitForResultAsync();
+                output = string.Join('\n', result.OutputLines.Select(text => text.TrimEnd()));
+                return result.ExitCode == 0 && page.Contains($"```text\n{output}\n```", StringComparison.Ordinal);
             }
         );
     }

@@ -8,7 +8,7 @@ internal static class NetworkFaults
     {
         var start = context.Now;
         var cut = Cut.Pick(context);
-        await Network.DropAsync(cut.BothDirections, AllPackets, context.PickDuration());
+        await Network.DropAsync(cut.BothDirections, AllPackets, () => Task.Delay(context.PickDuration()));
         context.Record("partition", $"both ways, {cut}", start);
     }
 
@@ -16,7 +16,7 @@ internal static class NetworkFaults
     {
         var start = context.Now;
         var cut = context.Random.OneIn(2) ? Cut.Pick(context) : Cut.Pick(context).Reverse();
-        await Network.DropAsync(cut.Links, AllPackets, context.PickDuration());
+        await Network.DropAsync(cut.Links, AllPackets, () => Task.Delay(context.PickDuration()));
         context.Record("partition", $"one way, {cut}", start);
     }
 
@@ -27,11 +27,36 @@ internal static class NetworkFaults
         var cut = Cut.Pick(context);
         for (var remaining = context.Random.Next(2, 5); remaining > 0; remaining--)
         {
-            await Network.DropAsync(cut.BothDirections, AllPackets, context.Random.Milliseconds(100, 800));
+            await Network.DropAsync(cut.BothDirections, AllPackets, () =>
+                Task.Delay(context.Random.Milliseconds(100, 800))
+            );
             await Task.Delay(context.Random.Milliseconds(50, 400));
         }
 
         context.Record("partition", $"flapping, {cut}", start);
+    }
+
+    /// <summary>Restarts a member that only the clients can reach, so that they meet it with an outdated state.</summary>
+    public static async Task RestartInIsolationAsync(ActionContext context)
+    {
+        var start = context.Now;
+        var host = context.ShuffleHosts()[0];
+        var others = context.Cluster.Hosts.Concat(context.Cluster.EtcdHosts).Except([host]);
+        var cut = new Cut([host.Address], [.. others.Select(other => other.Address)]);
+        await Network.DropAsync(cut.BothDirections, AllPackets, async () =>
+        {
+            await ProcessFaults.KillAsync(context, host, () => Task.CompletedTask);
+
+            // The wait is limited, because another fault can keep the member from starting.
+            var limit = Task.Delay(TimeSpan.FromSeconds(8));
+            while (!host.Server.HasStarted && !limit.IsCompleted)
+            {
+                await Task.Delay(TimeSpan.FromMilliseconds(50));
+            }
+
+            await Task.Delay(context.PickDuration());
+        });
+        context.Record("partition", $"during a restart, {cut}", start);
     }
 
     public static async Task LosePacketsAsync(ActionContext context)
@@ -39,7 +64,7 @@ internal static class NetworkFaults
         var start = context.Now;
         var cut = Cut.Pick(context);
         var percent = context.Random.Next(5, 50);
-        await Network.DropAsync(cut.BothDirections, percent, context.PickDuration());
+        await Network.DropAsync(cut.BothDirections, percent, () => Task.Delay(context.PickDuration()));
         context.Record("packet loss", $"{percent}%, {cut}", start);
     }
 

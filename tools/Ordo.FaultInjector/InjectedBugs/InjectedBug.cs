@@ -9,7 +9,7 @@ internal sealed record InjectedBug(string Name, string Checker, params string[] 
 {
     public static IReadOnlyList<InjectedBug> All { get; } =
     [
-        new("revoked-admin-returns-after-restart", "revocation", "kill"),
+        new("revoked-admin-returns-after-restart", "revocation", "isolated-restart"),
         new("restore-reissues-invoice-numbers", "no-duplicate", "restore"),
         new("log-not-flushed", "no-duplicate", "power-loss"),
         new("unknown-outcome-reported-as-unavailable", "no-gap", "one-way-partition", "slow-disk"),

@@ -33,8 +33,8 @@ internal static class Network
     public static string NamespaceOption(string address) =>
         address == ClientAddress ? "--net=/proc/1/ns/net" : $"--net=/run/netns/{address}";
 
-    /// <summary>Silently drops a percentage of the packets on some links for a while. Calls may overlap.</summary>
-    public static async Task DropAsync(IEnumerable<(string From, string To)> links, int percent, TimeSpan duration)
+    /// <summary>Silently drops a percentage of the packets on some links while an action runs.</summary>
+    public static async Task DropAsync(IEnumerable<(string From, string To)> links, int percent, Func<Task> meanwhile)
     {
         // The receiver drops the packets. A rule at the sender would report an error to the sending socket.
         var table = $"table ip fault{Guid.NewGuid():N}";
@@ -54,7 +54,7 @@ internal static class Network
                 )
             )
         );
-        await Task.Delay(duration);
+        await meanwhile();
         await Task.WhenAll(receivers.Select(senders => RunNftAsync(senders.Key, $"delete {table}")));
     }
 

@@ -8,28 +8,46 @@ namespace Ordo.FaultInjector;
 /// <remarks>One instance serves the whole run, so that the attempts continue after a restore.</remarks>
 internal sealed class RevokedUserWorkload
 {
-    private const int RecentUserCount = 3;
+    /// <summary>
+    /// The number of admins that exist at once. Each then lives long enough to be in the snapshot from which a member
+    /// restarts.
+    /// </summary>
+    private const int AdminCount = 20;
 
     private int _userCount;
-    private volatile User[] _recentlyRevoked = [];
+    private volatile User[] _revoked = [];
 
     public async Task RunAsync(WorkloadClient client)
     {
         await using var admin = new DotNetApi(client.Cluster, client.Cluster.Admin);
+        var granted = new Queue<User>();
         var intruders = client.Cluster.Hosts.Select(host => IntrudeAsync(client, host));
-        await Task.WhenAll([client.RepeatAsync(() => GrantAndRevokeAsync(client, admin.Client.Admin)), .. intruders]);
+        await Task.WhenAll([
+            client.RepeatAsync(() => GrantAndRevokeAsync(client, admin.Client.Admin, granted)),
+            .. intruders,
+        ]);
     }
 
     /// <summary>Returns whether the user had access before the revocation, without which the test proves nothing.</summary>
-    private async Task<bool> GrantAndRevokeAsync(WorkloadClient client, OrdoAdmin admin)
+    private async Task<bool> GrantAndRevokeAsync(WorkloadClient client, OrdoAdmin admin, Queue<User> granted)
     {
-        var user = User.Create($"temporary-{++_userCount}");
-        await admin.GrantAsync(
-            user.Name,
-            new UserPermissions { Admin = [""] },
-            user.Token,
-            cancellationToken: client.Set.Aborted
-        );
+        while (granted.Count < AdminCount)
+        {
+            var added = User.Create($"temporary-{++_userCount}");
+            await admin.GrantAsync(
+                added.Name,
+                new UserPermissions { Admin = [""] },
+                added.Token,
+                cancellationToken: client.Set.Aborted
+            );
+            granted.Enqueue(added);
+        }
+
+        // A new token must be valid on every member at once.
+        await using var newest = new HttpApi(client.Cluster, granted.Last());
+        await client.ReadAsync(newest, client.Set.Ids);
+
+        var user = granted.Dequeue();
 
         // These connections stay open across the revocation.
         await using var http = new HttpApi(client.Cluster, user);
@@ -42,11 +60,11 @@ internal sealed class RevokedUserWorkload
             (zooKeeper, client.Set.Node),
         ];
         var authorized = await Task.WhenAll(reads.Select(read => client.ReadAsync(read.Api, read.Counter)));
-        await Task.Delay(Random.Shared.Milliseconds(0, 1_500), client.Set.Aborted);
+        await Task.Delay(Random.Shared.Milliseconds(0, 1_000), client.Set.Aborted);
 
         await admin.RevokeAsync(user.Name, client.Set.Aborted);
         client.History.Add(new Revocation(user.Name, client.History.Now));
-        _recentlyRevoked = [user, .. _recentlyRevoked.Take(RecentUserCount - 1)];
+        _revoked = [.. _revoked, user];
         await Task.WhenAll(
             reads.Select(read =>
                 RecordAsync(client, user, $"read with {read.Api.GetType().Name}", () =>
@@ -58,38 +76,57 @@ internal sealed class RevokedUserWorkload
     }
 
     /// <summary>Sends requests to one host, so that some arrive just after its member has restarted.</summary>
+    /// <remarks>
+    /// The intruder keeps its user until the host has rejected that user. While a member is down or isolated, that is the
+    /// first user whose revocation the member has missed, and which it may still trust.
+    /// </remarks>
     private async Task IntrudeAsync(WorkloadClient client, Host host)
     {
         await using var api = new HttpApi(client.Cluster, User.Create("nobody"));
+        var next = Math.Max(_revoked.Length - 1, 0);
         while (!client.Set.IsStopping)
         {
             await client.Set.PauseAsync();
-            if (_recentlyRevoked.Length == 0 || host.Server.Command is null)
+            var revoked = _revoked;
+            if (revoked.Length == 0 || host.Server.Command is null)
             {
                 continue;
             }
 
-            var user = Random.Shared.Pick(_recentlyRevoked);
+            var user = revoked[Math.Min(next, revoked.Length - 1)];
             api.User = user;
             var grant = new
             {
                 TokenSha256 = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(user.Token))),
                 Admin = (string[])[""],
             };
-            await Task.WhenAll(
+            var codes = await Task.WhenAll(
                 RecordAsync(client, user, $"grant on {host}", () =>
                     api.SendAsync(HttpMethod.Put, $"/v1/access/{user.Name}", grant, host)
                 ),
                 RecordAsync(client, user, $"local read on {host}", () => api.GetAsync("/v1/sequences?read=local", host))
             );
+            if (codes[0] is nameof(OrdoErrorCode.Unauthenticated) or "too-many-failures")
+            {
+                next = _revoked.Length;
+            }
         }
     }
 
-    private static async Task<bool> RecordAsync(WorkloadClient client, User user, string request, Func<Task> send)
+    /// <summary>Returns the error code, if the cluster responded with one.</summary>
+    private static async Task<string?> RecordAsync(WorkloadClient client, User user, string request, Func<Task> send)
     {
         var start = client.History.Now;
-        var accepted = await RequestErrors.TryAsync(send);
-        client.History.Add(new AccessAttempt(user.Name, request, start, accepted));
-        return accepted;
+        try
+        {
+            await send();
+            client.History.Add(new AccessAttempt(user.Name, request, start, Accepted: true));
+            return null;
+        }
+        catch (Exception error) when (RequestErrors.Classify(error) is var (_, code))
+        {
+            client.History.Add(new AccessAttempt(user.Name, request, start, Accepted: false));
+            return code;
+        }
     }
 }
