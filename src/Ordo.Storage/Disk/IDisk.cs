@@ -44,6 +44,10 @@ public interface IDisk
     /// Moves a file into a subdirectory, and creates the subdirectory if needed. <see cref="ListFiles"/> then no longer
     /// lists the file. The move is durable after <see cref="FlushDirectory"/>.
     /// </summary>
+    /// <remarks>
+    /// The subdirectory may already have a file of that name, for example from just before a crash. That file is kept,
+    /// and the moved file gets a numeric suffix.
+    /// </remarks>
     void QuarantineFile(string name, string folder);
 
     /// <summary>Makes all creations, renames and deletions durable.</summary>

@@ -91,7 +91,13 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
         }
     }
 
-    public void QuarantineFile(string name, string folder) => RenameFile(name, $"{folder}/{name}");
+    public void QuarantineFile(string name, string folder)
+    {
+        lock (_lock)
+        {
+            RenameFile(name, UnusedFileName.Find($"{folder}/{name}", _files.ContainsKey));
+        }
+    }
 
     public void FlushDirectory()
     {

@@ -76,7 +76,7 @@ public sealed class PosixDisk : IDisk
         CreateDirectoryDurably(target, ownerOnly: true);
         RunMappingAccessDeniedToIOException(GetPath(name), path =>
         {
-            File.Move(path, Path.Combine(target, name));
+            File.Move(path, UnusedFileName.Find(Path.Combine(target, name), File.Exists));
             return true;
         });
         FileFlush.FlushDirectory(target);

@@ -92,6 +92,23 @@ public sealed class PosixDiskTests
     }
 
     [Fact]
+    public void Quarantine_keeps_earlier_files_of_the_same_name()
+    {
+        using var directory = new TempDirectory();
+        var disk = new PosixDisk(directory.Path);
+        for (byte content = 1; content <= 3; content++)
+        {
+            AtomicFile.Save(disk, "member", [content]);
+            disk.QuarantineFile("member", "quarantine");
+        }
+
+        var quarantine = new PosixDisk(Path.Combine(directory.Path, "quarantine"));
+        Assert.Equal([1], AtomicFile.TryLoad(quarantine, "member"));
+        Assert.Equal([2], AtomicFile.TryLoad(quarantine, "member.2"));
+        Assert.Equal([3], AtomicFile.TryLoad(quarantine, "member.3"));
+    }
+
+    [Fact]
     public void Snapshots_and_atomic_files_round_trip()
     {
         using var directory = new TempDirectory();
