@@ -22,7 +22,7 @@ public sealed class MembershipTests
     public async Task Replace_and_restart_recover_a_member_that_lost_its_disk(string name, int members)
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3, prepare: cluster =>
-            SetClusterName(cluster, name)
+            cluster.SetClusterName(name)
         );
         for (var id = 1; id <= members; id++)
         {
@@ -299,14 +299,6 @@ public sealed class MembershipTests
     private static async Task<bool> IsRejectedByMember4Async(OrdoServeCluster cluster, string reason) =>
         await cluster.GetMemberClient(4).TryNextIdsAsync("invoices") is { } response
         && response.Body.Contains(reason, StringComparison.Ordinal);
-
-    private static void SetClusterName(OrdoServeCluster cluster, string name)
-    {
-        var path = Path.Combine(cluster.WorkingDirectory, "ordo.json");
-        var file = JsonNode.Parse(File.ReadAllText(path))!;
-        file["cluster"]!["name"] = name;
-        File.WriteAllText(path, file.ToJsonString());
-    }
 
     /// <summary>
     /// Fakes a member's cluster API just after member 4 was promoted to voter. The fake leader reports the promotion.

@@ -40,6 +40,9 @@ public static partial class UnixProcess
     /// <summary>Sends SIGTERM.</summary>
     public static void Terminate(int pid) => Assert.Equal(0, SendSignal(pid, SigTerm));
 
+    /// <summary>Sends SIGTERM to a process that may have just exited.</summary>
+    public static void TerminateIfRunning(int pid) => _ = SendSignal(pid, SigTerm);
+
     /// <summary>Sends SIGSTOP.</summary>
     public static void Suspend(int pid) => Assert.Equal(0, SendSignal(pid, SigStop));
 

@@ -43,13 +43,21 @@ internal sealed class MemberHttpClient(int id, string address) : IDisposable
     public int PeerPort => ApiPort + 2;
 
     /// <summary>Sends a request. Returns null if the connection fails or the request times out.</summary>
-    public async Task<MemberHttpResponse?> TrySendAsync(
+    public Task<MemberHttpResponse?> TrySendAsync(
         HttpMethod method,
         string path,
         params (string Name, string Value)[] headers
+    ) => TrySendAsync(method, path, content: null, headers);
+
+    /// <summary>Sends a request with a body. Returns null if the connection fails or the request times out.</summary>
+    public async Task<MemberHttpResponse?> TrySendAsync(
+        HttpMethod method,
+        string path,
+        HttpContent? content,
+        params (string Name, string Value)[] headers
     )
     {
-        using var request = new HttpRequestMessage(method, path);
+        using var request = new HttpRequestMessage(method, path) { Content = content };
         foreach (var (name, value) in headers)
         {
             request.Headers.TryAddWithoutValidation(name, value);

@@ -58,6 +58,9 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
     /// </summary>
     public Func<Task> DeleteExternalState { get; set; } = () => Task.CompletedTask;
 
+    /// <summary>The <c>ordo</c> that members run, unless <see cref="SetMemberExecutable"/> overrides it.</summary>
+    public string ExecutablePath { get; set; } = Repository.OrdoExecutablePath;
+
     private string ConfigPath => Path.Combine(_folder.Path, "ordo.json");
 
     /// <summary>
@@ -114,6 +117,14 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
         File.WriteAllText(ConfigPath, file.ToJsonString());
     }
 
+    /// <summary>Sets <c>cluster:name</c>. Call this before the first start.</summary>
+    public void SetClusterName(string name)
+    {
+        var file = JsonNode.Parse(File.ReadAllText(ConfigPath))!;
+        file["cluster"]!["name"] = name;
+        File.WriteAllText(ConfigPath, file.ToJsonString());
+    }
+
     /// <summary>Prevents elections during stalls of a few seconds. In return, a failover takes longer.</summary>
     public void UseLongElectionTimeouts() =>
         SetConfigSection(
@@ -167,19 +178,22 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
     public void SetMemberExecutable(string executable, int member) => _executablePathsByMember[member] = executable;
 
     /// <summary>Starts a member that is not running.</summary>
-    public TestChildProcess StartMember(int id, bool bootstrap = true) =>
-        _processesByMemberId[id] = TestChildProcess.Start(
-            _folder.Path,
-            _executablePathsByMember.GetValueOrDefault(id, Repository.OrdoExecutablePath),
-            [
-                "serve",
-                "--config",
-                bootstrap ? ConfigPath : Path.Combine(WorkingDirectory, "ordo-all.json"),
-                "--member",
-                $"{id}",
-                .. bootstrap ? ["--bootstrap"] : Array.Empty<string>(),
-            ]
-        );
+    /// <param name="launcher">A program with arguments that is put in front of the member's command line.</param>
+    public TestChildProcess StartMember(int id, bool bootstrap = true, IReadOnlyList<string>? launcher = null)
+    {
+        string[] command =
+        [
+            .. launcher ?? [],
+            _executablePathsByMember.GetValueOrDefault(id, ExecutablePath),
+            "serve",
+            "--config",
+            bootstrap ? ConfigPath : Path.Combine(WorkingDirectory, "ordo-all.json"),
+            "--member",
+            $"{id}",
+            .. bootstrap ? ["--bootstrap"] : Array.Empty<string>(),
+        ];
+        return _processesByMemberId[id] = TestChildProcess.Start(_folder.Path, command[0], command[1..]);
+    }
 
     /// <summary>Kills a member's process to simulate a crash.</summary>
     public Task KillMemberAsync(int member) => _processesByMemberId[member].DisposeAsync().AsTask();
