@@ -6,8 +6,8 @@
 // program is killed with SIGKILL when that line equals CALL for the OCCURRENCE-th time. It is not killed if OCCURRENCE
 // is 0. The program keeps the process ID of crash_at. Calls of its child processes are ignored.
 //
-// The calls are intercepted with seccomp_unotify(2). LD_PRELOAD would miss the flushes, because .NET looks up imported
-// functions directly in the library that the import names.
+// The calls are intercepted with seccomp_unotify(2). Unlike LD_PRELOAD, this does not depend on how the program finds
+// the functions of the C library.
 
 #define _GNU_SOURCE
 #include <ctype.h>
