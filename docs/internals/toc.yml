@@ -10,6 +10,8 @@
   href: simulator.md
 - name: Testing
   href: testing.md
+- name: Crash points
+  href: crash-points.md
 - name: Adding a command
   href: adding-a-command.md
 - name: Reference systems
