@@ -14,6 +14,8 @@
   href: mutation-testing.md
 - name: Testing
   href: testing.md
+- name: Crash points
+  href: crash-points.md
 - name: Adding a command
   href: adding-a-command.md
 - name: Reference systems
