@@ -38,7 +38,9 @@ public sealed class ProgramTests
     public Task Run_finds_no_violation(string backend, int seconds) =>
         AssertSucceedsAsync($"--backend={backend}", $"--seconds={seconds}", $"--seed={TestSeed.Get()}");
 
-    /// <summary>Checks that a run can fail. The other bugs are left to a manual run, because each needs a build.</summary>
+    /// <summary>
+    /// Checks that a run can fail. The other bugs are left to a manual run, because each needs a build.
+    /// </summary>
     [Fact]
     [Tier(TestTier.All)]
     public Task Run_finds_an_injected_bug() => AssertSucceedsAsync("injected-bugs", "fence-header-ignored");

@@ -84,7 +84,9 @@ internal static class Schedule
         bool IsSelected(ClusterAction action) => only.Count == 0 || only.Contains(action.Name);
     }
 
-    /// <summary>Draws without replacement, and draws each action once before any repeats, which suits short runs.</summary>
+    /// <summary>
+    /// Draws without replacement, and draws each action once before any repeats, which suits short runs.
+    /// </summary>
     private sealed class Deck(ClusterAction[] actions, Random random)
     {
         private Queue<ClusterAction> _remaining = new(random.Shuffled(actions));

@@ -5,7 +5,9 @@ internal static class DiskFaults
     /// <summary>More than the current log segment and a spare one can hold.</summary>
     private const int MaxLargeMessages = 30;
 
-    /// <summary>Fills some disks. Log segments are allocated in advance, so it also writes enough to use them up.</summary>
+    /// <summary>
+    /// Fills some disks. Log segments are allocated in advance, so it also writes enough to use them up.
+    /// </summary>
     public static async Task FillAsync(ActionContext context)
     {
         var start = context.Now;

@@ -82,7 +82,9 @@ internal static class Membership
         context.Record(EventKind, $"removed member {removed.Id} on {removed.Host}", start);
     }
 
-    /// <summary>Repeats a request until it succeeds, or an attempt with a lost reply turns out to have succeeded.</summary>
+    /// <summary>
+    /// Repeats a request until it succeeds, or an attempt with a lost reply turns out to have succeeded.
+    /// </summary>
     private static Task RequestAsync(ActionContext context, object change, IReadOnlyList<Member> expected)
     {
         var probe = context.Run.Probe;

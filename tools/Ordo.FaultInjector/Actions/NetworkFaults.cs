@@ -36,7 +36,9 @@ internal static class NetworkFaults
         context.Record("partition", $"flapping, {cut}", start);
     }
 
-    /// <summary>Restarts a member that only the clients can reach, so that they meet it with an outdated state.</summary>
+    /// <summary>
+    /// Restarts a member that only the clients can reach, so that they meet it with an outdated state.
+    /// </summary>
     public static async Task RestartInIsolationAsync(ActionContext context)
     {
         var start = context.Now;

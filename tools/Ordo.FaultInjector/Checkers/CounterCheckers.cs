@@ -41,8 +41,8 @@ internal static class CounterCheckers
         select $"The value {writes.Key} is not new: {string.Join(" and ", writes.Take(2))}.";
 
     /// <summary>
-    /// Each value that no client received must belong to a different write with an unknown outcome. That write must have
-    /// started before any client saw this value or a higher one.
+    /// Each value that no client received must belong to a different write with an unknown outcome. That write must
+    /// have started before any client saw this value or a higher one.
     /// </summary>
     public static IEnumerable<string> CheckNoGap(History history)
     {

@@ -3,7 +3,9 @@ using Ordo.Simulator;
 
 namespace Ordo.FaultInjector;
 
-/// <summary>Builds <c>ordo</c> with one bug at a time, and makes short runs until the bug's checker reports it.</summary>
+/// <summary>
+/// Builds <c>ordo</c> with one bug at a time, and makes short runs until the bug's checker reports it.
+/// </summary>
 internal static class InjectedBugsCommand
 {
     private const int MaxRunsPerBug = 12;

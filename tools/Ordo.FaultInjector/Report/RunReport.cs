@@ -18,8 +18,8 @@ internal static class RunReport
 
     public static void Write(RunOptions options, History history, IReadOnlyList<Violation> violations)
     {
-        var title =
-            $"{(violations.Count == 0 ? "PASSED" : "FAILED")}: seed {options.Seed}, {options.Backend} backend, {history.Now:F0} s";
+        var verdict = violations.Count == 0 ? "PASSED" : "FAILED";
+        var title = $"{verdict}: seed {options.Seed}, {options.Backend} backend, {history.Now:F0} s";
         var lines = violations
             .Select(violation => $"{violation.Checker}: {violation.Message.ReplaceLineEndings(" ")}")
             .ToList();

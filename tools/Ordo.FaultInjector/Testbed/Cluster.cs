@@ -84,7 +84,9 @@ internal sealed class Cluster
         }
     }
 
-    /// <summary>Kills all members and erases their data. Then configures a new cluster, but does not start it.</summary>
+    /// <summary>
+    /// Kills all members and erases their data. Then configures a new cluster, but does not start it.
+    /// </summary>
     public async Task ResetAsync(int memberCount, bool bootstrap)
     {
         await Task.WhenAll(Hosts.Select(DecommissionAsync));

@@ -52,6 +52,8 @@ internal sealed class Disk(string directory)
         await Linux.RunAsync("sync", "--file-system", _mountPoint);
     }
 
-    /// <summary>These options keep ext4 from hiding a missing flush by flushing on a timer or before a rename.</summary>
+    /// <summary>
+    /// These options keep ext4 from hiding a missing flush by flushing on a timer or before a rename.
+    /// </summary>
     private Task MountAsync() => Linux.RunAsync("mount", "-o", "loop,commit=600,noauto_da_alloc", _image, _mountPoint);
 }

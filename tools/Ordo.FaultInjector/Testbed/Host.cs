@@ -63,7 +63,9 @@ internal sealed class Host
         File.Move(temporary, GetPath(fileName), overwrite: true);
     }
 
-    /// <summary>Sets how far the wall clock is ahead. A running process notices the change within two seconds.</summary>
+    /// <summary>
+    /// Sets how far the wall clock is ahead. A running process notices the change within two seconds.
+    /// </summary>
     public void SetClockOffset(long seconds) => WriteFile("clock", $"{seconds:+0;-0}\n");
 
     public override string ToString() => Name;

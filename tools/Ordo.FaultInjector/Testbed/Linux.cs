@@ -36,7 +36,12 @@ internal static partial class Linux
     /// <summary>Starts a program with redirected output.</summary>
     public static Process Start(string program, params string[] arguments) =>
         Process.Start(
-            new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true }
+            new ProcessStartInfo(program, arguments)
+            {
+                UseShellExecute = false,
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+            }
         )!;
 
     /// <summary>Sends a signal, unless the process has exited.</summary>

@@ -30,7 +30,9 @@ internal sealed class SupervisedProcess(string name, string address, History his
     /// <summary>Whether the latest process of a member has printed the line that ends its startup.</summary>
     public bool HasStarted => HasPrinted(" listens at ");
 
-    /// <summary>Runs an action while no other caller can start or stop the process, which is null if it is down.</summary>
+    /// <summary>
+    /// Runs an action while no other caller can start or stop the process, which is null if it is down.
+    /// </summary>
     public async Task WithProcessAsync(Func<Process?, Task> action)
     {
         await _lock.WaitAsync();

@@ -28,7 +28,9 @@ internal sealed class RevokedUserWorkload
         ]);
     }
 
-    /// <summary>Returns whether the user had access before the revocation, without which the test proves nothing.</summary>
+    /// <summary>
+    /// Returns whether the user had access before the revocation, without which the test proves nothing.
+    /// </summary>
     private async Task<bool> GrantAndRevokeAsync(WorkloadClient client, OrdoAdmin admin, Queue<User> granted)
     {
         while (granted.Count < AdminCount)
@@ -77,8 +79,8 @@ internal sealed class RevokedUserWorkload
 
     /// <summary>Sends requests to one host, so that some arrive just after its member has restarted.</summary>
     /// <remarks>
-    /// The intruder keeps its user until the host has rejected that user. While a member is down or isolated, that is the
-    /// first user whose revocation the member has missed, and which it may still trust.
+    /// The intruder keeps its user until the host has rejected that user. While a member is down or isolated, that is
+    /// the first user whose revocation the member has missed, and which it may still trust.
     /// </remarks>
     private async Task IntrudeAsync(WorkloadClient client, Host host)
     {
