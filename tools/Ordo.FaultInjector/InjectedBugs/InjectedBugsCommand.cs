@@ -60,9 +60,9 @@ internal static class InjectedBugsCommand
     /// <summary>Returns the first violation that the bug's checker reports, or null if no run has one.</summary>
     private static string? Detect(InjectedBug bug, string executable)
     {
-        var output = RepositoryPaths.CreateArtifactsDirectory($"faults/{bug.Name}");
         for (var seed = 1; seed <= MaxRunsPerBug; seed++)
         {
+            var output = RepositoryPaths.CreateArtifactsDirectory($"faults/{bug.Name}-{seed}");
             Directory.Delete(output, recursive: true);
             Sandbox.Run([
                 $"--ordo={executable}",
