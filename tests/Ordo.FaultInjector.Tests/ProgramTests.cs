@@ -35,8 +35,12 @@ public sealed class ProgramTests
     [InlineData("raft", 120)]
     [InlineData("etcd", 60)]
     [Tier(TestTier.All)]
-    public Task Run_finds_no_violation(string backend, int seconds) =>
-        AssertSucceedsAsync($"--backend={backend}", $"--seconds={seconds}", $"--seed={TestSeed.Get()}");
+    public Task Run_finds_no_violation(string backend, int seconds)
+    {
+        string[] options = [$"--backend={backend}", $"--seconds={seconds}", $"--seed={TestSeed.Get()}"];
+        var hasExecutable = Environment.GetEnvironmentVariable("ORDO_EXE") is { Length: > 0 };
+        return AssertSucceedsAsync(hasExecutable ? [.. options, $"--ordo={Repository.OrdoExecutablePath}"] : options);
+    }
 
     /// <summary>
     /// Checks that a run can fail. The other bugs are left to a manual run, because each needs a build.

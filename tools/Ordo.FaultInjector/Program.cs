@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.ComponentModel;
 using Ordo.FaultInjector;
 using Ordo.Simulator;
 
@@ -64,7 +65,8 @@ try
 {
     return parsed.Invoke(new InvocationConfiguration { EnableDefaultExceptionHandler = false });
 }
-catch (Exception error) when (error is InvalidOperationException or IOException)
+catch (Exception error)
+    when (error is InvalidOperationException or IOException or Win32Exception or UnauthorizedAccessException)
 {
     return Fail(error.Message);
 }
@@ -72,6 +74,13 @@ catch (Exception error) when (error is InvalidOperationException or IOException)
 int EnterSandbox(ParseResult arguments)
 {
     Sandbox.RequirePrerequisites(arguments.GetValue(backend));
+
+    // A file that cannot run is a mistake in the options, and must not look like a member that crashes.
+    foreach (var file in new[] { executable, upgradeFrom }.Select(arguments.GetValue).OfType<FileInfo>())
+    {
+        Linux.RunAsync(file.FullName, "--version").GetAwaiter().GetResult();
+    }
+
     return Sandbox.Run(arguments.GetValue(executable) is null ? [.. args, executable.Name, BuildOrdo()] : args);
 }
 

@@ -70,7 +70,9 @@ command.SetAction(arguments =>
     FuzzResult.PrintTable(results);
     return results.Max(result => result.ExitCode);
 });
-return await command.Parse(args).InvokeAsync();
+var parsed = command.Parse(args);
+var commandExitCode = await parsed.InvokeAsync();
+return parsed.Errors.Count > 0 ? 2 : commandExitCode;
 
 static int Replay(TargetDefinition definition, FileInfo[] files)
 {

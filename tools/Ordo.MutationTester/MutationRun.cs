@@ -15,6 +15,7 @@ internal sealed class MutationRun(MutationTarget target, string testFilter)
     public List<Mutant> Test(int? sampleSize, int seed)
     {
         var all = Save(ListPath, _stryker.ListMutants());
+        File.Delete(ResultsPath); // The previous results do not belong to this list.
 
         // Stryker selects mutants by location, so the mutants that share a location are sampled together.
         var spans = all.Select(mutant => mutant.Span).Distinct().ToArray();

@@ -48,7 +48,9 @@ command.SetAction(arguments =>
         return 1;
     }
 });
-return await command.Parse(args).InvokeAsync();
+var parsed = command.Parse(args);
+var commandExitCode = await parsed.InvokeAsync();
+return parsed.Errors.Count > 0 ? 2 : commandExitCode;
 
 static void PrintResults(List<Mutant> mutants)
 {

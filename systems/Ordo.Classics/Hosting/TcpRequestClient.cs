@@ -33,7 +33,8 @@ internal static class TcpRequestClient
             throw new CommandException(unreachableMessage);
         }
 
-        using var timeout = new CancellationTokenSource(responseTimeout ?? DefaultTimeout);
+        var limit = responseTimeout ?? DefaultTimeout;
+        using var timeout = new CancellationTokenSource(limit);
         try
         {
             await using var stream = connection.GetStream();
@@ -45,7 +46,8 @@ internal static class TcpRequestClient
         catch (OperationCanceledException)
         {
             throw new CommandException(
-                $"{server} did not respond in time, so the outcome is unknown. Check the server's console output."
+                $"{server} did not respond within {limit.TotalSeconds} s, so the outcome is unknown. "
+                    + "Check the server's console output."
             );
         }
         catch (Exception error) when (error is SocketException or IOException)

@@ -54,9 +54,12 @@ public sealed class FuzzCorpusTests
     [MemberData(nameof(TargetNames))]
     public void No_single_change_to_a_seed_fails(string name)
     {
-        const int MaxInputs = 20_000;
+        const int SampleSize = 20_000;
         using var target = TargetDefinition.Get(name).Create();
-        foreach (var input in target.CreateSeeds().SelectMany(FuzzInput.GetNeighbors).Take(MaxInputs))
+        var inputs = target.CreateSeeds().ToList().SelectMany(FuzzInput.GetNeighbors);
+        var inputCount = inputs.Count();
+        var random = new Random(TestSeed.Get());
+        foreach (var input in inputs.Where(_ => random.Next(inputCount) < SampleSize))
         {
             TestContext.Current.CancellationToken.ThrowIfCancellationRequested();
             if (target.FindFailure(input) is { } failure)

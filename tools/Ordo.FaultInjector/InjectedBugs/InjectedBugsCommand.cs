@@ -64,7 +64,7 @@ internal static class InjectedBugsCommand
         {
             var output = RepositoryPaths.CreateArtifactsDirectory($"faults/{bug.Name}-{seed}");
             Directory.Delete(output, recursive: true);
-            Sandbox.Run([
+            var exitCode = Sandbox.Run([
                 $"--ordo={executable}",
                 $"--seed={seed}",
                 $"--seconds={SecondsPerRun}",
@@ -72,6 +72,11 @@ internal static class InjectedBugsCommand
                 "--only",
                 .. bug.Actions,
             ]);
+            if (exitCode > 1)
+            {
+                throw new InvalidOperationException($"The run with the bug {bug.Name} did not finish.");
+            }
+
             var violations = File.ReadLines(Path.Combine(output, RunReport.ViolationsFileName));
             if (
                 violations.FirstOrDefault(line => line.StartsWith($"{bug.Checker}:", StringComparison.Ordinal)) is

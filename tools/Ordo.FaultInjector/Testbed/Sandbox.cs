@@ -22,6 +22,8 @@ internal static class Sandbox
         "ip",
         "nft",
         "mkfs.ext4",
+        "gcc",
+        "git",
         "strace",
     ];
 
@@ -46,7 +48,23 @@ internal static class Sandbox
             missing.Add("libfaketime");
         }
 
-        return missing.Count == 0 ? null : $"{string.Join(", ", missing)} (run eng/install-test-deps)";
+        if (missing.Count > 0)
+        {
+            return $"{string.Join(", ", missing)} (run eng/install-test-deps)";
+        }
+
+        using var probe = Linux.Start(
+            "unshare",
+            "--fork",
+            "--pid",
+            "--mount",
+            "--net",
+            "strace",
+            "--trace=none",
+            "true"
+        );
+        probe.WaitForExit();
+        return probe.ExitCode == 0 ? null : "namespaces and ptrace, which a container has only if it is privileged";
     }
 
     public static void RequirePrerequisites(Backend backend)
