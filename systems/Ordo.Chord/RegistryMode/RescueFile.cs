@@ -8,7 +8,8 @@ namespace Ordo.Chord.RegistryMode;
 /// <summary>Keeps the entries that a non-Ordo node owns but may not have stored. This class is thread-safe.</summary>
 /// <remarks>
 /// Such a node can hold only one value per ID, so the ring has no place for a second key with the same ID. The node
-/// also never returns a value, so a refused key cannot be told from a key that the node already has.
+/// also never returns a value, so a refused key cannot be told from a key that the node already has. Finally, it
+/// does not acknowledge the entries that it fetches when it joins.
 /// </remarks>
 internal sealed class RescueFile(string path, IdSpace space, Action<string> warn)
 {

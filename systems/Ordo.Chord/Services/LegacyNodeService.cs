@@ -133,9 +133,9 @@ internal sealed class LegacyNodeService(Task<NodeHost> hostReady, Func<int, Canc
             CancellationToken.None
         );
 
-        // The caller may keep only one of the values that share an ID, and does not say which.
-        var collisions = deleted.GroupBy(entry => entry.Name.KeyId).Where(group => group.Count() > 1);
-        host.RescueFile.Append(collisions.SelectMany(group => group));
+        // The protocol has no acknowledgment. The response may be lost, and the caller may keep only one of the values
+        // that share an ID.
+        host.RescueFile.Append(deleted);
         return response;
     }
 

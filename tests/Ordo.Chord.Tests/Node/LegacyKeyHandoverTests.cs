@@ -71,7 +71,7 @@ public sealed class LegacyKeyHandoverTests : IDisposable
     }
 
     [Fact]
-    public async Task Keys_that_share_an_ID_are_rescued_when_a_joining_node_fetches_them()
+    public async Task Keys_that_a_joining_node_fetches_are_rescued_in_case_the_response_is_lost()
     {
         await using var registry = await RegistryHarness.StartAsync(_tempFolder["data"]);
         await using var node = await StartNodeAsync(registry);
@@ -91,7 +91,11 @@ public sealed class LegacyKeyHandoverTests : IDisposable
 
         Assert.Equal([25, 25, 26], response.Key);
         Assert.Equal(
-            ["""{"id":25,"key":"X","text":"text X"}""", """{"id":25,"key":"x","text":"text x"}"""],
+            [
+                """{"id":25,"key":"X","text":"text X"}""",
+                """{"id":25,"key":"x","text":"text x"}""",
+                """{"id":26,"key":"y","text":"text y"}""",
+            ],
             File.ReadLines(node.RescueFilePath)
         );
     }
