@@ -9,6 +9,10 @@ public sealed class ProgramTests
     [InlineData("--members=2", "Use a number from 3 to 5.")]
     [InlineData("--seconds=soon", "Invalid --seconds 'soon'.")]
     [InlineData("--only=earthquake", "earthquake")]
+    [InlineData("--seed=abc", "Invalid --seed 'abc'.")]
+    [InlineData("--backend=zk", "'zk' not recognized")]
+    [InlineData("--output=docs", "Use a new or empty directory.")]
+    [InlineData("--output=README.md", "Use a new or empty directory.")]
     [Tier(TestTier.Integration)]
     public async Task Invalid_option_is_rejected(string option, string message)
     {

@@ -12,9 +12,12 @@ public sealed class ReportTests
             new TimelineEvent("partition", "one way", 0, 0.5),
             new Crash(0.3, "<script>")
         );
+        history.Add(new RoundStart(0, "kill + flip-bit"));
 
-        var html = RunReport.FormatHtml("FAILED", history, Checker.CheckAll(history));
+        var html = RunReport.FormatHtml("FAILED", "./test faults --seed 7", history, Checker.CheckAll(history));
 
+        Assert.Contains("./test faults --seed 7", html, StringComparison.Ordinal);
+        Assert.Contains("<td>kill + flip-bit</td>", html, StringComparison.Ordinal);
         Assert.Contains(">partition</text>", html, StringComparison.Ordinal);
         Assert.Contains(">Attempts per second</text>", html, StringComparison.Ordinal);
         Assert.Contains(">99th percentile</text>", html, StringComparison.Ordinal);

@@ -44,9 +44,9 @@ internal sealed class FaultRun(RunOptions options, History history, Cluster clus
         {
             await run.RunScheduleAsync();
         }
-        catch (NoRecoveryException)
+        catch (NoRecoveryException error)
         {
-            Console.WriteLine("The run ends early, because a time limit has expired.");
+            Console.WriteLine(error.Message);
         }
         catch (Exception error)
         {
@@ -76,11 +76,15 @@ internal sealed class FaultRun(RunOptions options, History history, Cluster clus
     private async Task RunScheduleAsync()
     {
         await RunWithinAsync(RecoveryLimit, BootstrapAsync);
+
+        // Even the shortest run must give the checkers something to check.
+        await RunWithinAsync(RecoveryLimit, Workloads!.WaitForProgressAsync);
         var end = history.Now + options.Seconds;
         var rounds = Schedule.Generate(options.Seed, options.Only, upgradeFirst: options.UpgradeFrom is not null);
         foreach (var (index, round) in rounds.TakeWhile(_ => history.Now < end).Index())
         {
             Console.WriteLine($"{history.Now, 7:F1} s  round {index + 1}, {cluster.Members.Count} members: {round}");
+            history.Add(new RoundStart(history.Now, $"{round}"));
             await RunWithinAsync(RoundLimit, deadline => RunRoundAsync(round, deadline));
 
             var start = history.Now;
@@ -148,7 +152,7 @@ internal sealed class FaultRun(RunOptions options, History history, Cluster clus
         catch (Exception error) when (deadline.IsCancellationRequested)
         {
             history.Add(new Recovery(start, history.Now, error.Message));
-            throw new NoRecoveryException();
+            throw new NoRecoveryException(limit);
         }
     }
 
@@ -183,5 +187,9 @@ internal sealed class FaultRun(RunOptions options, History history, Cluster clus
         }
     }
 
-    private sealed class NoRecoveryException : Exception;
+    private sealed class NoRecoveryException(TimeSpan limit)
+        : Exception(
+            $"The run stops, because the cluster did not recover within {limit.TotalSeconds} s. If the machine is "
+                + "overloaded, check in the members' logs whether they were merely slow."
+        );
 }

@@ -102,5 +102,9 @@ internal sealed record Recovery(double Start, double End, string? Problem) : Obs
 /// <summary>A process exited, or a workload stopped, in a way that no injected fault explains.</summary>
 internal sealed record Crash(double Time, string Description) : Observation;
 
+/// <summary>The start of a round of the schedule.</summary>
+/// <param name="Actions">The planned faults and operation, with the names that <c>--only</c> accepts.</param>
+internal sealed record RoundStart(double Time, string Actions) : Observation;
+
 /// <summary>A fault that was injected, or an administrative operation that was completed.</summary>
 internal sealed record TimelineEvent(string Kind, string Detail, double Start, double End) : Observation;

@@ -3,7 +3,13 @@ using System.ComponentModel;
 using Ordo.FaultInjector;
 using Ordo.Simulator;
 
-var seed = new Option<int?>("--seed") { Description = "Chooses the schedule. The default is random." };
+var seed = CreateRangeOption(
+    "--seed",
+    "Chooses the schedule. The default is random.",
+    Random.Shared.Next(),
+    min: 0,
+    max: int.MaxValue
+);
 var seconds = CreateRangeOption("--seconds", "How long to start new rounds.", defaultValue: 120, min: 1, max: 1_800);
 var members = CreateRangeOption(
     "--members",
@@ -16,7 +22,7 @@ var backend = new Option<Backend>("--backend")
 {
     Description = "The log backend. The default is raft.",
     HelpName = "raft|etcd",
-};
+}.AcceptOnlyFromAmong("raft", "etcd");
 var only = new Option<string[]>("--only")
 {
     Description = $"Use only these faults and operations: {string.Join(", ", Schedule.ActionNames)}.",
@@ -35,7 +41,7 @@ var upgradeFrom = new Option<FileInfo>("--upgrade-from")
 }.AcceptExistingOnly();
 var output = new Option<DirectoryInfo>("--output")
 {
-    Description = "Where to write the report. The default is a new directory in artifacts/faults.",
+    Description = "A new or empty directory for the report. The default is a new one in artifacts/faults.",
     HelpName = "DIR",
 };
 
@@ -73,6 +79,11 @@ catch (Exception error)
 
 int EnterSandbox(ParseResult arguments)
 {
+    if (arguments.GetValue(output) is { } directory && !IsNewOrEmpty(directory))
+    {
+        return Fail($"Invalid --output '{directory}'. Use a new or empty directory.");
+    }
+
     Sandbox.RequirePrerequisites(arguments.GetValue(backend));
 
     // A file that cannot run is a mistake in the options, and must not look like a member that crashes.
@@ -86,7 +97,7 @@ int EnterSandbox(ParseResult arguments)
 
 int Run(ParseResult arguments)
 {
-    var chosenSeed = arguments.GetValue(seed) ?? Random.Shared.Next();
+    var chosenSeed = arguments.GetValue(seed);
     var options = new RunOptions(
         chosenSeed,
         arguments.GetValue(seconds),
@@ -104,6 +115,9 @@ int Run(ParseResult arguments)
     );
     return FaultRun.ExecuteAsync(options).GetAwaiter().GetResult() ? 0 : 1;
 }
+
+static bool IsNewOrEmpty(DirectoryInfo directory) =>
+    directory.Exists ? !directory.EnumerateFileSystemInfos().Any() : !File.Exists(directory.FullName);
 
 // The native executable is the one that is released. It also restarts many times faster than the JIT build.
 static string BuildOrdo()

@@ -24,7 +24,8 @@ internal static class RunReport
             .Select(violation => $"{violation.Checker}: {violation.Message.ReplaceLineEndings(" ")}")
             .ToList();
         var reportPath = Path.Combine(options.OutputDirectory, "report.html");
-        File.WriteAllText(reportPath, FormatHtml(title, history, violations));
+        var command = $"./test faults {string.Join(' ', Environment.GetCommandLineArgs().Skip(1))}";
+        File.WriteAllText(reportPath, FormatHtml(title, command, history, violations));
         File.WriteAllLines(Path.Combine(options.OutputDirectory, ViolationsFileName), lines);
         File.WriteAllLines(
             Path.Combine(options.OutputDirectory, "history.jsonl"),
@@ -43,13 +44,14 @@ internal static class RunReport
     }
 
     /// <summary>Returns a page that needs no other files.</summary>
-    public static string FormatHtml(string title, History history, IReadOnlyList<Violation> violations)
+    public static string FormatHtml(string title, string command, History history, IReadOnlyList<Violation> violations)
     {
         var results =
             from checker in Checker.All
             from violation in violations.Where(violation => violation.Checker == checker.Name).DefaultIfEmpty()
             select new[] { checker.Name, violation?.Message ?? "No violation" };
         var totals = Summarize(history).Select(total => new[] { total.Name, $"{total.Value:N0}" });
+        var rounds = history.All<RoundStart>().Select(round => new[] { $"{round.Time:F3}", round.Actions });
         var events = history
             .All<TimelineEvent>()
             .OrderBy(entry => entry.Start)
@@ -66,11 +68,14 @@ internal static class RunReport
               figure { margin: 0; overflow-x: auto; }
             </style>
             <h1>{{WebUtility.HtmlEncode(title)}}</h1>
+            <p><code>{{WebUtility.HtmlEncode(command)}}</code></p>
             <figure>{{TimelineChart.FormatSvg(history)}}</figure>
             <h2>Checkers</h2>
             {{FormatTable(["Checker", "Result"], results)}}
             <h2>Totals</h2>
             {{FormatTable(["Measure", "Value"], totals)}}
+            <h2>Rounds</h2>
+            {{FormatTable(["Start (s)", "Names for --only"], rounds)}}
             <h2>Faults and operations</h2>
             {{FormatTable(["Start (s)", "End (s)", "Kind", "Details"], events)}}
             </html>
@@ -81,12 +86,15 @@ internal static class RunReport
     {
         var events = history.All<TimelineEvent>().CountBy(entry => entry.Kind).OrderByDescending(kind => kind.Value);
         var attempts = history.All<Attempt>().ToLookup(attempt => attempt.Outcome);
-        var recoveryTimes = history.All<Recovery>().Select(recovery => recovery.End - recovery.Start);
+        var recoveryTimes = history
+            .All<Recovery>()
+            .Where(recovery => recovery.Problem is null)
+            .Select(recovery => recovery.End - recovery.Start);
         return
         [
             .. events.Select(kind => (kind.Key, (double)kind.Value)),
             ("attempts that succeeded", attempts[Outcome.Ok].Count()),
-            ("attempts that failed", attempts[Outcome.Failed].Count()),
+            ("attempts that were rejected or found a member unavailable", attempts[Outcome.Failed].Count()),
             ("attempts with an unknown outcome", attempts[Outcome.Unknown].Count()),
             ("messages seen by consumers and replicas", history.All<ConsumerLog>().Sum(log => log.Deliveries.Count)),
             ("watch events in .NET", history.All<WatchLog>().Sum(watch => watch.Positions.Count)),
