@@ -21,9 +21,10 @@ internal sealed class Authenticator(
     private readonly IReadOnlyList<AccessUser> _usersBeforeFirstAdminCreated =
         firstAdminToken.Length == 0 ? [] : [CreateFirstAdmin(firstAdminToken)];
 
-    private readonly Lock _sharedCatchUpLock = new();
-    private Task<OperationError?> _sharedCatchUp = Task.FromResult<OperationError?>(null);
-    private bool _hasSharedCatchUpStarted = true;
+    /// <summary>Each read gets half of the deadline, because a caller can have to wait for two reads.</summary>
+    private readonly SharedRead<ReadOutcome<bool>> _sharedRead = new(() =>
+        host.ReadAsync(_ => true, local: false, deadline / 2)
+    );
 
     /// <summary>Whether a quorum has confirmed this member's state since the process started.</summary>
     private volatile bool _hasCaughtUp;
@@ -49,36 +50,14 @@ internal sealed class Authenticator(
 
     /// <summary>Waits until this member has applied everything that was acknowledged before the call.</summary>
     /// <returns>Null on success, or the error if no quorum confirmed it in time.</returns>
-    public async Task<OperationError?> CatchUpAsync(TimeSpan timeout)
-    {
-        var outcome = await host.ReadAsync(_ => true, local: false, timeout);
-        if (outcome.Failure is { } failure)
-        {
-            return OperationError.From(failure);
-        }
-
-        _hasCaughtUp = true;
-        return null;
-    }
+    public async Task<OperationError?> CatchUpAsync(TimeSpan timeout) =>
+        CompleteCatchUp(await host.ReadAsync(_ => true, local: false, timeout));
 
     /// <summary>
     /// Works like <see cref="CatchUpAsync"/>, but concurrent callers share one read. Clients with invalid credentials
-    /// therefore cannot fill the member's queue of reads.
+    /// therefore cannot fill the queue of reads on a member that has reached a quorum since it started.
     /// </summary>
-    public Task<OperationError?> CatchUpSharedAsync()
-    {
-        lock (_sharedCatchUpLock)
-        {
-            // A read that has already started may miss a grant that the caller knows about.
-            if (_hasSharedCatchUpStarted)
-            {
-                _hasSharedCatchUpStarted = false;
-                _sharedCatchUp = CatchUpAfterAsync(_sharedCatchUp);
-            }
-
-            return _sharedCatchUp;
-        }
-    }
+    public async Task<OperationError?> CatchUpSharedAsync() => CompleteCatchUp(await _sharedRead.ReadAsync());
 
     /// <summary>
     /// Waits until the member has loaded its user list after startup. Returns null on success, or an error if the list
@@ -117,16 +96,15 @@ internal sealed class Authenticator(
             : OperationError.Unavailable(ReadinessProbe.NoFirstAdminMessage);
     }
 
-    private async Task<OperationError?> CatchUpAfterAsync(Task previous)
+    private OperationError? CompleteCatchUp(ReadOutcome<bool> outcome)
     {
-        await previous.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.SuppressThrowing);
-        lock (_sharedCatchUpLock)
+        if (outcome.Failure is { } failure)
         {
-            _hasSharedCatchUpStarted = true;
+            return OperationError.From(failure);
         }
 
-        // A caller can have to wait for two reads.
-        return await CatchUpAsync(deadline / 2);
+        _hasCaughtUp = true;
+        return null;
     }
 
     private async ValueTask<bool> CompletesBeforeDeadlineAsync(Task task)

@@ -23,6 +23,7 @@ internal sealed class MemberHost : IAsyncDisposable
     private readonly MemberLifecycle _lifecycle;
     private readonly MemberSupervisor _supervisor;
     private readonly RequestGateway _gateway;
+    private readonly SharedRead<Readiness> _readiness;
     private readonly Lazy<Task> _shutdown;
 
     /// <summary>Opens a member's data directory. Nothing runs before <see cref="Start"/>.</summary>
@@ -71,6 +72,7 @@ internal sealed class MemberHost : IAsyncDisposable
         AuditLog = new AuditLog(loggerFactory.CreateLogger(AuditLog.Category), options.SelfId, time);
         _supervisor = new MemberSupervisor(_lifecycle, _services, loggerFactory, time);
         _gateway = new RequestGateway(_supervisor, Metrics);
+        _readiness = new SharedRead<Readiness>(ProbeReadinessAsync);
         Peers.Membership = new MembershipRequests(_gateway, Peers, options, time);
 #pragma warning disable VSTHRD011 // Task.Run avoids a deadlock on the caller's synchronization context.
         _shutdown = new Lazy<Task>(() => Task.Run(_supervisor.ShutDownAsync));
@@ -284,10 +286,7 @@ internal sealed class MemberHost : IAsyncDisposable
     /// <summary>Runs a <see cref="ReadinessProbe"/>. Returns why the member is not ready, or null if it is.</summary>
     public async Task<string?> GetNotReadyReasonAsync()
     {
-        var result = new TaskCompletionSource<Readiness>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var probe = new ReadinessProbe(_lifecycle, () => StepClock.Now, ElectionTimeoutMax, result.SetResult);
-        _gateway.Submit(probe.CreateInput());
-        var (reason, hasTimedOut) = await result.Task;
+        var (reason, hasTimedOut) = await _readiness.ReadAsync();
 
         // After a timeout, also say why a peer's handshake was rejected. That is often why the quorum is missing.
         return hasTimedOut ? $"{reason} {PeerRejectionReason}".TrimEnd() : reason;
@@ -353,5 +352,13 @@ internal sealed class MemberHost : IAsyncDisposable
         await _supervisor.WaitUntilDirectoryIsUnusedAsync();
         _services.Directory.Dispose();
         Metrics.Dispose();
+    }
+
+    private Task<Readiness> ProbeReadinessAsync()
+    {
+        var result = new TaskCompletionSource<Readiness>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var probe = new ReadinessProbe(_lifecycle, () => StepClock.Now, ElectionTimeoutMax, result.SetResult);
+        _gateway.Submit(probe.CreateInput());
+        return result.Task;
     }
 }

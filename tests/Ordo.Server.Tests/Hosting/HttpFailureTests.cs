@@ -41,6 +41,23 @@ public sealed class HttpFailureTests
     }
 
     [Fact]
+    public async Task Readiness_probes_do_not_fill_the_queue_of_reads()
+    {
+        await using var cluster = new TestCluster(3)
+        {
+            ConfigureOptions = options => options with { MaxPendingRequests = 5 },
+        };
+        await cluster.StartMemberAsync(1);
+        var api = cluster.CreateApiClient(1);
+
+        var responses = await Task.WhenAll(Enumerable.Range(0, 30).Select(_ => api.GetAsync("/health/ready")));
+
+        Assert.All(responses, response =>
+            Assert.StartsWith("No quorum answered", (string?)response.BodyJson["detail"], StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
     public async Task Request_over_the_pending_limit_gets_503_and_the_others_complete()
     {
         await using var cluster = new TestCluster(2)

@@ -1,0 +1,38 @@
+namespace Ordo.Server.Runtime;
+
+/// <summary>
+/// Lets concurrent callers share a linearizable read, so that together they take one place in the member's queue of
+/// reads. Use it for reads that an unauthenticated client can cause. This class is thread-safe.
+/// </summary>
+/// <remarks>
+/// A read that has already started may miss a change that a new caller knows about. That caller therefore gets the
+/// result of the next read, and can have to wait for two reads.
+/// </remarks>
+internal sealed class SharedRead<T>(Func<Task<T>> read)
+{
+    private readonly Lock _lock = new();
+    private Task _startedRead = Task.CompletedTask;
+    private Task<T>? _nextRead;
+
+    /// <summary>Returns the result of a read that starts after this call has begun.</summary>
+    public Task<T> ReadAsync()
+    {
+        lock (_lock)
+        {
+            return _nextRead ??= ReadAfterAsync(_startedRead);
+        }
+    }
+
+    private async Task<T> ReadAfterAsync(Task previous)
+    {
+        // Yielding lets ReadAsync store this task and release the lock first.
+        await previous.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.SuppressThrowing);
+        lock (_lock)
+        {
+            _startedRead = _nextRead!;
+            _nextRead = null;
+        }
+
+        return await read();
+    }
+}

@@ -1,0 +1,30 @@
+using System.Threading.Channels;
+using Ordo.Server.Runtime;
+
+namespace Ordo.Server.Tests.Runtime;
+
+public sealed class SharedReadTests
+{
+    [Fact]
+    public async Task Callers_that_arrive_during_a_read_share_the_next_one()
+    {
+        var startedReads = Channel.CreateUnbounded<TaskCompletionSource<int>>();
+        var shared = new SharedRead<int>(() =>
+        {
+            var read = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
+            startedReads.Writer.TryWrite(read);
+            return read.Task;
+        });
+        var early = shared.ReadAsync();
+        var firstRead = await startedReads.Reader.ReadAsync(TestContext.Current.CancellationToken);
+
+        var late = shared.ReadAsync();
+        Assert.NotSame(early, late);
+        Assert.Same(late, shared.ReadAsync());
+
+        firstRead.SetResult(1);
+        var secondRead = await startedReads.Reader.ReadAsync(TestContext.Current.CancellationToken);
+        secondRead.SetResult(2);
+        Assert.Equal((1, 2), (await early, await late));
+    }
+}
