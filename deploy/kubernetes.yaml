@@ -104,6 +104,8 @@ spec:
           readinessProbe:
             httpGet: { path: /health/ready, port: api }
             periodSeconds: 2
+            # Concurrent probes share their reads, so a probe can take two election timeouts.
+            timeoutSeconds: 2
           livenessProbe:
             httpGet: { path: /health/live, port: api }
             failureThreshold: 6

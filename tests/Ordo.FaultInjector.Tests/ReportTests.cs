@@ -12,12 +12,17 @@ public sealed class ReportTests
             new TimelineEvent("partition", "one way", 0, 0.5),
             new Crash(0.3, "<script>")
         );
-        history.Add(new RoundStart(0, "kill + flip-bit"));
+        history.Add(new RoundStart(0, "kill flip-bit"));
+        var options = new RunOptions(Seed: 7, Seconds: 9, Backend.Etcd, MemberCount: 3, ["kill"], "ordo", null, "out");
 
-        var html = RunReport.FormatHtml("FAILED", "./test faults --seed 7", history, Checker.CheckAll(history));
+        var html = RunReport.FormatHtml("FAILED", options, history, Checker.CheckAll(history));
 
-        Assert.Contains("./test faults --seed 7", html, StringComparison.Ordinal);
-        Assert.Contains("<td>kill + flip-bit</td>", html, StringComparison.Ordinal);
+        Assert.Contains(
+            "<code>./test faults --seed 7 --seconds 9 --backend etcd --members 3 --only kill</code>",
+            html,
+            StringComparison.Ordinal
+        );
+        Assert.Contains("<td>kill flip-bit</td>", html, StringComparison.Ordinal);
         Assert.Contains(">partition</text>", html, StringComparison.Ordinal);
         Assert.Contains(">Attempts per second</text>", html, StringComparison.Ordinal);
         Assert.Contains(">99th percentile</text>", html, StringComparison.Ordinal);

@@ -189,7 +189,7 @@ internal sealed class FaultRun(RunOptions options, History history, Cluster clus
 
     private sealed class NoRecoveryException(TimeSpan limit)
         : Exception(
-            $"The run stops, because the cluster did not recover within {limit.TotalSeconds} s. If the machine is "
+            $"The run stops, because the cluster was not working within {limit.TotalSeconds} s. If the machine is "
                 + "overloaded, check in the members' logs whether they were merely slow."
         );
 }

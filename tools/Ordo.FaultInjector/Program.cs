@@ -6,7 +6,7 @@ using Ordo.Simulator;
 var seed = CreateRangeOption(
     "--seed",
     "Chooses the schedule. The default is random.",
-    Random.Shared.Next(),
+    defaultValue: null,
     min: 0,
     max: int.MaxValue
 );
@@ -97,7 +97,7 @@ int EnterSandbox(ParseResult arguments)
 
 int Run(ParseResult arguments)
 {
-    var chosenSeed = arguments.GetValue(seed);
+    var chosenSeed = arguments.GetResult(seed) is null ? Random.Shared.Next() : arguments.GetValue(seed);
     var options = new RunOptions(
         chosenSeed,
         arguments.GetValue(seconds),
@@ -142,12 +142,12 @@ static string BuildOrdo()
     return Path.Combine(directory, "native", "ordo");
 }
 
-static Option<int> CreateRangeOption(string name, string description, int defaultValue, int min, int max) =>
+static Option<int> CreateRangeOption(string name, string description, int? defaultValue, int min, int max) =>
     new(name)
     {
         Description = description,
         HelpName = $"{min}..{max}",
-        DefaultValueFactory = _ => defaultValue,
+        DefaultValueFactory = defaultValue is null ? null : _ => defaultValue.Value,
         CustomParser = result =>
         {
             if (!int.TryParse(result.Tokens[0].Value, out var value) || value < min || value > max)

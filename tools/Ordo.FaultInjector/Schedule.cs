@@ -16,8 +16,9 @@ internal sealed record PlannedAction(ClusterAction Action, int Seed);
 /// <summary>Actions that run concurrently. The cluster must recover before the next round begins.</summary>
 internal sealed record Round(IReadOnlyList<PlannedAction> Faults, PlannedAction? Operation)
 {
+    /// <summary>Returns the names of the actions in the form that <c>--only</c> accepts.</summary>
     public override string ToString() =>
-        string.Join(" + ", Faults.Append(Operation).OfType<PlannedAction>().Select(planned => planned.Action.Name));
+        string.Join(' ', Faults.Append(Operation).OfType<PlannedAction>().Select(planned => planned.Action.Name));
 }
 
 /// <summary>Derives the rounds of a run from a seed.</summary>

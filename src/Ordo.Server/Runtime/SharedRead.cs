@@ -2,7 +2,7 @@ namespace Ordo.Server.Runtime;
 
 /// <summary>
 /// Lets concurrent callers share a linearizable read, so that together they take one place in the member's queue of
-/// reads. Use it for reads that an unauthenticated client can cause. This class is thread-safe.
+/// reads. This limits the load that unauthenticated clients can cause. This class is thread-safe.
 /// </summary>
 /// <remarks>
 /// A read that has already started may miss a change that a new caller knows about. That caller therefore gets the

@@ -100,7 +100,7 @@ internal sealed class LegacyKeyHandover(NodeHost host, PeerProtocolDetector peer
         }
         finally
         {
-            host.RescueFile.Append(entries.Where(entry => !savedNames.Contains(entry.Name)));
+            host.RescueFile.Append(entries.Where(entry => !savedNames.Contains(entry.Name)), RescueReason.Unaccepted);
         }
 
         string FormatError(string cause) =>

@@ -166,7 +166,7 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, RescueFile r
                     peer.SaveAsync(LegacyRangeCodec.GetLegacyKey(options.IdSpace, entry), entry.Text!)
                 )
             );
-            rescueFile.Append(entries.Where((_, index) => !responses[index].State));
+            rescueFile.Append(entries.Where((_, index) => !responses[index].State), RescueReason.Unaccepted);
         }
         catch (Exception failure) when (failure is RpcException or ObjectDisposedException)
         {

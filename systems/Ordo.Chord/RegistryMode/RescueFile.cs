@@ -5,23 +5,37 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.RegistryMode;
 
+/// <summary>Why a non-Ordo node may lack an entry that it owns.</summary>
+internal enum RescueReason
+{
+    /// <summary>The node fetched the entry when it joined. It does not acknowledge such entries.</summary>
+    Unacknowledged,
+
+    /// <summary>
+    /// The node did not accept the entry. It holds only one value per ID. It also never returns a value, so there is no
+    /// way to check whether it already has this one.
+    /// </summary>
+    Unaccepted,
+}
+
 /// <summary>Keeps the entries that a non-Ordo node owns but may not have stored. This class is thread-safe.</summary>
 /// <remarks>
-/// Such a node can hold only one value per ID, so the ring has no place for a second key with the same ID. The node
-/// also never returns a value, so a refused key cannot be told from a key that the node already has. Finally, it
-/// does not acknowledge the entries that it fetches when it joins.
+/// The file has no size limit, because a line can be the only copy of a value.
 /// </remarks>
 internal sealed class RescueFile(string path, IdSpace space, Action<string> warn)
 {
     private readonly Lock _lock = new();
-    private bool _hasWarned;
+    private readonly HashSet<RescueReason> _reportedReasons = [];
 
     /// <summary>Appends one line of JSON for each entry. If that fails, the lines are printed as warnings.</summary>
-    public void Append(IEnumerable<StoreEntry> entries)
+    public void Append(IEnumerable<StoreEntry> entries, RescueReason reason)
     {
+        var reasonName = reason.ToString().ToLowerInvariant();
         var lines = entries
             .Select(entry =>
-                JsonText.Serialize(new Line(space.ToLegacyId(entry.Name.KeyId), entry.Name.Key, entry.Text!))
+                JsonText.Serialize(
+                    new Line(space.ToLegacyId(entry.Name.KeyId), entry.Name.Key, entry.Text!, reasonName)
+                )
             )
             .ToList();
         if (lines.Count == 0)
@@ -34,7 +48,13 @@ internal sealed class RescueFile(string path, IdSpace space, Action<string> warn
             try
             {
                 WriteAndFlush(lines);
-                WarnOnce();
+                if (_reportedReasons.Add(reason))
+                {
+                    warn(
+                        $"a non-Ordo node may not have stored some keys, so they were written to {path} as "
+                            + $"'{reasonName}'. Save the missing ones again once an Ordo node owns their IDs."
+                    );
+                }
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
             {
@@ -59,17 +79,5 @@ internal sealed class RescueFile(string path, IdSpace space, Action<string> warn
         file.Flush(flushToDisk: true);
     }
 
-    private void WarnOnce()
-    {
-        if (!_hasWarned)
-        {
-            _hasWarned = true;
-            warn(
-                $"a non-Ordo node may not have stored some keys, so they were written to {path}. Save the missing "
-                    + "ones again once an Ordo node owns their IDs."
-            );
-        }
-    }
-
-    private sealed record Line(int Id, string? Key, string Text);
+    private sealed record Line(int Id, string? Key, string Text, string Reason);
 }

@@ -4,6 +4,7 @@ using Ordo.Chord.Core.Keys;
 using Ordo.Chord.Core.Messages;
 using Ordo.Chord.Legacy;
 using Ordo.Chord.Node;
+using Ordo.Chord.RegistryMode;
 
 namespace Ordo.Chord.Services;
 
@@ -135,7 +136,7 @@ internal sealed class LegacyNodeService(Task<NodeHost> hostReady, Func<int, Canc
 
         // The protocol has no acknowledgment. The response may be lost, and the caller may keep only one of the values
         // that share an ID.
-        host.RescueFile.Append(deleted);
+        host.RescueFile.Append(deleted, RescueReason.Unacknowledged);
         return response;
     }
 

@@ -67,7 +67,10 @@ public sealed class LegacyKeyHandoverTests : IDisposable
         var failure = await Assert.ThrowsAsync<CommandException>(node.Server.LeaveRingAndStopListeningAsync);
 
         Assert.Contains("accepted only 2 of 3", failure.Message, StringComparison.Ordinal);
-        Assert.Equal(["""{"id":7,"key":"alpha","text":"text"}"""], File.ReadLines(node.RescueFilePath));
+        Assert.Equal(
+            ["""{"id":7,"key":"alpha","text":"text","reason":"unaccepted"}"""],
+            File.ReadLines(node.RescueFilePath)
+        );
     }
 
     [Fact]
@@ -92,9 +95,9 @@ public sealed class LegacyKeyHandoverTests : IDisposable
         Assert.Equal([25, 25, 26], response.Key);
         Assert.Equal(
             [
-                """{"id":25,"key":"X","text":"text X"}""",
-                """{"id":25,"key":"x","text":"text x"}""",
-                """{"id":26,"key":"y","text":"text y"}""",
+                """{"id":25,"key":"X","text":"text X","reason":"unacknowledged"}""",
+                """{"id":25,"key":"x","text":"text x","reason":"unacknowledged"}""",
+                """{"id":26,"key":"y","text":"text y","reason":"unacknowledged"}""",
             ],
             File.ReadLines(node.RescueFilePath)
         );

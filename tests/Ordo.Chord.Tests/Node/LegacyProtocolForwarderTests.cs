@@ -136,7 +136,7 @@ public sealed class LegacyProtocolForwarderTests
         await reply.Task;
 
         var rescued = isFileWritable ? File.ReadLines(path) : warnings.Skip(1);
-        Assert.Equal("""{"id":2,"key":"A","text":"text"}""", Assert.Single(rescued));
+        Assert.Equal("""{"id":2,"key":"A","text":"text","reason":"unaccepted"}""", Assert.Single(rescued));
 
         static StoreEntry CreateEntry(string key) =>
             new(new EntryName(IdSpace.HashKey(key), key), "text", new EntryVersion(1, 1), []);

@@ -27,4 +27,15 @@ public sealed class SharedReadTests
         secondRead.SetResult(2);
         Assert.Equal((1, 2), (await early, await late));
     }
+
+    [Fact]
+    public async Task A_failed_read_does_not_fail_the_next_one()
+    {
+        var results = new Queue<Task<int>>([Task.FromException<int>(new IOException()), Task.FromResult(2)]);
+        var shared = new SharedRead<int>(results.Dequeue);
+
+        await Assert.ThrowsAsync<IOException>(shared.ReadAsync);
+
+        Assert.Equal(2, await shared.ReadAsync());
+    }
 }

@@ -24,8 +24,7 @@ internal static class RunReport
             .Select(violation => $"{violation.Checker}: {violation.Message.ReplaceLineEndings(" ")}")
             .ToList();
         var reportPath = Path.Combine(options.OutputDirectory, "report.html");
-        var command = $"./test faults {string.Join(' ', Environment.GetCommandLineArgs().Skip(1))}";
-        File.WriteAllText(reportPath, FormatHtml(title, command, history, violations));
+        File.WriteAllText(reportPath, FormatHtml(title, options, history, violations));
         File.WriteAllLines(Path.Combine(options.OutputDirectory, ViolationsFileName), lines);
         File.WriteAllLines(
             Path.Combine(options.OutputDirectory, "history.jsonl"),
@@ -44,8 +43,14 @@ internal static class RunReport
     }
 
     /// <summary>Returns a page that needs no other files.</summary>
-    public static string FormatHtml(string title, string command, History history, IReadOnlyList<Violation> violations)
+    public static string FormatHtml(
+        string title,
+        RunOptions options,
+        History history,
+        IReadOnlyList<Violation> violations
+    )
     {
+        var command = FormatCommand(options);
         var results =
             from checker in Checker.All
             from violation in violations.Where(violation => violation.Checker == checker.Name).DefaultIfEmpty()
@@ -68,7 +73,8 @@ internal static class RunReport
               figure { margin: 0; overflow-x: auto; }
             </style>
             <h1>{{WebUtility.HtmlEncode(title)}}</h1>
-            <p><code>{{WebUtility.HtmlEncode(command)}}</code></p>
+            <p>Tested executable: <code>{{WebUtility.HtmlEncode(options.Executable)}}</code></p>
+            <p>To repeat the schedule with a new build: <code>{{WebUtility.HtmlEncode(command)}}</code></p>
             <figure>{{TimelineChart.FormatSvg(history)}}</figure>
             <h2>Checkers</h2>
             {{FormatTable(["Checker", "Result"], results)}}
@@ -80,6 +86,15 @@ internal static class RunReport
             {{FormatTable(["Start (s)", "End (s)", "Kind", "Details"], events)}}
             </html>
             """;
+    }
+
+    private static string FormatCommand(RunOptions options)
+    {
+        var backend = options.Backend.ToString().ToLowerInvariant();
+        var only = options.Only.Count == 0 ? "" : $" --only {string.Join(' ', options.Only)}";
+        var upgrade = options.UpgradeFrom is null ? "" : $" --upgrade-from '{options.UpgradeFrom}'";
+        return $"./test faults --seed {options.Seed} --seconds {options.Seconds} --backend {backend} "
+            + $"--members {options.MemberCount}{only}{upgrade}";
     }
 
     private static List<(string Name, double Value)> Summarize(History history)
