@@ -313,6 +313,27 @@ public sealed class QuotaTests
     }
 
     [Fact]
+    public void A_full_key_quota_rejects_only_numbers_with_a_key()
+    {
+        FloodUntilRejected(Principal.System, FloodScenarios["keys"].Command);
+
+        var rejection = _driver.Apply(new IssueNumbersCommand("invoices", SampleDocumentDate, IdempotencyKey: "order"));
+
+        Assert.Equal(QuotaResource.Keys, rejection.ExhaustedResource);
+        Assert.Equal(CommandStatus.Ok, _driver.Apply(new IssueNumbersCommand("invoices", SampleDocumentDate)).Status);
+    }
+
+    [Fact]
+    public void The_quota_share_of_an_existing_user_can_be_lowered()
+    {
+        _driver.CreateOrUpdateUserWithPermission("shop", Permission.Write, quotaPercent: 60);
+
+        var user = _driver.CreateOrUpdateUserWithPermission("shop", Permission.Write, quotaPercent: 10);
+
+        Assert.Equal(10, user.EffectiveQuotaPercent);
+    }
+
+    [Fact]
     public void Replacing_a_token_keeps_the_quota_share_of_the_user()
     {
         _driver.CreateOrUpdateUserWithPermission("shop", Permission.Write, quotaPercent: 60);

@@ -35,6 +35,22 @@ public sealed class TopicTests
     }
 
     [Fact]
+    public void A_retention_update_changes_only_the_given_limits()
+    {
+        var current = new TopicRetention(MaxMessages: 1, MaxBytes: 2, MaxAgeMs: 3);
+
+        Assert.Equal(
+            current with
+            {
+                MaxMessages = 9,
+            },
+            new UpdateRetentionCommand("t", MaxMessages: 9).ApplyTo(current)
+        );
+        Assert.Equal(current with { MaxBytes = 9 }, new UpdateRetentionCommand("t", MaxBytes: 9).ApplyTo(current));
+        Assert.Equal(current with { MaxAgeMs = 9 }, new UpdateRetentionCommand("t", MaxAgeMs: 9).ApplyTo(current));
+    }
+
+    [Fact]
     public void Out_of_range_wall_clock_is_clamped()
     {
         _topicDriver.StateMachineDriver.WallClockMs = long.MinValue;

@@ -22,6 +22,27 @@ public sealed class ValidationRulesTests
         );
 
     [Theory]
+    [InlineData("a b", 0, 0, "sequence name")]
+    [InlineData("a", -1, 0, "0 or more")]
+    [InlineData("a", 0, -1, "0 or more")]
+    [InlineData("a", 5, 5, "cannot be combined")]
+    public void Rejects_an_invalid_fence_release(string name, long lastUsedId, long skipIdCount, string error) =>
+        Assert.Contains(
+            error,
+            new ReleaseFenceCommand(name, lastUsedId, skipIdCount).Validate(),
+            StringComparison.Ordinal
+        );
+
+    [Fact]
+    public void Rejects_a_batch_whose_messages_are_too_large_together()
+    {
+        var largest = new MessageContent(new byte[TopicRules.MaxMessageBytes]);
+
+        Assert.Null(new PublishCommand("a", [largest]).Validate());
+        Assert.Contains("in total", new PublishCommand("a", [largest, largest]).Validate(), StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("!")]
     [InlineData("~")]
     [InlineData("0b7c2f0e-8a55-4a44-9d6f-2f1f4a9f8c11")]

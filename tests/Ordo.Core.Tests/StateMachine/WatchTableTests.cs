@@ -34,6 +34,19 @@ public sealed class WatchTableTests
         Assert.Equal(others, _table.Enumerate().Select(watch => watch.Watcher));
     }
 
+    [Theory]
+    [InlineData(ResumedWatch.Data, WatchKinds.Data)]
+    [InlineData(ResumedWatch.Children, WatchKinds.Children)]
+    public void A_resumed_watch_that_missed_nothing_is_set_again(ResumedWatch watch, WatchKinds kind)
+    {
+        var watcher = new CountingWatcher();
+
+        _table.Resume(watcher, "/", watch, seenPosition: 1, new StateMachineDriver().State.Tree, position: 1);
+
+        Assert.Equal(0, watcher.EventCount);
+        Assert.True(_table.Contains(watcher, "/", kind));
+    }
+
     [Fact]
     public void A_removed_recursive_watch_gets_no_events()
     {
