@@ -116,8 +116,10 @@ internal sealed class AflRun(TargetDefinition definition)
                 ["AFL_MAP_SIZE"] = "65536",
                 // Measure each new input with fewer runs, and leave more of the time for mutations.
                 ["AFL_FAST_CAL"] = "1",
+                // Bind the run to one core, if one is free. SharpFuzz keeps the previous branch in one variable for all
+                // threads, so threads that run in parallel report edges that do not exist.
+                ["AFL_TRY_AFFINITY"] = "1",
                 // Run on a shared machine, without changes to the kernel's settings.
-                ["AFL_NO_AFFINITY"] = "1",
                 ["AFL_SKIP_CPUFREQ"] = "1",
                 ["AFL_I_DONT_CARE_ABOUT_MISSING_CRASHES"] = "1",
             },
