@@ -1,3 +1,3 @@
 // This file is compiled into every test project.
-[assembly: TestFramework(typeof(TieredTestFramework))]
+[assembly: TestFramework(typeof(OrdoTestFramework))]
 [assembly: ReportSeedOnFailure]

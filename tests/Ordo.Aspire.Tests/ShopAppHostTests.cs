@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 namespace Ordo.Aspire.Tests;
 
 /// <summary>Runs <c>samples/Shop.AppHost</c> with real processes.</summary>
-[Tier(TestTier.All)]
+[Part(TestPart.ThirdParty)]
 public sealed class ShopAppHostTests : IDisposable
 {
     private readonly TemporaryFolder _data = new();

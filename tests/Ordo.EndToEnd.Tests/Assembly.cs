@@ -1,2 +1,3 @@
 // Nearly all tests of this project start real processes. The few exceptions name their own tier.
 [assembly: Tier(TestTier.Integration)]
+[assembly: Kind(TestKind.RealTime)]

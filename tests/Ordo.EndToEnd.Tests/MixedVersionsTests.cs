@@ -5,7 +5,7 @@ using Ordo.EndToEnd.Tests.Failover;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests a cluster that mixes an earlier build with the current one, as during a rolling upgrade.</summary>
-[Tier(TestTier.All)]
+[Part(TestPart.Deployment)]
 public sealed class MixedVersionsTests
 {
     private const string SequenceName = "invoices";

@@ -6,7 +6,7 @@ using System.Xml.Linq;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests the files that <c>eng/release</c> builds.</summary>
-[Tier(TestTier.All)]
+[Part(TestPart.Release)]
 [Collection(nameof(ReleaseFixture))]
 public sealed class ReleaseScriptTests(ReleaseFixture release) : IDisposable
 {

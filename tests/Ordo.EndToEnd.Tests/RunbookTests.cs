@@ -3,7 +3,7 @@ using Ordo.EndToEnd.Tests.MultiHost;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Runs the runbooks in docs/guides/runbooks in sequence on three simulated hosts.</summary>
-[Tier(TestTier.All)]
+[Part(TestPart.Deployment)]
 public sealed class RunbookTests
 {
     private const string ReleaseArchiveName = "ordo-0.1.0-linux-x64";

@@ -38,7 +38,7 @@ public sealed class ProgramTests
     [Theory]
     [InlineData("raft", 120)]
     [InlineData("etcd", 60)]
-    [Tier(TestTier.All)]
+    [Part(TestPart.Faults)]
     public Task Run_finds_no_violation(string backend, int seconds)
     {
         string[] options = [$"--backend={backend}", $"--seconds={seconds}", $"--seed={TestSeed.Get()}"];
@@ -50,7 +50,7 @@ public sealed class ProgramTests
     /// Checks that a run can fail. The other bugs are left to a manual run, because each needs a build.
     /// </summary>
     [Fact]
-    [Tier(TestTier.All)]
+    [Part(TestPart.Faults)]
     public Task Run_finds_an_injected_bug() => AssertSucceedsAsync("injected-bugs", "fence-header-ignored");
 
     private static async Task AssertSucceedsAsync(params string[] arguments)

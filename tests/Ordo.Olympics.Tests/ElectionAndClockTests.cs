@@ -41,7 +41,7 @@ public sealed class ElectionAndClockTests
     [Fact]
     public void Servers_agree_on_the_leader_and_the_time_despite_crashes()
     {
-        foreach (var seed in TestSeed.GetSeeds(0, TestRun.ChooseRoundCountByTier(defaultTier: 500, higherTiers: 2000)))
+        foreach (var seed in TestSeed.GetSeeds(0, TestRun.ChooseCount(usual: 500, exhaustive: 2000)))
         {
             new ElectionAndClockSimulation(seed).Run();
         }

@@ -13,7 +13,7 @@ public sealed class GroupMulticastTests
     [Fact]
     public void Front_ends_agree_on_the_order_despite_joins_and_crashes()
     {
-        foreach (var seed in TestSeed.GetSeeds(0, TestRun.ChooseRoundCountByTier(defaultTier: 500, higherTiers: 2000)))
+        foreach (var seed in TestSeed.GetSeeds(0, TestRun.ChooseCount(usual: 500, exhaustive: 2000)))
         {
             new GroupMulticastSimulation(seed).Run();
         }

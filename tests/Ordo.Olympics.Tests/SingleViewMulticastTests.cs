@@ -13,7 +13,7 @@ public sealed class SingleViewMulticastTests
     [Fact]
     public void Members_deliver_in_the_same_order_despite_crashes()
     {
-        foreach (var seed in TestSeed.GetSeeds(0, TestRun.ChooseRoundCountByTier(defaultTier: 500, higherTiers: 3000)))
+        foreach (var seed in TestSeed.GetSeeds(0, TestRun.ChooseCount(usual: 500, exhaustive: 3000)))
         {
             new ViewMulticastSimulation(seed).Run();
         }

@@ -67,7 +67,7 @@ public sealed class TotallyOrderedMulticastTests
     [Fact]
     public void Total_order_holds_despite_restarts_and_broken_channels()
     {
-        foreach (var seed in TestSeed.GetSeeds(0, TestRun.ChooseRoundCountByTier(defaultTier: 200, higherTiers: 3000)))
+        foreach (var seed in TestSeed.GetSeeds(0, TestRun.ChooseCount(usual: 200, exhaustive: 3000)))
         {
             Assert.True(
                 new MulticastGroupSimulation(seed, reorders: false).RunAndCheckTotalOrder(),

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using Xunit.v3;
 
 namespace Ordo.TestSupport;
 
@@ -15,15 +14,10 @@ public static class Prerequisite
     /// <param name="description">What is needed, for example "the package chromium".</param>
     public static void Require([DoesNotReturnIf(false)] bool isAvailable, string description)
     {
-        var context = TestContext.Current;
-        if (context.TestClass is IXunitTestClass testClass)
-        {
-            var tier = TierAttribute.GetTier(testClass.Class, (context.TestMethod as IXunitTestMethod)?.Method);
-            Assert.True(
-                tier > TestTier.Default,
-                $"This test needs {description}, so it cannot be in the default tier. Add [Tier(TestTier.Integration)]."
-            );
-        }
+        Assert.False(
+            TestClassification.Current is { Tier: TestTier.Default },
+            $"This test needs {description}, so it cannot be in the default tier. Add [Tier(TestTier.Integration)]."
+        );
 
         if (isAvailable)
         {

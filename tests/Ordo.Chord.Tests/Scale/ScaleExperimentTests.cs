@@ -14,7 +14,7 @@ public sealed class ScaleExperimentTests
 {
     private const ulong Seed = 1;
 
-    private static readonly int NodeCount = TestRun.ChooseRoundCountByTier(defaultTier: 200, higherTiers: 500);
+    private static readonly int NodeCount = TestRun.ChooseCount(usual: 200, exhaustive: 500);
     private static readonly Ordo.Chord.Simulator.Experiments.ExperimentSettings SmallRingSettings = new(
         NodeCount,
         Seed,

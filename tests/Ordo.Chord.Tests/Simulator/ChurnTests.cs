@@ -55,7 +55,7 @@ public sealed class ChurnTests
     [InlineData("Partitioned")]
     public void Random_churn_violates_no_invariant(string mode)
     {
-        foreach (var seed in TestSeed.GetSeeds(TestRun.ChooseRoundCountByTier(defaultTier: 1, higherTiers: 4)))
+        foreach (var seed in TestSeed.GetSeeds(TestRun.ChooseCount(usual: 1, exhaustive: 4)))
         {
             var run = ChurnRun.Run(seed, Enum.Parse<ChurnMode>(mode));
             Assert.True(run.Violation is null, run.Violation is null ? "" : run.FailureMessage);

@@ -5,7 +5,7 @@ namespace Ordo.Classics.Tests.Raft;
 /// <summary>Forces many elections in a row, on simulated time.</summary>
 public sealed class ElectionSimulationTests
 {
-    private static readonly int ElectionCount = TestRun.ChooseRoundCountByTier(defaultTier: 200, higherTiers: 1000);
+    private static readonly int ElectionCount = TestRun.ChooseCount(usual: 200, exhaustive: 1000);
 
     [Theory]
     [InlineData(3)]

@@ -53,7 +53,7 @@ public sealed partial class SequencerProcessTests : IDisposable
     /// This test runs only in the full suite (./test --all), because 48 processes occupy all cores for several seconds.
     /// </summary>
     [Fact]
-    [Tier(TestTier.All)]
+    [Part(TestPart.Variants)]
     public Task Forty_eight_server_processes_serve_three_clients() => Run48ServerScenarioAsync("--processes");
 
     [Fact]

@@ -159,7 +159,7 @@ public sealed class NumberFormatTests
         string[] tokens = ["{yyyy}", "{yy}", "{MM}", "{dd}", "{end:yy}", "{end:yyyy}", "-", "2", "20", "A", "/"];
         PeriodRule[] rules = [YearlyReset, YearlyResetInJuly, MonthlyReset, DailyReset];
         var attempts = 0;
-        while (attempts < TestRun.ChooseRoundCountByTier(defaultTier: 60, higherTiers: 300))
+        while (attempts < TestRun.ChooseCount(usual: 60, exhaustive: 300))
         {
             var rule = rules[random.Next(rules.Length)];
             var formats = Enumerable.Range(0, 2).Select(_ => GenerateFormat()).ToArray();

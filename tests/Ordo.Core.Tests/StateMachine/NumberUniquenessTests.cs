@@ -14,7 +14,7 @@ public sealed class NumberUniquenessTests
         var seed = (ulong)TestSeed.Get();
         var random = new SeededRandom(seed);
         var statuses = new HashSet<CommandStatus>();
-        for (var round = 0; round < TestRun.ChooseRoundCountByTier(defaultTier: 80, higherTiers: 400); round++)
+        for (var round = 0; round < TestRun.ChooseCount(usual: 80, exhaustive: 400); round++)
         {
             new Scenario(random, statuses, $"seed {seed}, round {round}").Run();
         }

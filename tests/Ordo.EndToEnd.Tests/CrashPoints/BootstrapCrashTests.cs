@@ -4,7 +4,7 @@ using static Ordo.EndToEnd.Tests.CrashPoints.CrashTesting;
 namespace Ordo.EndToEnd.Tests.CrashPoints;
 
 /// <summary>Kills a process at each crash point of a cluster's first start.</summary>
-[Tier(TestTier.All)]
+[Part(TestPart.CrashPoints)]
 public sealed class BootstrapCrashTests
 {
     [Theory]

@@ -5,7 +5,7 @@ using static Ordo.EndToEnd.Tests.CrashPoints.CrashTesting;
 namespace Ordo.EndToEnd.Tests.CrashPoints;
 
 /// <summary>Kills a member at each crash point while member 3 of a cluster is replaced.</summary>
-[Tier(TestTier.All)]
+[Part(TestPart.CrashPoints)]
 public sealed class ReplaceCrashTests
 {
     [Fact]

@@ -4,7 +4,7 @@ using static Ordo.EndToEnd.Tests.CrashPoints.CrashTesting;
 namespace Ordo.EndToEnd.Tests.CrashPoints;
 
 /// <summary>Kills <c>ordo restore</c>, <c>ordo cluster recover</c> and the new member at each crash point.</summary>
-[Tier(TestTier.All)]
+[Part(TestPart.CrashPoints)]
 public sealed class RestoreCrashTests
 {
     /// <summary>The last ID that the operator reports. The cluster has issued far fewer.</summary>

@@ -4,7 +4,7 @@ using static Ordo.EndToEnd.Tests.CrashPoints.CrashTesting;
 namespace Ordo.EndToEnd.Tests.CrashPoints;
 
 /// <summary>Kills a member at each crash point while it saves or receives a snapshot.</summary>
-[Tier(TestTier.All)]
+[Part(TestPart.CrashPoints)]
 public sealed class SnapshotCrashTests
 {
     [Fact]

@@ -28,7 +28,7 @@ public sealed class AspNetCoreGuideTests : IDisposable
     }
 
     [Fact]
-    [Tier(TestTier.All)]
+    [Part(TestPart.Release)]
     public async Task Native_program_is_published_without_warnings_and_works_with_a_member()
     {
         Prerequisite.RequirePrograms("gcc");

@@ -4,7 +4,7 @@ using Ordo.EndToEnd.Tests.Clusters;
 namespace Ordo.EndToEnd.Tests.Docs;
 
 /// <summary>Follows the tutorial in an empty folder, with the packages that <c>eng/release</c> has built.</summary>
-[Tier(TestTier.All)]
+[Part(TestPart.Release)]
 [Collection(nameof(ReleaseFixture))]
 public sealed partial class InvoiceTutorialTests(ReleaseFixture release) : IAsyncDisposable
 {

@@ -9,7 +9,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Ordo.Lab.Tests;
 
 /// <summary>Tests the lab page in Chromium.</summary>
-[Tier(TestTier.All)]
+[Part(TestPart.Lab)]
 public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixture lab)
     : IClassFixture<ChromiumFixture>,
         IClassFixture<LabServerFixture>

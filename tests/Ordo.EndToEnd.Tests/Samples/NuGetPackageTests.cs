@@ -6,7 +6,7 @@ using System.Text.RegularExpressions;
 namespace Ordo.Samples.Tests;
 
 /// <summary>Tests that applications can be built from the NuGet packages alone.</summary>
-[Tier(TestTier.All)]
+[Part(TestPart.Release)]
 public sealed class NuGetPackageTests : IDisposable
 {
     /// <summary>A version that is not in any package cache.</summary>

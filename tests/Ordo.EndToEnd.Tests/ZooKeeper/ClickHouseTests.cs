@@ -4,7 +4,7 @@ using static Ordo.EndToEnd.Tests.ZooKeeper.ZooKeeperTesting;
 namespace Ordo.EndToEnd.Tests.ZooKeeper;
 
 /// <summary>Runs two ClickHouse replicas that coordinate through Ordo.</summary>
-[Tier(TestTier.All)]
+[Part(TestPart.ThirdParty)]
 public sealed class ClickHouseTests
 {
     private const string ServerPath = "/usr/sbin/clickhouse-server";

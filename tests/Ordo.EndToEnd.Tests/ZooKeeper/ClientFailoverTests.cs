@@ -3,7 +3,7 @@ using static Ordo.EndToEnd.Tests.ZooKeeper.ZooKeeperTesting;
 namespace Ordo.EndToEnd.Tests.ZooKeeper;
 
 /// <summary>Kills the Ordo leader while one of Apache's ZooKeeper clients is connected to it.</summary>
-[Tier(TestTier.All)]
+[Part(TestPart.ThirdParty)]
 public sealed class ClientFailoverTests
 {
     private const string ZkCliPath = "/usr/share/zookeeper/bin/zkCli.sh";

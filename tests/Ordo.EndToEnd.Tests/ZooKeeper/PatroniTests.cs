@@ -4,7 +4,7 @@ using static Ordo.EndToEnd.Tests.ZooKeeper.ZooKeeperTesting;
 namespace Ordo.EndToEnd.Tests.ZooKeeper;
 
 /// <summary>Runs two PostgreSQL servers under Patroni, which elects the primary through Ordo.</summary>
-[Tier(TestTier.All)]
+[Part(TestPart.ThirdParty)]
 public sealed class PatroniTests
 {
     [Fact]

@@ -29,7 +29,7 @@ public sealed class EtcdSimulationTests
     public void Invariants_hold_under_member_and_etcd_faults()
     {
         var firstSeed = (ulong)TestSeed.Get();
-        var count = TestRun.ChooseRoundCountByTier(defaultTier: 8, higherTiers: 30);
+        var count = TestRun.ChooseCount(usual: 8, exhaustive: 30);
         var (trimmed, overwritten) = (0L, 0L);
         var counters = new SimulationCounters();
         for (var seed = firstSeed; seed < firstSeed + (ulong)count; seed++)

@@ -3,10 +3,10 @@ using System.Globalization;
 namespace Ordo.Simulation.Tests.Fuzzing;
 
 /// <summary>Runs the fuzzer with AFL++.</summary>
-[Tier(TestTier.All)]
+[Part(TestPart.Fuzzing)]
 public sealed class AflRunTests
 {
-    [Fact(Timeout = TieredTestFramework.LongTimeoutMs)]
+    [Fact(Timeout = OrdoTestFramework.LongTimeoutMs)]
     public async Task Short_run_reports_the_coverage_of_each_target()
     {
         Prerequisite.RequirePrograms("afl-fuzz");

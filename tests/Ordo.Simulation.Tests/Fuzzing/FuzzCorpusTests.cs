@@ -49,8 +49,8 @@ public sealed class FuzzCorpusTests
         );
     }
 
-    [Theory(Timeout = TieredTestFramework.LongTimeoutMs)]
-    [Tier(TestTier.All)]
+    [Theory(Timeout = OrdoTestFramework.LongTimeoutMs)]
+    [Part(TestPart.Fuzzing)]
     [MemberData(nameof(TargetNames))]
     public void No_single_change_to_a_seed_fails(string name)
     {

@@ -27,8 +27,8 @@ public sealed class InjectedBugTests
         Assert.True(git.ExitCode == 0, $"The patch {name} no longer applies. Regenerate it. {error}");
     }
 
-    [Fact(Timeout = TieredTestFramework.LongTimeoutMs)]
-    [Tier(TestTier.All)]
+    [Fact(Timeout = OrdoTestFramework.LongTimeoutMs)]
+    [Part(TestPart.InjectedBugs)]
     public void Simulator_catches_every_injected_bug()
     {
         using var output = new StringWriter();

@@ -61,7 +61,7 @@ public sealed class LabExperimentTests
     [Fact]
     public void Invariants_hold_under_random_manual_faults()
     {
-        foreach (var seed in TestSeed.GetSeeds(0, TestRun.ChooseRoundCountByTier(defaultTier: 4, higherTiers: 12)))
+        foreach (var seed in TestSeed.GetSeeds(0, TestRun.ChooseCount(usual: 4, exhaustive: 12)))
         {
             var random = new SeededRandom(seed);
             var experiment = new LabExperiment(seed, 3 + random.Next(5));

@@ -11,16 +11,16 @@ public sealed class ClusterSimulationTests
     public void The_first_seeds_violate_no_invariant() =>
         SimulateSeedsAndAssertSuccess(
             firstSeed: 1,
-            count: TestRun.ChooseRoundCountByTier(defaultTier: 20, higherTiers: 60)
+            count: TestRun.ChooseCount(usual: 20, exhaustive: 60)
         );
 
-    [Fact(Timeout = TieredTestFramework.LongTimeoutMs)]
-    [Tier(TestTier.All)]
+    [Fact(Timeout = OrdoTestFramework.LongTimeoutMs)]
+    [Part(TestPart.Seeds)]
     public void Fresh_seeds_violate_no_invariant() =>
         SimulateSeedsAndAssertSuccess((ulong)TestSeed.Get(), count: RandomSeedCount);
 
     [Fact]
-    [Tier(TestTier.All)]
+    [Part(TestPart.Seeds)]
     public void A_replaced_member_that_is_slower_than_the_clients_catches_up_when_they_stop()
     {
         // The seed is known to produce this situation without lock clients, which would change the course of the run.
@@ -31,7 +31,7 @@ public sealed class ClusterSimulationTests
     }
 
     [Fact]
-    [Tier(TestTier.All)]
+    [Part(TestPart.Seeds)]
     public void Cluster_with_a_hung_disk_serves_again_after_a_slow_snapshot_transfer() =>
         SimulateSeedsAndAssertSuccess(firstSeed: 1189179790, count: 1);
 

@@ -7,7 +7,7 @@ namespace Ordo.Simulation.Tests.Runner;
 public sealed class DeterminismTests
 {
     public static TheoryData<ulong> Seeds =>
-        new(TestSeed.GetSeeds(TestRun.ChooseRoundCountByTier(defaultTier: 1, higherTiers: 3), variableCount: 0));
+        new(TestSeed.GetSeeds(TestRun.ChooseCount(usual: 1, exhaustive: 3), variableCount: 0));
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -69,7 +69,7 @@ public sealed class WorkloadTests
     [Fact]
     public void The_state_machine_depends_only_on_its_snapshot_and_repeats_no_number_after_restores()
     {
-        foreach (var seed in TestSeed.GetSeeds(1, TestRun.ChooseRoundCountByTier(defaultTier: 5, higherTiers: 100)))
+        foreach (var seed in TestSeed.GetSeeds(1, TestRun.ChooseCount(usual: 5, exhaustive: 100)))
         {
             var violation = InvariantViolationException.RunAndCaptureViolation(() =>
                 RunWorkloadOnStateMachineOnly(seed)

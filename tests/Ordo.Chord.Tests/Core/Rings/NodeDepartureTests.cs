@@ -14,7 +14,7 @@ public sealed class NodeDepartureTests
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(1);
 
     private static IEnumerable<ulong> RandomSeeds =>
-        TestSeed.GetSeeds(TestRun.ChooseRoundCountByTier(defaultTier: 20, higherTiers: 200), variableCount: 0);
+        TestSeed.GetSeeds(TestRun.ChooseCount(usual: 20, exhaustive: 200), variableCount: 0);
 
     [Theory]
     [InlineData(1, 1)]

@@ -22,7 +22,7 @@ public sealed class RegistryModeTests
     {
         foreach (
             var seed in TestSeed.GetSeeds(
-                TestRun.ChooseRoundCountByTier(defaultTier: 2, higherTiers: 8),
+                TestRun.ChooseCount(usual: 2, exhaustive: 8),
                 variableCount: 0
             )
         )

@@ -11,7 +11,7 @@ namespace Ordo.Raft.Tests.Schedules;
 /// </summary>
 public sealed class RandomRaftScheduleTests
 {
-    private static readonly int DefaultSeedCount = TestRun.ChooseRoundCountByTier(defaultTier: 1000, higherTiers: 2500);
+    private static readonly int DefaultSeedCount = TestRun.ChooseCount(usual: 1000, exhaustive: 2500);
 
     private static readonly string[] RequiredEventKinds =
     [

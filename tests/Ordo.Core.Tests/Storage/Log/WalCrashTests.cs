@@ -11,8 +11,8 @@ public sealed class WalCrashTests
     [Fact]
     public void Random_crashes_lose_no_flushed_records_and_add_none() =>
         SeededTestRunner.RunForEachSeed(
-            TestRun.ChooseRoundCountByTier(defaultTier: 500, higherTiers: 3000),
-            TestRun.ChooseRoundCountByTier(defaultTier: 500, higherTiers: 1000),
+            TestRun.ChooseCount(usual: 500, exhaustive: 3000),
+            TestRun.ChooseCount(usual: 500, exhaustive: 1000),
             random => new CrashScenario(random).Run()
         );
 

@@ -88,7 +88,7 @@ public sealed class OpenApiTests(SingleMemberFixture member) : IClassFixture<Sin
     }
 
     [Fact]
-    [Tier(TestTier.All)]
+    [Part(TestPart.ThirdParty)]
     public async Task Redocly_finds_no_errors()
     {
         var redocly = Path.Combine(GrpcJs.NodeModulesDirectory, ".bin", "redocly");

@@ -144,7 +144,7 @@ public sealed class RobustnessTests(WireServers servers) : WireTest(servers.GetO
         var random = new Random(TestSeed.Get());
         var connection = await ConnectAsync();
 
-        foreach (var sample in random.GetItems(samples, TestRun.ChooseRoundCountByTier(200, 1_000)))
+        foreach (var sample in random.GetItems(samples, TestRun.ChooseCount(200, 1_000)))
         {
             var request = new ZkRequest(sample.OpCode)
             {

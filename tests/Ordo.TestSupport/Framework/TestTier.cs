@@ -7,13 +7,13 @@ public enum TestTier
     Default,
 
     /// <summary>
-    /// <c>./test --integration</c>: tests that use real processes, clients in other languages, etcd or browsers, and
-    /// tests that run the commands in the documentation.
+    /// <c>./test --integration</c>: what CI runs. It adds at least one scenario with real processes for every feature,
+    /// for both log backends, and for the console in a browser.
     /// </summary>
     Integration,
 
     /// <summary>
-    /// <c>./test --all</c>: tests that build other versions or packages, boot machines, or use fresh seeds.
+    /// <c>./test --all</c>: long and exhaustive tests. Each belongs to a <see cref="TestPart"/>.
     /// </summary>
     All,
 }

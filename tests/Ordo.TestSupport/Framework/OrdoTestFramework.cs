@@ -5,10 +5,11 @@ using Xunit.v3;
 namespace Ordo.TestSupport;
 
 /// <summary>
-/// Extends xUnit's test discovery in two ways. It leaves out the tests above <see cref="TestRun.Tier"/>, and it gives
-/// every test a timeout, so that the test report names any test that hangs.
+/// Extends xUnit in three ways. It leaves out the tests that <see cref="TestRun"/> has not selected. It keeps each
+/// <see cref="TestKind"/> apart from the others. It also gives every test a timeout, so that the test report names any
+/// test that hangs.
 /// </summary>
-public sealed class TieredTestFramework : XunitTestFramework
+public sealed class OrdoTestFramework : XunitTestFramework
 {
     /// <summary>
     /// The timeout, in milliseconds, for the few tests that keep every core busy for ten minutes or more. They take
@@ -17,20 +18,39 @@ public sealed class TieredTestFramework : XunitTestFramework
     public const int LongTimeoutMs = 2 * 60 * 60 * 1000;
 
     /// <summary>Passes the heap limit from <c>tests/Directory.Build.props</c> on to child processes.</summary>
-    public TieredTestFramework() =>
+    public OrdoTestFramework() =>
         Environment.SetEnvironmentVariable(
             "DOTNET_GCHeapHardLimit",
             $"{GC.GetGCMemoryInfo().TotalAvailableMemoryBytes:X}"
         );
 
-    /// <summary>
-    /// The timeout of each test that sets none. It is more than twice the time that the slowest such test of the
-    /// current tier takes on a busy machine.
-    /// </summary>
+    /// <summary>The time after which a test counts as hung, unless it sets its own timeout.</summary>
     private static TimeSpan DefaultTimeout => TimeSpan.FromMinutes(TestRun.Tier == TestTier.All ? 30 : 10);
 
     protected override ITestFrameworkDiscoverer CreateDiscoverer(Assembly assembly) =>
-        new Discoverer(new XunitTestAssembly(assembly, null, assembly.GetName().Version));
+        new Discoverer(CreateTestAssembly(assembly));
+
+    protected override ITestFrameworkExecutor CreateExecutor(Assembly assembly) =>
+        new Executor(CreateTestAssembly(assembly));
+
+    private static XunitTestAssembly CreateTestAssembly(Assembly assembly) =>
+        new(assembly, null, assembly.GetName().Version);
+
+    private sealed class Executor(IXunitTestAssembly assembly) : XunitTestFrameworkExecutor(assembly)
+    {
+        public override async ValueTask RunTestCases(
+            IReadOnlyCollection<IXunitTestCase> testCases,
+            IMessageSink executionMessageSink,
+            ITestFrameworkExecutionOptions executionOptions,
+            CancellationToken cancellationToken
+        )
+        {
+            // Real-time tests wait for about half of their time, so two of them can share a core.
+            var slots = new TestSlots(TestRun.SlotDirectory, count: 2 * Environment.ProcessorCount);
+            var runner = new IsolatingAssemblyRunner(slots);
+            await runner.Run(TestAssembly, testCases, executionMessageSink, executionOptions, cancellationToken);
+        }
+    }
 
     private sealed class Discoverer(IXunitTestAssembly assembly) : XunitTestFrameworkDiscoverer(assembly)
     {
@@ -40,7 +60,7 @@ public sealed class TieredTestFramework : XunitTestFramework
             Func<ITestCase, ValueTask<bool>> discoveryCallback
         )
         {
-            if (TierAttribute.GetTier(testMethod.TestClass.Class, testMethod.Method) > TestRun.Tier)
+            if (!TestRun.Includes(TestClassification.Of(testMethod)))
             {
                 return ValueTask.FromResult(true); // True means that discovery continues with the next method.
             }

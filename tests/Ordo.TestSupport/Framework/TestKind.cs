@@ -1,0 +1,20 @@
+namespace Ordo.TestSupport;
+
+/// <summary>Determines which other tests may run at the same time as a test. The kinds run in this order.</summary>
+public enum TestKind
+{
+    /// <summary>
+    /// The result does not depend on how fast the test runs. Such tests may keep all cores busy, and run beside each
+    /// other.
+    /// </summary>
+    Deterministic,
+
+    /// <summary>
+    /// Timeouts on the system clock can change the result, as in any cluster of real processes. Such tests run only
+    /// beside a few others of their kind.
+    /// </summary>
+    RealTime,
+
+    /// <summary>The test needs real time and also keeps the cores busy, so it runs alone.</summary>
+    Exclusive,
+}
