@@ -66,14 +66,14 @@ internal sealed partial class ConnectionLimits : IDisposable
                 + "(ulimit -n). The member may also need more memory, because it allows only one connection per "
                 + "512 KiB of heap.",
             log,
-            TimeProvider.System
+            options.Clock
         );
         PendingConnectionLimiter = new ConnectionLimiter(
             "API",
             () => Math.Max(MinPendingConnectionLimit, GetMaxApiConnections() / 2),
             "Look for a client that connects without sending data.",
             log,
-            TimeProvider.System,
+            options.Clock,
             "connections that have sent nothing yet"
         );
         PeerLimiter = new ConnectionLimiter(
@@ -81,7 +81,7 @@ internal sealed partial class ConnectionLimits : IDisposable
             () => Math.Min(MaxPeerConnections, budget.GetMaxPeerConnections(_peakInProcessMemberCount)),
             "Make sure that only members can reach this port.",
             log,
-            TimeProvider.System
+            options.Clock
         );
 
         int GetMaxApiConnections() => Math.Min(maxConnections, budget.GetMaxApiConnections(_peakInProcessMemberCount));

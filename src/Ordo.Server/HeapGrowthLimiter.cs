@@ -16,7 +16,8 @@ internal static class HeapGrowthLimiter
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Limits the growth of the heap until the result is disposed.</summary>
-    public static IAsyncDisposable Start() => new Timer(_ => CollectIfNeeded(), null, CheckInterval, CheckInterval);
+    public static IAsyncDisposable Start(TimeProvider clock) =>
+        clock.CreateTimer(_ => CollectIfNeeded(), null, CheckInterval, CheckInterval);
 
     /// <summary>Returns the garbage of the startup to the system. An idle member would otherwise keep it for hours.</summary>
     public static void ReleaseStartupGarbage()

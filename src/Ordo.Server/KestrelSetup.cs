@@ -104,7 +104,7 @@ internal static class KestrelSetup
         kestrel.Listen(port, listen =>
             listen.Run(async connection =>
                 await (
-                    await ProtocolDetector.IsTlsAsync(connection)
+                    await ProtocolDetector.IsTlsAsync(connection, host.Clock)
                         ? tlsHandoff.HandOffAndWaitForCloseAsync(connection)
                         : ServePeerAsync(connection, host)
                 )

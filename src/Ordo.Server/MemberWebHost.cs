@@ -54,16 +54,12 @@ internal sealed class MemberWebHost(
     )
     {
         var portLimits = new ConnectionLimits(options, loggerFactory, FileDescriptorBudget.Current);
-        var apiPort = new MultiProtocolPort(
-            portLimits.ApiLimiter,
-            portLimits.PendingConnectionLimiter,
-            TimeProvider.System
-        );
+        var apiPort = new MultiProtocolPort(portLimits.ApiLimiter, portLimits.PendingConnectionLimiter, options.Clock);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton(loggerFactory);
         builder.Services.AddSingleton<IHostLifetime, NoopHostLifetime>();
         builder.Services.AddSingleton<AuthenticationThrottle>();
-        builder.Services.AddSingleton(new RequestMemoryLimiter(options.MaxRequestBytes));
+        builder.Services.AddSingleton(new RequestMemoryLimiter(options.MaxRequestBytes, options.Clock));
         builder.Services.AddRoutingCore();
         BrowserPolicyMiddleware.AddServices(builder.Services);
         builder.Services.AddSingleton(services => new Authenticator(
@@ -105,7 +101,7 @@ internal sealed class MemberWebHost(
         configure(builder.WebHost);
         var app = builder.Build();
         ConfigurePipeline(app, options);
-        var history = new MetricsHistory(host.Metrics.Meter, TimeProvider.System);
+        var history = new MetricsHistory(host.Metrics.Meter, options.Clock);
         history.MapEndpoint(app);
         return new MemberWebHost(
             app,
@@ -145,14 +141,17 @@ internal sealed class MemberWebHost(
 
     public async Task StopAsync()
     {
-        using var timeoutSource = new CancellationTokenSource(ShutdownTimeout);
+        using var timeoutSource = new CancellationTokenSource(ShutdownTimeout, options.Clock);
         await webApp.StopAsync(timeoutSource.Token);
     }
 
     public async ValueTask DisposeAsync()
     {
         // Disposing exports the final metrics. An unresponsive collector must not block the shutdown.
-        await Task.WhenAny(Task.Run(async () => await webApp.DisposeAsync()), Task.Delay(ShutdownTimeout));
+        await Task.WhenAny(
+            Task.Run(async () => await webApp.DisposeAsync()),
+            Task.Delay(ShutdownTimeout, options.Clock)
+        );
         history.Dispose();
         limits.Dispose();
     }
@@ -188,7 +187,7 @@ internal sealed class MemberWebHost(
 
     private static void ConfigurePipeline(WebApplication app, OrdoMemberOptions options)
     {
-        SlowClientGuard.Use(app, TimeProvider.System);
+        SlowClientGuard.Use(app, options.Clock);
         HttpOptionsHealthCheckMiddleware.Use(app);
         HeadRequestMiddleware.UseRoutingWithHeadAsGet(app);
         BrowserPolicyMiddleware.Use(app, options);

@@ -43,7 +43,8 @@ internal sealed class OrdoServer : IAsyncDisposable
     )
     {
         var address = KestrelSetup.ResolveListenAddress(options);
-        options = options with { Certificate = ReloadingCertificateProvider.Load(options.TlsFiles, loggerFactory) };
+        var certificate = ReloadingCertificateProvider.Load(options.TlsFiles, loggerFactory, options.Clock);
+        options = options with { Certificate = certificate };
         var host = MemberHostFactory.Open(options, loggerFactory);
         try
         {

@@ -67,11 +67,11 @@ internal sealed partial class ReloadingCertificateProvider
     public static ReloadingCertificateProvider? Load(
         TlsFilePaths files,
         ILoggerFactory loggerFactory,
-        TimeProvider? time = null
+        TimeProvider time
     ) =>
         files.CertificatePath.Length == 0
             ? null
-            : new(files, loggerFactory.CreateLogger<ReloadingCertificateProvider>(), time ?? TimeProvider.System);
+            : new(files, loggerFactory.CreateLogger<ReloadingCertificateProvider>(), time);
 
     /// <summary>Creates Kestrel options that use the current certificates for each new connection.</summary>
     /// <param name="membersOnly">Whether only members may connect.</param>

@@ -10,7 +10,7 @@ namespace Ordo.Server;
 /// response in memory for a long time. A user who is limited to a percentage of each quota may reserve the same
 /// percentage of this memory.
 /// </remarks>
-internal sealed class RequestMemoryLimiter(long maxBytes)
+internal sealed class RequestMemoryLimiter(long maxBytes, TimeProvider clock)
 {
     /// <summary>
     /// A request body up to this size does not count against the memory limit, because it uses less memory than the
@@ -46,7 +46,7 @@ internal sealed class RequestMemoryLimiter(long maxBytes)
                 return reservation;
             }
 
-            await Task.Delay(RetryInterval, cancellation);
+            await Task.Delay(RetryInterval, clock, cancellation);
         }
     }
 

@@ -12,7 +12,7 @@ internal static class ServerLogging
     /// Creates a logger factory. At the default level, <see cref="LogLevel.Warning"/>, it also logs the member's
     /// informational events, such as role changes.
     /// </summary>
-    public static ILoggerFactory CreateLoggerFactory(LogLevel minLevel) =>
+    public static ILoggerFactory CreateLoggerFactory(LogLevel minLevel, TimeProvider clock) =>
         LoggerFactory.Create(logging =>
         {
             logging.SetMinimumLevel(minLevel);
@@ -33,6 +33,6 @@ internal static class ServerLogging
                 console.FormatterName = LogLineFormatter.FormatterName;
                 console.LogToStandardErrorThreshold = LogLevel.Trace;
             });
-            logging.Services.AddSingleton<ConsoleFormatter>(new LogLineFormatter(TimeProvider.System));
+            logging.Services.AddSingleton<ConsoleFormatter>(new LogLineFormatter(clock));
         });
 }

@@ -44,7 +44,7 @@ internal static class ServerProcess
         CancellationToken stop
     )
     {
-        using var loggerFactory = ServerLogging.CreateLoggerFactory(options.LogLevel);
+        using var loggerFactory = ServerLogging.CreateLoggerFactory(options.LogLevel, options.Clock);
         var stopRequested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, RequestStop);
         using var interrupt = PosixSignalRegistration.Create(
@@ -55,7 +55,7 @@ internal static class ServerProcess
         await using var stopRegistration = stop.Register(() => stopRequested.TrySetResult());
         try
         {
-            await using var heapLimiter = HeapGrowthLimiter.Start();
+            await using var heapLimiter = HeapGrowthLimiter.Start(options.Clock);
             await using var traces = TraceExporter.Start(options);
             await using var server = OrdoServer.Build(options, loggerFactory);
             await server.StartAsync(CancellationToken.None); // Startup is quick, so it need not be cancelable.
@@ -87,7 +87,7 @@ internal static class ServerProcess
         await Task.WhenAny(
             server.MemberStartedTask,
             server.MemberStopReasonTask,
-            Task.Delay(MaxWaitBeforeReportingAddresses)
+            Task.Delay(MaxWaitBeforeReportingAddresses, options.Clock)
         );
         if (!server.MemberStopReasonTask.IsCompleted)
         {

@@ -26,10 +26,11 @@ internal sealed class FaultInjectingTransport(IClientTransport inner, OrdoFaults
         InProcessTransport transport,
         OrdoFaults faults,
         TimeSpan timeout,
+        TimeProvider clock,
         DeclarationService? declarations = null
     )
     {
-        var settings = InProcessTransport.CreateClientSettings(timeout);
+        var settings = InProcessTransport.CreateClientSettings(timeout, clock);
         settings = settings with
         {
             RetryPolicy = settings.RetryPolicy with { MaxRetries = 1 },

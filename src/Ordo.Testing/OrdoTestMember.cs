@@ -27,17 +27,18 @@ public sealed class OrdoTestMember : IAsyncDisposable
 
     private readonly MemoryDisk _disk = new();
     private readonly InProcessTransport _transport = new();
-    private readonly TimeSpan _callTimeout;
-    private readonly TimeProvider _timeProvider;
+    private readonly OrdoTestOptions _options;
+    private readonly TestMemberClock _clock;
     private readonly OrdoClient _client;
     private volatile MemberHost _host = null!;
+    private long _advancedTicks;
 
     private OrdoTestMember(OrdoTestOptions options)
     {
-        _timeProvider = options.TimeProvider ?? new ManualWallClock(OrdoTestOptions.DefaultStartTime);
-        _callTimeout = options.Timeout;
+        _options = options;
+        _clock = new TestMemberClock(() => options.GetUtcNow().AddTicks(Interlocked.Read(ref _advancedTicks)));
         Faults = new OrdoFaults(CreateLeaseFaults);
-        _client = FaultInjectingTransport.CreateClient(_transport, Faults, _callTimeout);
+        _client = FaultInjectingTransport.CreateClient(_transport, Faults, options.Timeout, _clock);
     }
 
     /// <summary>Gets the client to pass to the code under test.</summary>
@@ -67,14 +68,16 @@ public sealed class OrdoTestMember : IAsyncDisposable
     public void AdvanceTime(TimeSpan delta)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(delta, TimeSpan.Zero);
-        var timeProvider =
-            _timeProvider as ManualWallClock
-            ?? throw new InvalidOperationException(
+        if (_options.TimeProvider is not null)
+        {
+            throw new InvalidOperationException(
                 "AdvanceTime cannot be used, because this member uses the clock that you set in "
                     + $"{nameof(OrdoTestOptions)}.{nameof(OrdoTestOptions.TimeProvider)}. Advance that clock "
                     + "instead."
             );
-        timeProvider.Advance(delta);
+        }
+
+        Interlocked.Add(ref _advancedTicks, delta.Ticks);
     }
 
     /// <summary>Simulates a crash of the member's process, and restarts the member from its disk.</summary>
@@ -102,7 +105,7 @@ public sealed class OrdoTestMember : IAsyncDisposable
         await _host.DisposeAsync();
     }
 
-    internal static MemberHost OpenHost(MemoryDisk disk, TimeProvider timeProvider) =>
+    internal static MemberHost OpenHost(MemoryDisk disk, TestMemberClock clock) =>
         MemberHost.Open(
             new MemberHostOptions
             {
@@ -110,18 +113,19 @@ public sealed class OrdoTestMember : IAsyncDisposable
                 Members = [new ConfiguredMember(MemberId, new DnsEndPoint("localhost", 0), "")],
                 DataDirectory = "memory",
                 AllowsBootstrap = true,
+                Clock = clock,
+                UsesWallClockForClusterTime = true,
                 SegmentBytes = 9 * 1024 * 1024, // Just enough for the largest log record.
             },
             NullLoggerFactory.Instance,
-            disk,
-            timeProvider
+            disk
         );
 
     private LeaseFaults CreateLeaseFaults() => new(_host, _client);
 
     private async Task StartHostAsync()
     {
-        var host = OpenHost(_disk, _timeProvider);
+        var host = OpenHost(_disk, _clock);
         host.Start();
         await Task.WhenAny(host.StartupFinishedTask, host.StopReasonTask);
         if (host.StopReasonTask.IsCompleted)
@@ -130,16 +134,6 @@ public sealed class OrdoTestMember : IAsyncDisposable
         }
 
         _host = host;
-        _transport.Attach(host, _callTimeout);
+        _transport.Attach(host, _options.Timeout);
     }
-}
-
-/// <summary>A wall clock that moves only when the test advances it.</summary>
-internal sealed class ManualWallClock(DateTimeOffset start) : TimeProvider
-{
-    private long _advancedTicks;
-
-    public void Advance(TimeSpan delta) => Interlocked.Add(ref _advancedTicks, delta.Ticks);
-
-    public override DateTimeOffset GetUtcNow() => start.AddTicks(Interlocked.Read(ref _advancedTicks));
 }

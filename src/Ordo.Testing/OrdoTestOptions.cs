@@ -15,8 +15,9 @@ public sealed record OrdoTestOptions
     /// <summary>
     /// Gets how long a call may take in real time, from 10 ms to 10 minutes. The default is 1 minute.
     /// </summary>
-    /// <remarks>The default is far more than the member needs, so that tests also pass on a busy machine.</remarks>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(1);
+
+    internal DateTimeOffset GetUtcNow() => TimeProvider?.GetUtcNow() ?? DefaultStartTime;
 
     /// <summary>Validates and returns the given options. Returns the defaults if the argument is null.</summary>
     internal static OrdoTestOptions GetValidatedOrDefault(OrdoTestOptions? options)

@@ -39,17 +39,12 @@ public static class OrdoTestServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         var testOptions = OrdoTestOptions.GetValidatedOrDefault(options);
+        var clock = new TestMemberClock(testOptions.GetUtcNow);
         OrdoMemberServiceCollectionExtensions.AddMemberServices(services, member =>
             ConfigureSingleMember(member, testOptions.Timeout)
         );
         services.Replace(
-            ServiceDescriptor.Singleton<MemberHostOpener>(
-                (_, _) =>
-                    OrdoTestMember.OpenHost(
-                        new MemoryDisk(),
-                        testOptions.TimeProvider ?? new ManualWallClock(OrdoTestOptions.DefaultStartTime)
-                    )
-            )
+            ServiceDescriptor.Singleton<MemberHostOpener>((_, _) => OrdoTestMember.OpenHost(new MemoryDisk(), clock))
         );
         services.Replace(ServiceDescriptor.Singleton(provider => new OrdoFaults(() => CreateLeaseFaults(provider))));
         services.Replace(
@@ -58,6 +53,7 @@ public static class OrdoTestServiceCollectionExtensions
                     provider.GetRequiredService<EmbeddedMember>().Transport,
                     provider.GetRequiredService<OrdoFaults>(),
                     testOptions.Timeout,
+                    clock,
                     provider.GetService<DeclarationService>()
                 )
             )

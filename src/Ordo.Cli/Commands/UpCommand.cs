@@ -172,7 +172,7 @@ internal static class UpCommand
             StandardError.WriteLine($"stopping; the data stays in {Path.GetDirectoryName(folder.ConfigPath)}")
         );
         var commandLine = folder.CreateMemberCommandLine();
-        using var loggers = ServerLogging.CreateLoggerFactory(LogLevel.Warning);
+        using var loggers = ServerLogging.CreateLoggerFactory(LogLevel.Warning, TimeProvider.System);
         await using var traces = processes
             ? null
             : TraceExporter.Start(LoadMemberOptions(folder, folder.ClusterFile.Members[0]));

@@ -29,6 +29,8 @@ internal sealed class Authenticator(
     /// <summary>Whether a quorum has confirmed this member's state since the process started.</summary>
     private volatile bool _hasCaughtUp;
 
+    public TimeProvider Clock => host.Clock;
+
     /// <summary>
     /// The users in this member's copy of the replicated state. If the list is empty, access control is disabled.
     /// </summary>
@@ -109,7 +111,7 @@ internal sealed class Authenticator(
 
     private async ValueTask<bool> CompletesBeforeDeadlineAsync(Task task)
     {
-        await task.WaitAsync(deadline).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await task.WaitAsync(deadline, Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return task.IsCompleted;
     }
 }

@@ -146,7 +146,7 @@ internal sealed class Caller
         var isThrottled = hasFailed && !_authenticator.TryCountFailure(Address);
         if (isThrottled)
         {
-            await Task.Delay(AuthenticationThrottle.ThrottleDelay);
+            await Task.Delay(AuthenticationThrottle.ThrottleDelay, _authenticator.Clock);
         }
 
         var error = await CheckPermissionCatchingUpIfDeniedAsync(permission, name);

@@ -68,7 +68,7 @@ internal static partial class StartupSecurity
                 is not null
         )
         {
-            await Task.WhenAny(host.StopReasonTask, Task.Delay(FirstAdminRetryDelay));
+            await Task.WhenAny(host.StopReasonTask, Task.Delay(FirstAdminRetryDelay, host.Clock));
         }
     }
 

@@ -44,7 +44,7 @@ internal sealed partial class EmbeddedMember(
 
     /// <summary>Creates the application's client. The member closes the client's sessions before it stops.</summary>
     public OrdoClient CreateClient() =>
-        _client = new OrdoClient(InProcessTransport.CreateClientSettings(Options.Timeout), Transport)
+        _client = new OrdoClient(InProcessTransport.CreateClientSettings(Options.Timeout, Options.Clock), Transport)
         {
             Declarations = declarations,
         };
@@ -56,7 +56,7 @@ internal sealed partial class EmbeddedMember(
         WarnAboutConflictingSettings(options);
         var opensPorts = options.SelfMemberEntry.GetOpenPorts().Any();
         var address = opensPorts ? KestrelSetup.ResolveListenAddress(options) : null;
-        options.Certificate = ReloadingCertificateProvider.Load(options.TlsFiles, loggerFactory);
+        options.Certificate = ReloadingCertificateProvider.Load(options.TlsFiles, loggerFactory, options.Clock);
         var host = openHost(options, loggerFactory);
         _memberHost = host;
         if (address is not null)
@@ -129,7 +129,7 @@ internal sealed partial class EmbeddedMember(
         {
             await _client
                 .StreamPool.WaitUntilDrainedAsync()
-                .WaitAsync(Options.Timeout, cancellationToken)
+                .WaitAsync(Options.Timeout, Options.Clock, cancellationToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

@@ -2,6 +2,7 @@ using System.Threading.Channels;
 using Grpc.Core;
 using Ordo.Server.Grpc;
 using Ordo.Server.Operations;
+using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Embedded;
 
@@ -39,13 +40,14 @@ internal sealed class InProcessCall<TReply> : IAsyncStreamReader<TReply>
     /// </param>
     public static InProcessCall<TReply> Start(
         CallOptions options,
+        TimeProvider clock,
         bool deliversInline,
         Func<ChannelWriter<TReply>, CancellationToken, Task<OperationError?>> run,
         CancellationToken connectionClosed
     )
     {
         var call = new InProcessCall<TReply>(deliversInline);
-        _ = Task.Run(() => call.RunAsync(options, run, connectionClosed), CancellationToken.None);
+        _ = Task.Run(() => call.RunAsync(options, clock, run, connectionClosed), CancellationToken.None);
         return call;
     }
 
@@ -96,6 +98,7 @@ internal sealed class InProcessCall<TReply> : IAsyncStreamReader<TReply>
 
     private async Task RunAsync(
         CallOptions options,
+        TimeProvider clock,
         Func<ChannelWriter<TReply>, CancellationToken, Task<OperationError?>> run,
         CancellationToken connectionClosed
     )
@@ -104,7 +107,7 @@ internal sealed class InProcessCall<TReply> : IAsyncStreamReader<TReply>
         using var closeRegistration = connectionClosed.Register(() =>
             Abort(new Status(StatusCode.Unavailable, "The connection was closed."))
         );
-        using var deadlineTimer = StartDeadlineTimer(options.Deadline);
+        using var deadlineTimer = StartDeadlineTimer(options.Deadline ?? DateTime.MaxValue, clock);
         try
         {
             Aborted.ThrowIfCancellationRequested();
@@ -123,10 +126,10 @@ internal sealed class InProcessCall<TReply> : IAsyncStreamReader<TReply>
         }
     }
 
-    private Timer? StartDeadlineTimer(DateTime? deadline)
+    private ITimer? StartDeadlineTimer(DateTime deadline, TimeProvider clock)
     {
         // Start no timer if there is no deadline, or if the deadline is more than about 24 days away.
-        if (deadline - DateTime.UtcNow is not { TotalMilliseconds: < int.MaxValue } remaining)
+        if (GrpcDeadline.GetRemainingTime(deadline) is not { TotalMilliseconds: < int.MaxValue } remaining)
         {
             return null;
         }
@@ -138,7 +141,7 @@ internal sealed class InProcessCall<TReply> : IAsyncStreamReader<TReply>
             return null;
         }
 
-        return new Timer(_ => Abort(expired), state: null, remaining, Timeout.InfiniteTimeSpan);
+        return clock.CreateTimer(_ => Abort(expired), state: null, remaining, Timeout.InfiniteTimeSpan);
     }
 
     private void Abort(Status status)

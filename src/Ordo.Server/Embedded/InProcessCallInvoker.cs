@@ -143,6 +143,7 @@ internal sealed class InProcessCallInvoker(
         );
         return InProcessCall<TReply>.Start(
             options,
+            _host.Member.Clock,
             deliversInline,
             async (replies, cancellation) =>
             {

@@ -30,7 +30,7 @@ internal sealed class InProcessTransport : IClientTransport
     /// last quarter of that timeout. The last attempt therefore gets its reply before the call times out. As a result,
     /// a call that never found a leader fails as unavailable, and not with an unknown outcome.
     /// </remarks>
-    public static ClientSettings CreateClientSettings(TimeSpan callTimeout) =>
+    public static ClientSettings CreateClientSettings(TimeSpan callTimeout, TimeProvider clock) =>
         new(
             [Address],
             ClusterId: null,
@@ -38,7 +38,7 @@ internal sealed class InProcessTransport : IClientTransport
             ConnectTimeout: callTimeout,
             StallTimeout: callTimeout,
             MaxConnectBackoff,
-            TimeProvider.System,
+            clock,
             Random.Shared
         )
         {

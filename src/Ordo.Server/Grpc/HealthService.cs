@@ -53,7 +53,7 @@ internal sealed class HealthService(OperationHost host) : Health.HealthBase
                 );
             }
 
-            await Task.Delay(host.Member.ElectionTimeoutMax, linkedSource.Token)
+            await Task.Delay(host.Member.ElectionTimeoutMax, host.Member.Clock, linkedSource.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

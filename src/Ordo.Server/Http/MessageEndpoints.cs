@@ -167,7 +167,7 @@ internal static class MessageEndpoints
                 ConfirmStart = true,
             };
             var frames = call.Stream(MessageOperations.Subscribe, subscription);
-            return new MessageEventStream(frames, start, call.ReportReadLevel, TimeProvider.System);
+            return new MessageEventStream(frames, start, call.ReportReadLevel, call.Clock);
         }
 
         var request = new ReadMessagesRequest

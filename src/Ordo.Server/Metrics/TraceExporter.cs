@@ -13,7 +13,7 @@ namespace Ordo.Server.Metrics;
 /// An activity listener receives the spans of all members in the process. The process therefore has a single exporter,
 /// and a tag identifies the member.
 /// </remarks>
-internal sealed class TraceExporter(OpenTelemetrySdk sdk) : IAsyncDisposable
+internal sealed class TraceExporter(OpenTelemetrySdk sdk, TimeProvider clock) : IAsyncDisposable
 {
     /// <summary>Limits the final export, so that an unresponsive collector cannot block the shutdown.</summary>
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(1);
@@ -39,7 +39,8 @@ internal sealed class TraceExporter(OpenTelemetrySdk sdk) : IAsyncDisposable
                                 )
                         )
                         .UseOtlpExporter();
-                })
+                }),
+                options.Clock
             );
     }
 
@@ -47,5 +48,5 @@ internal sealed class TraceExporter(OpenTelemetrySdk sdk) : IAsyncDisposable
     private static bool IsMonitoringPath(PathString path) =>
         path.StartsWithSegments("/health", StringComparison.Ordinal) || path == "/metrics";
 
-    public async ValueTask DisposeAsync() => await Task.WhenAny(Task.Run(sdk.Dispose), Task.Delay(FlushTimeout));
+    public async ValueTask DisposeAsync() => await Task.WhenAny(Task.Run(sdk.Dispose), Task.Delay(FlushTimeout, clock));
 }

@@ -1,6 +1,7 @@
 using System.Text;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
+using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Multiplexing;
 
@@ -29,21 +30,22 @@ internal static class CleartextRejection
     /// <summary>
     /// Passes a connection to <paramref name="serveTls"/>, or rejects it if it does not start with TLS.
     /// </summary>
-    public static async Task ServeAsync(ConnectionContext connection, ConnectionDelegate serveTls)
+    public static async Task ServeAsync(ConnectionContext connection, ConnectionDelegate serveTls, TimeProvider time)
     {
-        if (await AcceptOrRejectAsync(connection))
+        if (await AcceptOrRejectAsync(connection, time))
         {
             await serveTls(connection);
         }
     }
 
-    private static async Task<bool> AcceptOrRejectAsync(ConnectionContext connection)
+    private static async Task<bool> AcceptOrRejectAsync(ConnectionContext connection, TimeProvider time)
     {
         var lifetime = connection.Features.Get<IConnectionLifetimeNotificationFeature>();
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(
+        using var ending = new TimeoutSource(
+            ProtocolDetector.DetectionTimeout,
+            time,
             lifetime?.ConnectionClosedRequested ?? default
         );
-        ending.CancelAfter(ProtocolDetector.DetectionTimeout);
         var input = connection.Transport.Input;
         try
         {

@@ -39,7 +39,7 @@ internal sealed class MultiProtocolPort(ConnectionLimiter limiter, ConnectionLim
         kestrel.Listen(port, listen =>
         {
             listen.Protocols = HttpProtocols.Http1AndHttp2;
-            listen.Use(next => connection => CleartextRejection.ServeAsync(connection, next));
+            listen.Use(next => connection => CleartextRejection.ServeAsync(connection, next, time));
             listen.UseHttps(tls);
         });
     }

@@ -47,9 +47,9 @@ internal sealed class ProtocolDetector(ConnectionLimiter limiter, TimeProvider t
     /// Ordo's cleartext peer handshake cannot be mistaken for TLS. That handshake starts with a length field, and the
     /// first bytes of a TLS record would decode to a length above the allowed maximum.
     /// </remarks>
-    public static async Task<bool> IsTlsAsync(ConnectionContext connection)
+    public static async Task<bool> IsTlsAsync(ConnectionContext connection, TimeProvider time)
     {
-        using var timeoutSource = new CancellationTokenSource(DetectionTimeout);
+        using var timeoutSource = new CancellationTokenSource(DetectionTimeout, time);
         var input = connection.Transport.Input;
         try
         {

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Google.Protobuf;
@@ -97,7 +96,7 @@ internal static class BackupOperations
         var chunks = Channel.CreateBounded<BackupChunk>(capacity: 1);
         var clusterId = call.Member.ClusterId;
         _ = Task.Factory.StartNew(
-            () => WriteBackup(clusterId, snapshot.Value, chunks.Writer),
+            () => WriteBackup(clusterId, snapshot.Value, chunks.Writer, call.Clock),
             CancellationToken.None,
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default
@@ -116,9 +115,14 @@ internal static class BackupOperations
         }
     }
 
-    private static void WriteBackup(Guid clusterId, StateSnapshot snapshot, ChannelWriter<BackupChunk> chunks)
+    private static void WriteBackup(
+        Guid clusterId,
+        StateSnapshot snapshot,
+        ChannelWriter<BackupChunk> chunks,
+        TimeProvider clock
+    )
     {
-        var (startedAt, sentBytes) = (Stopwatch.GetTimestamp(), 0L);
+        var (startedAt, sentBytes) = (clock.GetTimestamp(), 0L);
         try
         {
             BackupFile.Write(clusterId, snapshot, Send);
@@ -137,10 +141,10 @@ internal static class BackupOperations
             {
                 var data = ByteString.CopyFrom(bytes.Slice(start, Math.Min(MaxChunkBytes, bytes.Length - start)));
                 sentBytes += data.Length;
-                var aheadMs = (sentBytes / MaxBytesPerMs) - Stopwatch.GetElapsedTime(startedAt).TotalMilliseconds;
+                var aheadMs = (sentBytes / MaxBytesPerMs) - clock.GetElapsedTime(startedAt).TotalMilliseconds;
                 if (aheadMs >= 1)
                 {
-                    Thread.Sleep((int)aheadMs);
+                    Task.Delay(TimeSpan.FromMilliseconds(aheadMs), clock).GetAwaiter().GetResult();
                 }
 
                 chunks.WriteAsync(new BackupChunk { Data = data }).AsTask().GetAwaiter().GetResult();

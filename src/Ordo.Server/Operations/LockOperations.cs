@@ -154,7 +154,9 @@ internal static class LockOperations
     {
         var undo = new WithdrawLockClaimCommand(command.LockName, command.LeaseId, requestPosition);
         var cleanup = call.Host.Cleanup.SubmitUntilAppliedAsync(undo);
-        await cleanup.WaitAsync(call.Host.RequestTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await cleanup
+            .WaitAsync(call.Host.RequestTimeout, call.Clock)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return cleanup.IsCompletedSuccessfully
             ? error
             : new OperationError(

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Ordo.Protocol.V1;
+using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 using static Ordo.Client.OrdoErrorCode;
 using static Ordo.Server.Operations.RequestFields;
@@ -138,8 +139,7 @@ internal static class MessageOperations
             return ToEmptyFrame(cursor);
         }
 
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(call.Cancellation);
-        timeout.CancelAfter(TimeSpan.FromMilliseconds(waitMs));
+        using var timeout = new TimeoutSource(TimeSpan.FromMilliseconds(waitMs), call.Clock, call.Cancellation);
         try
         {
             var reader = new TopicReader(call.Member, read.Topic, cursor, call.Timeout);

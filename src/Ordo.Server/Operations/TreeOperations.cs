@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Ordo.Protocol.V1;
 using Ordo.Server.Access;
+using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 using static Ordo.Client.OrdoErrorCode;
 
@@ -140,8 +141,12 @@ internal static class TreeOperations
     )
     {
         var history = call.Member.TreeHistory;
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(call.Cancellation, call.Host.Stopping);
-        ending.CancelAfter(TimeSpan.FromMilliseconds(request.WaitMs));
+        using var ending = new TimeoutSource(
+            TimeSpan.FromMilliseconds(request.WaitMs),
+            call.Clock,
+            call.Cancellation,
+            call.Host.Stopping
+        );
 
         // The wait begins before the read, so that no change can fall between them.
         var wait = history.WaitAsync(request.Path, request.Recursive, ending.Token);

@@ -10,8 +10,10 @@ namespace Ordo.Server.Runtime;
 internal static class DataDirectories
 {
     /// <summary>The production sources of GUIDs, random numbers and the current time.</summary>
+#pragma warning disable RS0030 // Commands such as restore open a directory without a member, whose clock they could use.
     public static MemberEnvironment SystemEnvironment { get; } =
         new(Guid.NewGuid, () => (ulong)Random.Shared.NextInt64(), TimeProvider.System.GetUtcNow);
+#pragma warning restore RS0030
 
     /// <summary>Locks and opens the directory of a member. Creates the directory if it does not exist.</summary>
     public static MemberDirectory Open(string path, MemberId member) =>

@@ -60,4 +60,7 @@ internal sealed record LogBackendContext(
     Action<MemberInput> PostInput,
     Action<Exception> FailMember,
     ILogger Logger
-);
+)
+{
+    public TimeProvider Clock => Options.Clock;
+}

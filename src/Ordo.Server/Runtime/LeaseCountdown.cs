@@ -9,7 +9,7 @@ namespace Ordo.Server.Runtime;
 /// The timers that expire leases run on only one member. Every member applies the same renewals at nearly the same
 /// time, so any member can make an estimate.
 /// </remarks>
-internal sealed class LeaseCountdown : IStateListener
+internal sealed class LeaseCountdown(TimeProvider clock) : IStateListener
 {
     private readonly Dictionary<ulong, Instant> _renewedAt = [];
     private Instant _restartedAt;
@@ -18,12 +18,12 @@ internal sealed class LeaseCountdown : IStateListener
     public void RestartAll()
     {
         _renewedAt.Clear();
-        _restartedAt = StepClock.Now;
+        _restartedAt = clock.GetInstant();
     }
 
     public long GetRemainingMs(LeaseState lease)
     {
-        var elapsed = StepClock.Now - _renewedAt.GetValueOrDefault(lease.Id, _restartedAt);
+        var elapsed = clock.GetInstant() - _renewedAt.GetValueOrDefault(lease.Id, _restartedAt);
         return Math.Max(0, lease.TtlMs - (long)elapsed.TotalMilliseconds);
     }
 
@@ -40,7 +40,7 @@ internal sealed class LeaseCountdown : IStateListener
                     _renewedAt.Remove(ended.LeaseId);
                     break;
                 case LeaseChanged renewed:
-                    _renewedAt[renewed.LeaseId] = StepClock.Now;
+                    _renewedAt[renewed.LeaseId] = clock.GetInstant();
                     break;
             }
         }

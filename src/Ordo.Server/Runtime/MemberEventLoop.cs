@@ -48,19 +48,19 @@ internal sealed class MemberEventLoop(
     /// <summary>Runs the event loop until the token is canceled or a step throws an exception.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
-        await using var timer = new Timer(_ => inbox.Post(new WakeUpInput()));
+        await using var timer = services.Clock.CreateStoppedTimer(() => inbox.Post(new WakeUpInput()));
 
         // The recovered state comes from a snapshot, so the listeners have seen none of the events that led to it.
         _listeners.OnEvents([new SnapshotInstalled(member.State.Position)], member.State);
         while (!stop.IsCancellationRequested)
         {
-            var time = services.Clock.Read();
+            var time = services.ReadStepTime();
             var nextStepAt = Step(time);
             ReportToSupervisor();
-            var mustYield = StepClock.Now - time.Now > LongStepDuration;
+            var mustYield = services.Clock.GetInstant() - time.Now > LongStepDuration;
             if (nextStepAt > time.Now)
             {
-                ScheduleWakeUp(timer, nextStepAt, time.Now);
+                ScheduleWakeUp(timer, nextStepAt);
                 await inbox.WaitToTakeAsync(stop);
             }
 
@@ -193,7 +193,7 @@ internal sealed class MemberEventLoop(
     {
         _metrics.Features.RecordSizes(member.State);
         _metrics.SetStatistics(member.Statistics);
-        _metrics.StepResponsesStartedAt = StepClock.Now;
+        _metrics.StepResponsesStartedAt = services.Clock.GetInstant();
         if (_hasNewPeerStatus)
         {
             _hasNewPeerStatus = false;
@@ -208,12 +208,12 @@ internal sealed class MemberEventLoop(
     /// Makes the timer wake the loop no later than the given time. A timer that is due earlier is left unchanged,
     /// because an extra step is harmless.
     /// </summary>
-    private void ScheduleWakeUp(Timer timer, Instant dueAt, Instant now)
+    private void ScheduleWakeUp(ITimer timer, Instant dueAt)
     {
         if (dueAt < _timerDueAt)
         {
             _timerDueAt = dueAt;
-            timer.Change(StepClock.GetTimerDelay(now, dueAt), Timeout.InfiniteTimeSpan);
+            services.Clock.Schedule(timer, dueAt);
         }
     }
 }

@@ -30,20 +30,10 @@ internal sealed class MemberHost : IAsyncDisposable
     /// <param name="options">The settings of the member.</param>
     /// <param name="loggerFactory">Creates the loggers.</param>
     /// <param name="disk">The data directory.</param>
-    /// <param name="time">The clock for peer connections and log throttling.</param>
-    /// <param name="clock">
-    /// The clock by which idempotency keys and sessions expire, or null for the system clock.
-    /// </param>
-    internal MemberHost(
-        MemberHostOptions options,
-        ILoggerFactory loggerFactory,
-        IDisk disk,
-        TimeProvider time,
-        TimeProvider? clock = null
-    )
+    internal MemberHost(MemberHostOptions options, ILoggerFactory loggerFactory, IDisk disk)
     {
         _options = options;
-        var environment = DataDirectories.SystemEnvironment with { GetUtcNow = time.GetUtcNow };
+        var environment = DataDirectories.SystemEnvironment with { GetUtcNow = Clock.GetUtcNow };
         var directory = MemberDirectory.Open(
             disk,
             options.DataDirectory,
@@ -62,18 +52,19 @@ internal sealed class MemberHost : IAsyncDisposable
         }
 
         Metrics = new MemberMetrics(options.SelfId);
+        LeaseCountdown = new LeaseCountdown(Clock);
         var log = loggerFactory.CreateLogger<MemberHost>();
-        _services = new MemberServices(options, directory, new StepClock(clock), Metrics, new WaitingReads(), log)
+        _services = new MemberServices(options, directory, Metrics, new WaitingReads(), log)
         {
             OnRoleChanged = LeaseCountdown.RestartAll,
         };
         AddStateListener(TreeHistory);
         AddStateListener(LeaseCountdown);
-        AuditLog = new AuditLog(loggerFactory.CreateLogger(AuditLog.Category), options.SelfId, time);
-        _supervisor = new MemberSupervisor(_lifecycle, _services, loggerFactory, time);
+        AuditLog = new AuditLog(loggerFactory.CreateLogger(AuditLog.Category), options.SelfId, Clock);
+        _supervisor = new MemberSupervisor(_lifecycle, _services, loggerFactory);
         _gateway = new RequestGateway(_supervisor, Metrics);
         _readiness = new SharedRead<Readiness>(ProbeReadinessAsync);
-        Peers.Membership = new MembershipRequests(_gateway, Peers, options, time);
+        Peers.Membership = new MembershipRequests(_gateway, Peers, options);
 #pragma warning disable VSTHRD011 // Task.Run avoids a deadlock on the caller's synchronization context.
         _shutdown = new Lazy<Task>(() => Task.Run(_supervisor.ShutDownAsync));
 #pragma warning restore VSTHRD011
@@ -85,6 +76,9 @@ internal sealed class MemberHost : IAsyncDisposable
     /// <summary>The ID of the cluster, or an empty ID before the member belongs to one.</summary>
     public Guid ClusterId => _lifecycle.Status.Identity.Configuration?.ClusterId ?? Guid.Empty;
 
+    /// <inheritdoc cref="MemberSettings.Clock"/>
+    public TimeProvider Clock => _options.Clock;
+
     public MemberMetrics Metrics { get; }
 
     public TreeHistory TreeHistory { get; } = new();
@@ -93,7 +87,7 @@ internal sealed class MemberHost : IAsyncDisposable
 
     public MembershipRequests Membership => Peers.Membership;
 
-    public LeaseCountdown LeaseCountdown { get; } = new();
+    public LeaseCountdown LeaseCountdown { get; }
 
     public AuditLog AuditLog { get; }
 
@@ -155,6 +149,9 @@ internal sealed class MemberHost : IAsyncDisposable
     /// <inheritdoc cref="MemberMilestones.StopReason"/>
     public Task<string?> StopReasonTask => _supervisor.Milestones.StopReason;
 
+    /// <summary>After disposal, completes when the data directory is unlocked. A hung disk delays that.</summary>
+    public Task DirectoryReleasedTask { get; private set; } = Task.CompletedTask;
+
     /// <summary>Opens a member's data directory, and creates it if necessary.</summary>
     /// <exception cref="MemberStartException">The directory cannot be used.</exception>
     public static MemberHost Open(MemberHostOptions options, ILoggerFactory loggerFactory) =>
@@ -162,23 +159,16 @@ internal sealed class MemberHost : IAsyncDisposable
         {
             var disk = PosixDisk.CreateDirectory(options.DataDirectory);
             OwnerOnlyFiles.RestrictDataFilesToOwner(options.DataDirectory);
-            return new MemberHost(options, loggerFactory, disk, TimeProvider.System);
+            return new MemberHost(options, loggerFactory, disk);
         });
 
     /// <summary>Opens a member on any disk, such as one in memory.</summary>
     /// <param name="options">The member's options. The data directory path in them is used only in messages.</param>
     /// <param name="loggerFactory">Creates the loggers.</param>
     /// <param name="disk">The data directory.</param>
-    /// <param name="clock">
-    /// The clock by which idempotency keys and sessions expire. Timeouts always use the system clock.
-    /// </param>
     /// <exception cref="MemberStartException">The directory cannot be used.</exception>
-    public static MemberHost Open(
-        MemberHostOptions options,
-        ILoggerFactory loggerFactory,
-        IDisk disk,
-        TimeProvider? clock = null
-    ) => OpenOrExplain(options, () => new MemberHost(options, loggerFactory, disk, TimeProvider.System, clock));
+    public static MemberHost Open(MemberHostOptions options, ILoggerFactory loggerFactory, IDisk disk) =>
+        OpenOrExplain(options, () => new MemberHost(options, loggerFactory, disk));
 
     /// <summary>
     /// Adds a listener for the events of the state. Call this method only before <see cref="Start"/>.
@@ -231,7 +221,7 @@ internal sealed class MemberHost : IAsyncDisposable
             return error;
         }
 
-        var now = StepClock.Now;
+        var now = Clock.GetInstant();
         if (Metrics.IsRequestTimingEnabled)
         {
             caller = new CommandLatencyRecorder(caller, CommandLatencyRecorder.GetOperationName(command), now, Metrics);
@@ -240,7 +230,7 @@ internal sealed class MemberHost : IAsyncDisposable
         if (trace.TraceFlags.HasFlag(ActivityTraceFlags.Recorded) && MemberTraceTimings.ActivitySource.HasListeners())
         {
             var operation = CommandLatencyRecorder.GetOperationName(command);
-            caller = new TracingCommandCallback(caller, operation, trace, Id, Metrics.TraceTimings);
+            caller = new TracingCommandCallback(caller, operation, trace, Id, Metrics.TraceTimings, Clock);
         }
 
         _gateway.Submit(new SubmitCommandInput(caller, command, session, now + timeout, principal));
@@ -252,7 +242,7 @@ internal sealed class MemberHost : IAsyncDisposable
     public Task<ReadOutcome<T>> ReadAsync<T>(Func<IStateView, T> read, bool local, TimeSpan timeout)
     {
         var task = new ReadCompletionSource<T>(read);
-        var now = StepClock.Now;
+        var now = Clock.GetInstant();
         IStateReadCallback caller =
             !local && Metrics.IsRequestTimingEnabled ? new ReadLatencyRecorder(task, now, Metrics) : task;
         _gateway.Submit(new ReadInput(caller, local, now + timeout));
@@ -275,7 +265,7 @@ internal sealed class MemberHost : IAsyncDisposable
         where T : class
     {
         var caller = new WaitingReadCompletionSource<T>(name, read, _services.WaitingReads);
-        _gateway.Submit(new ReadInput(caller, local, StepClock.Now + timeout));
+        _gateway.Submit(new ReadInput(caller, local, Clock.GetInstant() + timeout));
         await using var registration = cancellationToken.UnsafeRegister(
             static (caller, token) => ((WaitingReadCompletionSource<T>)caller!).TrySetCanceled(token),
             caller
@@ -307,7 +297,7 @@ internal sealed class MemberHost : IAsyncDisposable
             _options.Members,
             Peers.Links.GetLastReceivedHandshake,
             info,
-            unreachableBefore: StepClock.Now + (-3 * _options.ElectionTimeoutMax),
+            unreachableBefore: Clock.GetInstant() + (-3 * _options.ElectionTimeoutMax),
             new LogBackendStatus(backend.Factory.Name, backend.Endpoints, IsHealthy: problem is null, problem ?? "")
         );
     }
@@ -321,10 +311,10 @@ internal sealed class MemberHost : IAsyncDisposable
 
         // Do not wait for the directory to be unlocked if a disk operation hangs. The directory then stays locked until
         // that operation returns or the process ends.
-        var release = ReleaseDirectoryAsync();
+        DirectoryReleasedTask = ReleaseDirectoryAsync();
         if (!_supervisor.IsDirectoryInUse)
         {
-            await release;
+            await DirectoryReleasedTask;
         }
     }
 
@@ -357,7 +347,7 @@ internal sealed class MemberHost : IAsyncDisposable
     private Task<Readiness> ProbeReadinessAsync()
     {
         var result = new TaskCompletionSource<Readiness>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var probe = new ReadinessProbe(_lifecycle, () => StepClock.Now, ElectionTimeoutMax, result.SetResult);
+        var probe = new ReadinessProbe(_lifecycle, Clock.GetInstant, ElectionTimeoutMax, result.SetResult);
         _gateway.Submit(probe.CreateInput());
         return result.Task;
     }

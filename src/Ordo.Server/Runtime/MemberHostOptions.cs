@@ -55,6 +55,12 @@ internal sealed record MemberHostOptions : MemberSettings
     /// <summary>Whether the member runs inside an application instead of in <c>ordo serve</c>.</summary>
     public bool IsEmbedded { get; init; }
 
+    /// <summary>
+    /// Whether cluster time follows the clock's date instead of its monotonic time. Ordo.Testing sets this, so that a
+    /// test can expire idempotency keys without firing every timeout. A real wall clock can jump, so servers never do.
+    /// </summary>
+    public bool UsesWallClockForClusterTime { get; init; }
+
     public LifecycleOptions CreateLifecycleOptions()
     {
         // A new member normally waits to be contacted by an existing cluster before it bootstraps. No cluster can

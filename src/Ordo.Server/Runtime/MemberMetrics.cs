@@ -118,7 +118,7 @@ internal sealed class MemberMetrics : IDisposable
     /// <summary>How often the running member found a corrupt file and began to repair it.</summary>
     public long CorruptionRepairCount => Interlocked.Read(ref _corruptionRepairCount);
 
-    private MemberStats? Statistics
+    internal MemberStats? Statistics
     {
         get
         {
@@ -159,7 +159,6 @@ internal sealed class MemberMetrics : IDisposable
         }
 
         RecordCatchingListenerErrors(_flushDurationHistogram, duration.TotalSeconds);
-        TraceTimings.RecordFlush(duration);
     }
 
     /// <summary>Records a completed request. One that never reached the event loop has a duration of zero.</summary>

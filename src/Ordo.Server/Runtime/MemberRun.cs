@@ -57,6 +57,7 @@ internal sealed class MemberRun(MemberSupervisor supervisor, MemberServices serv
         using var storageThread = new StorageThread(
             storage,
             services.Metrics,
+            services.Clock,
             $"ordo-log-{options.SelfId}",
             Inbox.Post,
             supervisor.Fail
@@ -65,7 +66,7 @@ internal sealed class MemberRun(MemberSupervisor supervisor, MemberServices serv
             options.CreateMemberOptions(identity),
             storage.RecoveredState,
             (ulong)Random.Shared.NextInt64(),
-            services.Clock.Read()
+            services.ReadStepTime()
         );
         var snapshots = new SnapshotJobRunner(
             storage,

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Ordo.Primitives;
 using Ordo.Replication;
 
 namespace Ordo.Server.Runtime;
@@ -9,15 +10,29 @@ namespace Ordo.Server.Runtime;
 internal sealed record MemberServices(
     MemberHostOptions Options,
     MemberDirectory Directory,
-    StepClock Clock,
     MemberMetrics Metrics,
     WaitingReads WaitingReads,
     ILogger Logger
 )
 {
+    public TimeProvider Clock => Options.Clock;
+
     /// <summary>The listeners from <see cref="MemberHost.AddStateListener"/>.</summary>
     public List<IStateListener> AddedListeners { get; } = [];
 
     /// <summary>Runs on the event loop after the leader or the availability of the log has changed.</summary>
     public Action? OnRoleChanged { get; init; }
+
+    /// <summary>Reads the time for one step of the event loop.</summary>
+    public StepTime ReadStepTime()
+    {
+        var unixMs = Math.Max(0, Clock.GetUtcNow().ToUnixTimeMilliseconds());
+        var time = new StepTime(Clock.GetInstant(), unixMs);
+        if (Options.UsesWallClockForClusterTime)
+        {
+            return time with { ClusterClockInstant = new Instant(unixMs * TimeSpan.MicrosecondsPerMillisecond) };
+        }
+
+        return time;
+    }
 }

@@ -20,24 +20,19 @@ internal sealed class MemberSupervisor : IAsyncDisposable
 
     private readonly Lock _lock = new();
     private readonly MemberServices _services;
-    private readonly Timer _timer;
+    private readonly ITimer _timer;
     private volatile MemberRun? _run;
     private volatile LocalMemberInfo? _infoAtLastRoleChange;
     private Task _runTask = Task.CompletedTask;
     private Task _shutdownTask = Task.CompletedTask;
     private bool _isDisposed;
 
-    public MemberSupervisor(
-        MemberLifecycle lifecycle,
-        MemberServices services,
-        ILoggerFactory loggerFactory,
-        TimeProvider time
-    )
+    public MemberSupervisor(MemberLifecycle lifecycle, MemberServices services, ILoggerFactory loggerFactory)
     {
         Lifecycle = lifecycle;
         _services = services;
-        _timer = new Timer(_ => UpdateOrFail(lifecycle.Tick));
-        Peers = new PeerHost(this, services, loggerFactory, time);
+        _timer = services.Clock.CreateStoppedTimer(() => UpdateOrFail(lifecycle.Tick));
+        Peers = new PeerHost(this, services, loggerFactory);
         Milestones.OnStatusChanged(lifecycle.Status);
     }
 
@@ -82,7 +77,7 @@ internal sealed class MemberSupervisor : IAsyncDisposable
     {
         lock (_lock)
         {
-            report(StepClock.Now);
+            report(_services.Clock.GetInstant());
             while (Lifecycle.Effects.TryDequeue(out var effect))
             {
                 Execute(effect);
@@ -91,7 +86,7 @@ internal sealed class MemberSupervisor : IAsyncDisposable
             Milestones.OnStatusChanged(Lifecycle.Status);
             if (!_isDisposed && Lifecycle.NextTickAt < Instant.DistantFuture)
             {
-                _timer.Change(StepClock.GetTimerDelay(StepClock.Now, Lifecycle.NextTickAt), Timeout.InfiniteTimeSpan);
+                _services.Clock.Schedule(_timer, Lifecycle.NextTickAt);
             }
         }
     }
@@ -110,7 +105,7 @@ internal sealed class MemberSupervisor : IAsyncDisposable
             await Milestones.Stopped;
             await DisposeAsync();
         });
-        while (await Task.WhenAny(_shutdownTask, Task.Delay(HungDiskCheckInterval)) != _shutdownTask)
+        while (await Task.WhenAny(_shutdownTask, Task.Delay(HungDiskCheckInterval, _services.Clock)) != _shutdownTask)
         {
             if (!WaitForLifecycleWrite())
             {
@@ -167,9 +162,15 @@ internal sealed class MemberSupervisor : IAsyncDisposable
     /// <summary>Waits until the lock is free. Returns false if it is held so long that the disk must be hung.</summary>
     private bool WaitForLifecycleWrite()
     {
-        if (!_lock.TryEnter(MemberLifecycle.StorageCloseTimeout))
+        var startedAt = _services.Clock.GetTimestamp();
+#pragma warning disable RS0030 // Waiting for a lock cannot be canceled, so this loop polls the member's clock.
+        while (!_lock.TryEnter(HungDiskCheckInterval))
+#pragma warning restore RS0030
         {
-            return false;
+            if (_services.Clock.GetElapsedTime(startedAt) >= MemberLifecycle.StorageCloseTimeout)
+            {
+                return false;
+            }
         }
 
         _lock.Exit();

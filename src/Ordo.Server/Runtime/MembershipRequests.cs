@@ -12,12 +12,7 @@ namespace Ordo.Server.Runtime;
 /// Only the leader can execute these requests, so other members forward them over the peer connection. A client behind
 /// a load balancer, such as the web console, could not reach the leader itself.
 /// </remarks>
-internal sealed class MembershipRequests(
-    RequestGateway gateway,
-    PeerHost peers,
-    MemberHostOptions options,
-    TimeProvider time
-)
+internal sealed class MembershipRequests(RequestGateway gateway, PeerHost peers, MemberHostOptions options)
 {
     /// <summary>How often a request checks whether the leader or the members have changed.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
@@ -57,10 +52,10 @@ internal sealed class MembershipRequests(
         }
 
         var canChange = to != before.Value && peers.Links.Count > 0;
-        var deadline = StepClock.Now + (2 * options.ElectionTimeoutMax);
-        while (canChange && StepClock.Now < deadline)
+        var deadline = options.Clock.GetInstant() + (2 * options.ElectionTimeoutMax);
+        while (canChange && options.Clock.GetInstant() < deadline)
         {
-            await Task.Delay(PollInterval, time);
+            await Task.Delay(PollInterval, options.Clock);
             if (await gateway.GetInfoAsync() is { LeaderId: { IsNone: false } after } && after != before)
             {
                 return (before.Value, after.Value);
@@ -78,7 +73,7 @@ internal sealed class MembershipRequests(
         TimeSpan timeout
     )
     {
-        var deadline = StepClock.Now + timeout;
+        var deadline = options.Clock.GetInstant() + timeout;
         var info = await gateway.GetInfoAsync();
         if (IsFollower(info))
         {
@@ -141,7 +136,7 @@ internal sealed class MembershipRequests(
             peers.Links.Send([(info.LeaderId, new ForwardedMembershipRequest(id, principal, request))]);
             while (!pending.Task.IsCompleted)
             {
-                if (StepClock.Now >= deadline || await gateway.GetInfoAsync() is not { } current)
+                if (options.Clock.GetInstant() >= deadline || await gateway.GetInfoAsync() is not { } current)
                 {
                     return (0, TimedOut);
                 }
@@ -163,7 +158,7 @@ internal sealed class MembershipRequests(
                     );
                 }
 
-                await Task.Delay(PollInterval, time);
+                await Task.Delay(PollInterval, options.Clock);
             }
         }
         finally
@@ -226,7 +221,7 @@ internal sealed class MembershipRequests(
 
         var caller = new CommandCompletionSource();
         gateway.Submit(new MembershipChangeInput(caller, change, principal));
-        await Task.WhenAny(caller.Task, Task.Delay(timeout, time));
+        await Task.WhenAny(caller.Task, Task.Delay(timeout, options.Clock));
         return (change.MemberNumber, caller.Task.IsCompleted ? (await caller.Task).Failure : TimedOut);
     }
 
@@ -238,7 +233,12 @@ internal sealed class MembershipRequests(
         }
 
         var request = peers.CreateOutgoingHandshake(MemberId.None);
-        var (handshake, error, _) = await PeerLink.ProbeWithHandshakeAsync(endpoint, request, peers.Certificates);
+        var (handshake, error, _) = await PeerLink.ProbeWithHandshakeAsync(
+            endpoint,
+            request,
+            peers.Certificates,
+            options.Clock
+        );
         if (handshake is null)
         {
             var reason =

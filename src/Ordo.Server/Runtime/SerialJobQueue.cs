@@ -55,7 +55,9 @@ internal sealed class SerialJobQueue
         {
             if (_jobs.Count == 0)
             {
+#pragma warning disable RS0030 // This timeout only frees an idle thread, which must happen even if the clock is stopped.
                 Monitor.Wait(_jobs, WorkerIdleTimeout);
+#pragma warning restore RS0030
             }
 
             _isWorkerRunning = _jobs.TryDequeue(out var job);

@@ -1,32 +1,38 @@
-using System.Diagnostics;
+using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.Replication;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>The only thread that writes a member's log. It drives <see cref="LogWorker"/> in real time.</summary>
+/// <summary>The only thread that writes a member's log. It drives <see cref="LogWorker"/>.</summary>
 internal sealed class StorageThread : IDisposable
 {
     private readonly LogWorker _logWorker;
     private readonly Action<Exception> _onFailure;
-    private readonly LogJobQueue _jobs = new();
+    private readonly LogJobQueue _jobs;
+    private readonly TimeProvider _clock;
     private readonly Thread _thread;
-    private long _flushStartedAt;
+    private Instant _flushStartedAt;
 
     public StorageThread(
         MemberStorage storage,
         MemberMetrics metrics,
+        TimeProvider clock,
         string name,
         Action<MemberInput> report,
         Action<Exception> onFailure
     )
     {
+        _clock = clock;
+        _jobs = new LogJobQueue(clock);
         _logWorker = new LogWorker(storage, input =>
         {
             if (input is LogRecordPersistedInput persisted)
             {
                 // Record the flush first, so that the metrics include it by the time a client gets its response.
-                var duration = Stopwatch.GetElapsedTime(_flushStartedAt);
+                var now = clock.GetInstant();
+                var duration = now - _flushStartedAt;
+                metrics.TraceTimings.RecordFlush(_flushStartedAt, now);
                 metrics.RecordFlush(duration, storage.FlushedBytes);
                 input = persisted with { FlushTime = duration };
             }
@@ -47,6 +53,7 @@ internal sealed class StorageThread : IDisposable
     {
         _jobs.CompleteAdding();
         _thread.Join();
+        _jobs.Dispose();
     }
 
     private void RunWorkerLoop()
@@ -81,7 +88,7 @@ internal sealed class StorageThread : IDisposable
             case LogWorkerAction.Wait:
                 return _logWorker.WaitTime;
             case LogWorkerAction.Flush:
-                _flushStartedAt = Stopwatch.GetTimestamp();
+                _flushStartedAt = _clock.GetInstant();
                 _logWorker.FlushAndReportRecord();
                 return TimeSpan.Zero;
             default:

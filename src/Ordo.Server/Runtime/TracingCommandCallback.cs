@@ -27,14 +27,13 @@ internal sealed class MemberTraceTimings
     public Instant StepStartedAt { get; set; }
 
     /// <summary>Records a flush that has just completed.</summary>
-    public void RecordFlush(TimeSpan duration)
+    public void RecordFlush(Instant start, Instant end)
     {
         if (!ActivitySource.HasListeners())
         {
             return;
         }
 
-        var now = StepClock.Now;
         lock (_lock)
         {
             if (_recentFlushes.Count == MaxRecentFlushes)
@@ -42,7 +41,7 @@ internal sealed class MemberTraceTimings
                 _recentFlushes.Dequeue();
             }
 
-            _recentFlushes.Enqueue((now + -duration, now));
+            _recentFlushes.Enqueue((start, end));
         }
     }
 
@@ -64,14 +63,15 @@ internal sealed class TracingCommandCallback(
     string operation,
     ActivityContext parent,
     int member,
-    MemberTraceTimings traces
+    MemberTraceTimings traces,
+    TimeProvider clock
 ) : ICommandCallback
 {
-    private readonly Instant _submittedAt = StepClock.Now;
+    private readonly Instant _submittedAt = clock.GetInstant();
     private Instant _dequeuedAt = Instant.DistantFuture;
 
     /// <summary>Records that the event loop has taken the command from the inbox.</summary>
-    public void OnDequeued() => _dequeuedAt = StepClock.Now;
+    public void OnDequeued() => _dequeuedAt = clock.GetInstant();
 
     public void OnCompleted(in CommandResult result, ulong position)
     {
@@ -90,7 +90,7 @@ internal sealed class TracingCommandCallback(
         var current = Activity.Current;
         try
         {
-            EmitSpans(error, StepClock.Now);
+            EmitSpans(error, clock.GetInstant());
         }
 #pragma warning disable CA1031 // An exception from an application's listener must not stop the event loop.
         catch (Exception failure)
@@ -105,7 +105,7 @@ internal sealed class TracingCommandCallback(
 
     private void EmitSpans(string? error, Instant now)
     {
-        var utcNow = DateTimeOffset.UtcNow;
+        var utcNow = clock.GetUtcNow();
         var kind = parent.IsRemote ? ActivityKind.Server : ActivityKind.Internal;
         using var commandSpan = MemberTraceTimings.ActivitySource.StartActivity(
             $"ordo.{operation}",

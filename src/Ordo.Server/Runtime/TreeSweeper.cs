@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.Runtime;
@@ -17,11 +16,11 @@ internal static class TreeSweeper
     public static async Task RunAsync(MemberHost host, TimeSpan interval)
     {
         (long ClusterTimeMs, long Timestamp)? lastSweep = null;
-        while (await Task.WhenAny(host.StopReasonTask, Task.Delay(interval)) != host.StopReasonTask)
+        while (await Task.WhenAny(host.StopReasonTask, Task.Delay(interval, host.Clock)) != host.StopReasonTask)
         {
             var (dueAtMs, nowMs) = await ReadTimesAsync(host);
             var estimatedNowMs = lastSweep is var (sweptAtMs, timestamp)
-                ? sweptAtMs + (long)Stopwatch.GetElapsedTime(timestamp).TotalMilliseconds
+                ? sweptAtMs + (long)host.Clock.GetElapsedTime(timestamp).TotalMilliseconds
                 : long.MaxValue;
             nowMs = Math.Max(nowMs, estimatedNowMs);
 
@@ -29,7 +28,7 @@ internal static class TreeSweeper
             while (dueAtMs <= nowMs && await TrySweepAsync(host))
             {
                 (dueAtMs, nowMs) = await ReadTimesAsync(host);
-                lastSweep = dueAtMs is null ? null : (nowMs, Stopwatch.GetTimestamp());
+                lastSweep = dueAtMs is null ? null : (nowMs, host.Clock.GetTimestamp());
             }
         }
     }

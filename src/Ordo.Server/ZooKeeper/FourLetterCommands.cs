@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Runtime.InteropServices;
 using System.Text;
+using Ordo.Server.Runtime;
 using Ordo.Shared;
 
 namespace Ordo.Server.ZooKeeper;
@@ -49,8 +50,7 @@ internal sealed class FourLetterCommands(ZooKeeperServices services)
     public async Task ServeAsync(string name, IPAddress address, PipeWriter output)
     {
         var parts = await ExecuteAsync(name, address);
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(services.Stopping);
-        timeout.CancelAfter(SendTimeout);
+        using var timeout = new TimeoutSource(SendTimeout, services.Host.Clock, services.Stopping);
         foreach (var text in parts)
         {
             // Do not flush every line, because some clients read from the socket only once.

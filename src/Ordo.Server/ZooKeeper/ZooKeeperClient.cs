@@ -26,7 +26,7 @@ internal sealed class ZooKeeperClient : IDisposable
     {
         _services = services;
         _stopRegistration = services.Stopping.Register(() => Disconnect("The member is stopping."));
-        Statistics = new ConnectionStatistics(services.Traffic);
+        Statistics = new ConnectionStatistics(services.Traffic, services.Host.Clock);
         EndPoint = (IPEndPoint)connection.RemoteEndPoint!;
         Address = EndPoint.Address.IsIPv4MappedToIPv6 ? EndPoint.Address.MapToIPv4() : EndPoint.Address;
         var certificate = connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate;

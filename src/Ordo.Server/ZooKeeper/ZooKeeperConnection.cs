@@ -31,7 +31,7 @@ internal sealed class ZooKeeperConnection : IDisposable
     private readonly EventQueue _events;
     private readonly ReplySender _sender;
     private readonly WatchRequests _watchRequests;
-    private long _timeSliceEndMs;
+    private long _timeSliceStartedAt;
 
     /// <summary>The memory that is reserved for the current request, or null if the request is small.</summary>
     private IDisposable? _requestReservation;
@@ -72,10 +72,10 @@ internal sealed class ZooKeeperConnection : IDisposable
             isOpen = await HandleAsync(new JuteReader(await SendWhileWaitingAsync(_transport.ReadAsync(length))));
             ReleaseRequestReservation();
 
-            if (Environment.TickCount64 > _timeSliceEndMs)
+            if (_services.Host.Clock.GetElapsedTime(_timeSliceStartedAt).TotalMilliseconds > TimeSliceMs)
             {
                 await Task.Yield();
-                _timeSliceEndMs = Environment.TickCount64 + TimeSliceMs;
+                _timeSliceStartedAt = _services.Host.Clock.GetTimestamp();
             }
         }
 
@@ -103,7 +103,7 @@ internal sealed class ZooKeeperConnection : IDisposable
 
         var task = input.AsTask();
         await _sender.SendUntilAsync(task);
-        _timeSliceEndMs = Environment.TickCount64 + TimeSliceMs;
+        _timeSliceStartedAt = _services.Host.Clock.GetTimestamp();
         return await task;
     }
 

@@ -82,9 +82,9 @@ internal sealed partial class ZooKeeperServer : IDisposable
     /// Kestrel closes a socket only after it has sent all output. A client that never reads would prevent that.
     /// </summary>
     /// <remarks>The delay applies even if the client has closed its side, because it may still be reading.</remarks>
-    private static async Task AbortAfterLingerAsync(Socket socket)
+    private async Task AbortAfterLingerAsync(Socket socket)
     {
-        await Task.Delay(LingerTime);
+        await Task.Delay(LingerTime, _services.Host.Clock);
         socket.Dispose();
     }
 
@@ -113,10 +113,9 @@ internal sealed partial class ZooKeeperServer : IDisposable
 
         // A client that has given up on this member may be connected elsewhere by now, so its session must not move
         // here.
-        using (var abandoned = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed))
+        using (var abandoned = new TimeoutSource(HandshakeTimeout, _services.Host.Clock, connection.ConnectionClosed))
         {
-            abandoned.CancelAfter(HandshakeTimeout);
-            var length = await transport.ReadLengthAsync().AsTask().WaitAsync(HandshakeTimeout);
+            var length = await transport.ReadLengthAsync().AsTask().WaitAsync(HandshakeTimeout, _services.Host.Clock);
             if (FourLetterCommands.Parse(length) is { } command)
             {
                 await _commands.ServeAsync(command, client.Address, connection.Transport.Output);

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Security.Cryptography;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
@@ -32,7 +31,7 @@ internal sealed class ZooKeeperSession(
     private ConnectionWrite _lastWrite;
     private volatile bool _hasRequestSinceRenewal;
 
-    /// <summary>The <see cref="Stopwatch"/> timestamp at which the last successful renewal was submitted.</summary>
+    /// <summary>The timestamp at which the last successful renewal was submitted.</summary>
     private long _renewedAt;
 
     /// <summary>Whether the lease was granted to a client that has yet to authenticate as an Ordo user.</summary>
@@ -84,7 +83,7 @@ internal sealed class ZooKeeperSession(
     public async ValueTask OnRequestAsync()
     {
         _hasRequestSinceRenewal = true;
-        if (Stopwatch.GetElapsedTime(Volatile.Read(ref _renewedAt)) > timeout / 4 && !await RenewAsync())
+        if (services.Host.Clock.GetElapsedTime(Volatile.Read(ref _renewedAt)) > timeout / 4 && !await RenewAsync())
         {
             throw new DisconnectException("The session has ended.");
         }
@@ -93,7 +92,7 @@ internal sealed class ZooKeeperSession(
     /// <summary>Renews the lease while requests arrive, until the client is disconnected. It never throws.</summary>
     public async Task KeepAliveAsync()
     {
-        using var timer = new PeriodicTimer(timeout / RenewalsPerTimeout);
+        using var timer = new PeriodicTimer(timeout / RenewalsPerTimeout, services.Host.Clock);
         await using var stopTimer = client.Disconnected.Register(timer.Dispose);
         try
         {
@@ -106,7 +105,7 @@ internal sealed class ZooKeeperSession(
                 {
                     await RenewAsync();
                 }
-                else if (Stopwatch.GetElapsedTime(Volatile.Read(ref _renewedAt)) > 2 * timeout)
+                else if (services.Host.Clock.GetElapsedTime(Volatile.Read(ref _renewedAt)) > 2 * timeout)
                 {
                     // An expiry closes the connection earlier, but a member without a quorum sees no expiry.
                     client.Disconnect("The session has not been renewed in time.");
@@ -210,7 +209,7 @@ internal sealed class ZooKeeperSession(
     private async Task AttachAsync(Command grantOrResume)
     {
         client.Disconnected.ThrowIfCancellationRequested();
-        Volatile.Write(ref _renewedAt, Stopwatch.GetTimestamp());
+        Volatile.Write(ref _renewedAt, services.Host.Clock.GetTimestamp());
 
         // The protocol sends a token only after the session exists. Until then, the member acts for the client.
         var outcome = await SubmitAsync(
@@ -229,7 +228,7 @@ internal sealed class ZooKeeperSession(
     private async Task<bool> RenewAsync()
     {
         _hasRequestSinceRenewal = false;
-        var submittedAt = Stopwatch.GetTimestamp();
+        var submittedAt = services.Host.Clock.GetTimestamp();
         var outcome = await SubmitAsync(client.Caller.Principal, new RenewLeasesCommand([Id]));
         var isAlive = outcome.Result.GetPayload<RenewedLeases>().TtlsMs[0] > 0;
         if (isAlive)

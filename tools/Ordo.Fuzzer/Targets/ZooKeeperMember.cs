@@ -43,7 +43,7 @@ internal sealed class ZooKeeperMember : IAsyncDisposable, IConnectionSocketFeatu
             _host,
             options,
             new Authenticator(_host, firstAdminToken: "", Timeout, _throttle),
-            new RequestMemoryLimiter(options.MaxRequestBytes),
+            new RequestMemoryLimiter(options.MaxRequestBytes, options.Clock),
             NullLogger<ZooKeeperServer>.Instance,
             CancellationToken.None
         );

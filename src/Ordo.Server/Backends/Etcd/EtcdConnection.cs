@@ -5,6 +5,7 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.Extensions.Logging;
 using Ordo.Replication;
+using Ordo.Server.Runtime;
 using Ordo.Shared;
 
 namespace Ordo.Server.Backends.Etcd;
@@ -13,13 +14,16 @@ namespace Ordo.Server.Backends.Etcd;
 /// <remarks>Calls throw an <see cref="RpcException"/> only for errors that are not transient.</remarks>
 internal sealed partial class EtcdConnection : IDisposable
 {
-    private const int OutageThresholdMs = 3000; // This is longer than an etcd election takes with the default settings.
     private const long NoOutage = -1;
+
+    /// <summary>This is longer than an etcd election takes with the default settings.</summary>
+    private static readonly TimeSpan OutageThreshold = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly EtcdBackendOptions _options;
     private readonly EtcdHealthTracker _health;
+    private readonly TimeProvider _clock;
     private readonly ILogger _logger;
     private readonly CancellationToken _stopToken;
     private readonly Lock _outageLock = new();
@@ -27,12 +31,18 @@ internal sealed partial class EtcdConnection : IDisposable
     private readonly X509Certificate2? _clientCertificate;
     private ServerSelection _currentServer;
     private Metadata? _cachedRequestHeaders;
-    private long _outageStartedAtMs = NoOutage;
+    private long _outageStartedAt = NoOutage;
     private (ulong Leader, ServerSelection? From) _lastLeaderSearch;
 
-    public EtcdConnection(EtcdBackendOptions options, EtcdHealthTracker health, ILogger log, CancellationToken stop)
+    public EtcdConnection(
+        EtcdBackendOptions options,
+        EtcdHealthTracker health,
+        TimeProvider clock,
+        ILogger log,
+        CancellationToken stop
+    )
     {
-        (_options, _health, _logger, _stopToken) = (options, health, log, stop);
+        (_options, _health, _clock, _logger, _stopToken) = (options, health, clock, log, stop);
         try
         {
             _clientCertificate =
@@ -118,7 +128,9 @@ internal sealed partial class EtcdConnection : IDisposable
     public async IAsyncEnumerable<WatchResponse> WatchAsync(WatchRequest request)
     {
         var selection = _currentServer;
-        using var watchStop = CancellationTokenSource.CreateLinkedTokenSource(
+        using var watchStop = new TimeoutSource(
+            Timeout.InfiniteTimeSpan,
+            _clock,
             _stopToken,
             selection.ServerSwitchedTokenSource.Token
         );
@@ -141,11 +153,11 @@ internal sealed partial class EtcdConnection : IDisposable
             CallOptions options
         )
         {
-            watchStop.CancelAfter(CallTimeout);
+            watchStop.Restart(CallTimeout);
             var call = new Watch.WatchClient(server).Watch(options.Headers, cancellationToken: watchStop.Token);
             await call.RequestStream.WriteAsync(request);
             var isOpen = await call.ResponseStream.MoveNext(CancellationToken.None);
-            watchStop.CancelAfter(Timeout.Infinite);
+            watchStop.Restart(Timeout.InfiniteTimeSpan);
             return isOpen
                 ? call
                 : throw new RpcException(new Status(StatusCode.Unavailable, "the server closed the watch immediately"));
@@ -189,7 +201,7 @@ internal sealed partial class EtcdConnection : IDisposable
             var status = await new Maintenance.MaintenanceClient(_channels[server]).StatusAsync(
                 new StatusRequest(),
                 _cachedRequestHeaders,
-                DateTime.UtcNow + CallTimeout,
+                GrpcDeadline.After(CallTimeout),
                 _stopToken
             );
             if (status.Leader == status.Header.MemberId)
@@ -211,14 +223,14 @@ internal sealed partial class EtcdConnection : IDisposable
     )
         where T : class
     {
-        var startedAtMs = Environment.TickCount64;
+        var startedAt = _clock.GetTimestamp();
         try
         {
             var response = await call(
                 selection.Invoker,
                 new CallOptions(
                     _cachedRequestHeaders ??= await AuthenticateAndCreateHeadersAsync(selection),
-                    DateTime.UtcNow + timeout,
+                    GrpcDeadline.After(timeout),
                     _stopToken
                 )
             );
@@ -231,24 +243,24 @@ internal sealed partial class EtcdConnection : IDisposable
             _cachedRequestHeaders = null; // Log in to etcd again, because the authentication token may have expired.
             if (await SwitchServerAsync(selection, (selection.ServerIndex + 1) % _channels.Length))
             {
-                RecordOutage(failure.Status, startedAtMs);
+                RecordOutage(failure.Status, startedAt);
             }
 
-            await Task.Delay(RetryDelay, _stopToken);
+            await Task.Delay(RetryDelay, _clock, _stopToken);
             return null;
         }
     }
 
     private void RecordSuccess()
     {
-        if (Volatile.Read(ref _outageStartedAtMs) == NoOutage)
+        if (Volatile.Read(ref _outageStartedAt) == NoOutage)
         {
             return;
         }
 
         lock (_outageLock)
         {
-            _outageStartedAtMs = NoOutage;
+            _outageStartedAt = NoOutage;
             if (_health.Clear(EtcdProblem.Unreachable))
             {
                 LogOutageEnded(DisplayName);
@@ -257,19 +269,19 @@ internal sealed partial class EtcdConnection : IDisposable
     }
 
     /// <summary>Reports etcd as unreachable once all calls have failed for longer than an election takes.</summary>
-    private void RecordOutage(Status failure, long startedAtMs)
+    private void RecordOutage(Status failure, long startedAt)
     {
         var reason = failure.StatusCode is StatusCode.DeadlineExceeded or StatusCode.Cancelled
             ? "no answer in time"
             : failure.DebugException?.GetBaseException().Message ?? failure.Detail;
         lock (_outageLock)
         {
-            if (_outageStartedAtMs == NoOutage)
+            if (_outageStartedAt == NoOutage)
             {
-                _outageStartedAtMs = startedAtMs;
+                _outageStartedAt = startedAt;
             }
 
-            if (Environment.TickCount64 - _outageStartedAtMs >= OutageThresholdMs)
+            if (_clock.GetElapsedTime(_outageStartedAt) >= OutageThreshold)
             {
                 _health.Set(
                     EtcdProblem.Unreachable,
@@ -323,7 +335,7 @@ internal sealed partial class EtcdConnection : IDisposable
                     await new Auth.AuthClient(selection.Invoker).AuthenticateAsync(
                         request,
                         headers,
-                        DateTime.UtcNow + CallTimeout,
+                        GrpcDeadline.After(CallTimeout),
                         _stopToken
                     )
                 ).Token

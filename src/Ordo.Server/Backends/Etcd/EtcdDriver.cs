@@ -32,7 +32,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
     private readonly EtcdLogTrimmer _logTrimmer;
     private readonly CancellationTokenSource _stopSource = new();
     private readonly SemaphoreSlim _pendingReadSignal = new(0);
-    private readonly Timer _lingerTimer;
+    private readonly ITimer _lingerTimer;
     private readonly Task _backgroundLoopsTask;
     private readonly EtcdHealthTracker _health;
 
@@ -59,16 +59,17 @@ internal sealed class EtcdDriver : ILogBackendDriver
         (_options, _context) = (options, context);
         _sequencer = new SynchronizedEtcdSequencer(
             new EtcdSequencer(context.LocalHandshake.From, recovered),
-            context.PostInput
+            context.PostInput,
+            context.Clock
         );
         _health = new EtcdHealthTracker(context);
-        _connection = new EtcdConnection(options, _health, context.Logger, _stopSource.Token);
+        _connection = new EtcdConnection(options, _health, context.Clock, context.Logger, _stopSource.Token);
         _keyStore = new PrefixedEtcdStore(_connection, options.KeyPrefix);
         _enrollment = new EtcdMemberEnrollment(_keyStore, context, recovered);
         _presence = new EtcdMemberPresence(_connection, _keyStore, context);
         _snapshotTransfer = new EtcdSnapshotTransfer(_keyStore, _sequencer, context);
         _logTrimmer = new EtcdLogTrimmer(_keyStore, context);
-        _lingerTimer = new Timer(_ => SendNextBatch());
+        _lingerTimer = context.Clock.CreateStoppedTimer(SendNextBatch);
         _backgroundLoopsTask = Task.WhenAll(
             FailMemberOnErrorAsync(Task.Run(EnrollAndFollowLogAsync)),
             FailMemberOnErrorAsync(Task.Run(RunReadBarrierLoopAsync)),
@@ -116,7 +117,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
     /// </summary>
     private void SendNextBatch()
     {
-        var now = StepClock.Now;
+        var now = _context.Clock.GetInstant();
         var (batch, lingerUntil) = _sequencer.Query(log => (log.DequeueBatchToPut(now), log.LingerUntil));
         if (batch is var (name, value))
         {
@@ -124,7 +125,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
         }
         else if (lingerUntil < Instant.DistantFuture)
         {
-            _lingerTimer.Change((int)(lingerUntil - now).TotalMilliseconds + 1, Timeout.Infinite);
+            _context.Clock.Schedule(_lingerTimer, lingerUntil);
         }
     }
 
@@ -141,7 +142,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
             catch (RpcException rpcError)
             {
                 _health.Set(EtcdProblem.PutRejected, DescribeError(rpcError));
-                await Task.Delay(MaintenanceInterval, _stopSource.Token);
+                await Task.Delay(MaintenanceInterval, _context.Clock, _stopSource.Token);
             }
         }
 
@@ -191,7 +192,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
         )
         {
             _health.Set(EtcdProblem.NotCaughtUp, reason);
-            await Task.Delay(MaintenanceInterval, _stopSource.Token);
+            await Task.Delay(MaintenanceInterval, _context.Clock, _stopSource.Token);
         }
 
         if (await _enrollment.DetectEtcdDataLossAsync(_sequencer.Query(log => log.LastBatchRevision)) is { } dataLoss)
@@ -221,7 +222,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
         {
             if (response.Canceled || (response.Created && !await IsHistoryIntactAsync()))
             {
-                await Task.Delay(WatchRetryDelay, _stopSource.Token);
+                await Task.Delay(WatchRetryDelay, _context.Clock, _stopSource.Token);
                 return false;
             }
 
@@ -352,7 +353,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
     {
         foreach (var chunk in batches.Chunk(MaxBatchesPerAppend))
         {
-            _sequencer.Update(log => log.AppendBatches(chunk, StepClock.Now));
+            _sequencer.Update(log => log.AppendBatches(chunk, _context.Clock.GetInstant()));
             while (_sequencer.Query(log => log.IsMemberLagging))
             {
                 _stopSource.Token.ThrowIfCancellationRequested();
@@ -369,7 +370,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
     /// </summary>
     private async Task RunMaintenanceLoopAsync()
     {
-        using var timer = new PeriodicTimer(MaintenanceInterval);
+        using var timer = new PeriodicTimer(MaintenanceInterval, _context.Clock);
         do
         {
             await _logCaughtUpSignal.Task.WaitAsync(_stopSource.Token);
@@ -400,7 +401,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
 
         // Check the snapshot and trim task before reading. If the task has completed, the read sees all of its writes.
         var isBackgroundIdle = _serveSnapshotsAndTrimTask.IsCompleted;
-        var requestedAt = StepClock.Now;
+        var requestedAt = _context.Clock.GetInstant();
         var result = await _keyStore.ReadAsync(
             "age",
             "clock",
@@ -414,7 +415,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
         _enrollment.ThrowIfDataLossReported(result);
         var clock = result["clock"] ?? throw await _enrollment.PublishEtcdRollbackAsync();
         _sequencer.Update(log =>
-            log.ClusterClock.RecordObservedClusterTime(clock.ValueAsNumber, requestedAt, StepClock.Now)
+            log.ClusterClock.RecordObservedClusterTime(clock.ValueAsNumber, requestedAt, _context.Clock.GetInstant())
         );
         SendNextBatch();
         _presence.PostPeerStatusToMember(result);
@@ -447,7 +448,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
     /// <summary>Writes the current cluster time to etcd.</summary>
     private async Task AdvanceClusterTimeAsync(EtcdKeyValue clock)
     {
-        var now = StepClock.Now;
+        var now = _context.Clock.GetInstant();
         if (
             _sequencer.Query(log => log.ClusterClock.EstimateClusterTimeMs(now)) is { } clusterTimeMs
             && await _keyStore.WriteIfAsync(

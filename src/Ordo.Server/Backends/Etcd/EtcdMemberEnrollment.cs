@@ -101,7 +101,7 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
                             "clock",
                             _recoveredClusterTimeMs > 0
                                 ? _recoveredClusterTimeMs
-                                : TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds()
+                                : context.Clock.GetUtcNow().ToUnixTimeMilliseconds()
                         ),
                     ];
             await keys.WriteIfAsync(

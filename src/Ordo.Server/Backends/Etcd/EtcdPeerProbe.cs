@@ -28,7 +28,7 @@ internal static class EtcdPeerProbe
         var self = context.LocalHandshake;
         var request = new Handshake(self.From, MemberId.None, self.DirectoryId, SenderConfiguration: null);
         var certificates = context.Options.CertificateProvider?.Invoke();
-        return await PeerLink.ProbeWithHandshakeAsync(peer.PeerEndPoint, request, certificates) switch
+        return await PeerLink.ProbeWithHandshakeAsync(peer.PeerEndPoint, request, certificates, context.Clock) switch
         {
             (
                 { HasLeader: true }

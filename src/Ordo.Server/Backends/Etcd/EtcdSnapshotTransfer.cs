@@ -39,7 +39,7 @@ internal sealed class EtcdSnapshotTransfer(
             || !await TryDownloadAndInstallAsync(sender)
         )
         {
-            await Task.Delay(EtcdDriver.MaintenanceInterval, stop);
+            await Task.Delay(EtcdDriver.MaintenanceInterval, context.Clock, stop);
         }
 
         await PublishRevisionAndClearRequestAsync();

@@ -7,7 +7,7 @@ namespace Ordo.Server.Backends.Etcd;
 /// The class uses a lock, because giving the sequencer its own event loop would add two thread wake-ups to every
 /// command.
 /// </remarks>
-internal sealed class SynchronizedEtcdSequencer(EtcdSequencer sequencer, Action<MemberInput> post)
+internal sealed class SynchronizedEtcdSequencer(EtcdSequencer sequencer, Action<MemberInput> post, TimeProvider clock)
 {
     /// <summary>
     /// The longest time that <see cref="WaitUntilAsync"/> waits. Without a limit, waiting for a snapshot to be saved
@@ -54,7 +54,7 @@ internal sealed class SynchronizedEtcdSequencer(EtcdSequencer sequencer, Action<
     {
         var completion = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Update(_ => _conditionWaiter = (condition, completion));
-        return await Task.WhenAny(completion.Task, _waitsCanceledSignal.Task, Task.Delay(WaitTimeout))
+        return await Task.WhenAny(completion.Task, _waitsCanceledSignal.Task, Task.Delay(WaitTimeout, clock))
             == completion.Task;
     }
 

@@ -21,6 +21,8 @@ internal sealed class RestCall(HttpContext context, RestRoute route, OperationCa
     /// </summary>
     private const int ListPageSize = 500;
 
+    public TimeProvider Clock => call.Clock;
+
     public HttpRequest Request => context.Request;
 
     public HttpResponse Response => context.Response;
@@ -169,7 +171,7 @@ internal sealed class RestCall(HttpContext context, RestRoute route, OperationCa
                 write(part.Value);
                 if (
                     HttpMethods.IsHead(Request.Method)
-                    || !await SlowClientGuard.FlushOrAbortOnTimeoutAsync(context, TimeProvider.System)
+                    || !await SlowClientGuard.FlushOrAbortOnTimeoutAsync(context, Clock)
                 )
                 {
                     return false;

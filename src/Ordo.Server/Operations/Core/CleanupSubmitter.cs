@@ -6,7 +6,11 @@ namespace Ordo.Server.Operations;
 /// <param name="trySubmit">Makes one attempt, and returns whether the command was applied.</param>
 /// <param name="stopping">Canceled when the member stops.</param>
 #pragma warning disable CA1001 // The semaphore needs no disposal, because its wait handle is never created.
-internal sealed class CleanupSubmitter(Func<Command, Task<bool>> trySubmit, CancellationToken stopping)
+internal sealed class CleanupSubmitter(
+    Func<Command, Task<bool>> trySubmit,
+    TimeProvider clock,
+    CancellationToken stopping
+)
 #pragma warning restore CA1001
 {
     /// <summary>Keeps a client from filling the member's proposal queue by canceling many calls at once.</summary>
@@ -25,7 +29,7 @@ internal sealed class CleanupSubmitter(Func<Command, Task<bool>> trySubmit, Canc
         {
             while (!await trySubmit(command))
             {
-                await Task.Delay(RetryDelay, stopping);
+                await Task.Delay(RetryDelay, clock, stopping);
             }
         }
         finally

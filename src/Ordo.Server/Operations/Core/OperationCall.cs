@@ -28,6 +28,7 @@ internal sealed record OperationHost(
         new(
             async command =>
                 (await Member.SubmitAsync(Principal.System, command, session: null, RequestTimeout)).Failure is null,
+            Member.Clock,
             Stopping
         );
 }
@@ -41,6 +42,8 @@ internal sealed class OperationCall(OperationHost host, Caller caller) : IDispos
     public OperationHost Host => host;
 
     public MemberHost Member => host.Member;
+
+    public TimeProvider Clock => Member.Clock;
 
     public Caller Caller => caller;
 
@@ -61,7 +64,7 @@ internal sealed class OperationCall(OperationHost host, Caller caller) : IDispos
 
     /// <summary>How long the next command or read may take.</summary>
     public TimeSpan Timeout =>
-        TimeSpan.FromTicks(Math.Clamp((Deadline - DateTime.UtcNow).Ticks, 0, host.RequestTimeout.Ticks));
+        TimeSpan.FromTicks(Math.Clamp(GrpcDeadline.GetRemainingTime(Deadline).Ticks, 0, host.RequestTimeout.Ticks));
 
     /// <summary>Validates and submits a command, and waits until this member has applied it.</summary>
     /// <remarks>The state machine authorizes the caller and checks the fence when it applies the command.</remarks>
@@ -159,8 +162,7 @@ internal sealed class OperationCall(OperationHost host, Caller caller) : IDispos
             return await ReadAsync(Permission.Read, name, ReadLevel.Linearizable, read);
         }
 
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(Cancellation, host.Stopping);
-        ending.CancelAfter(TimeSpan.FromMilliseconds(waitMs));
+        using var ending = new TimeoutSource(TimeSpan.FromMilliseconds(waitMs), Clock, Cancellation, host.Stopping);
         try
         {
             var outcome = await Member.WaitForValueAsync(waitKey, ReadIfFinal, local: false, Timeout, ending.Token);

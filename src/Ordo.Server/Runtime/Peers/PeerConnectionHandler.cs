@@ -180,18 +180,14 @@ internal sealed partial class PeerConnectionHandler(
     private async Task RunReceiveLoopAsync(MemberId peer, ConnectionContext connection)
     {
         var input = connection.Transport.Input;
-        using var idle = new CancellationTokenSource(IdleTimeout, time);
-        await using var closed = connection.ConnectionClosed.UnsafeRegister(
-            static idle => ((CancellationTokenSource)idle!).Cancel(),
-            idle
-        );
+        using var idle = new TimeoutSource(IdleTimeout, time, connection.ConnectionClosed);
         while (true)
         {
-            idle.CancelAfter(IdleTimeout);
+            idle.Restart(IdleTimeout);
             var read = await input.ReadAsync(idle.Token);
 
             // Pause the idle timer. Waiting for space in this member's inbox does not mean that the peer is silent.
-            idle.CancelAfter(Timeout.InfiniteTimeSpan);
+            idle.Restart(Timeout.InfiniteTimeSpan);
             var received = read.Buffer;
             var state = FrameReadStatus.Incomplete;
             while ((state = PeerFrameCodec.TryRead(ref received, out var payload)) == FrameReadStatus.Complete)

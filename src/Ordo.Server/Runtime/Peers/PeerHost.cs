@@ -17,12 +17,7 @@ internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
     private readonly PeerConnectionHandler _inboundConnections;
     private readonly PeerRejectionTracker _rejections;
 
-    public PeerHost(
-        MemberSupervisor supervisor,
-        MemberServices services,
-        ILoggerFactory loggerFactory,
-        TimeProvider time
-    )
+    public PeerHost(MemberSupervisor supervisor, MemberServices services, ILoggerFactory loggerFactory)
     {
         _supervisor = supervisor;
         _options = services.Options;
@@ -30,12 +25,12 @@ internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
         _inboundConnections = new PeerConnectionHandler(
             this,
             loggerFactory.CreateLogger<PeerConnectionHandler>(),
-            time
+            services.Clock
         );
-        _rejections = new PeerRejectionTracker(time);
+        _rejections = new PeerRejectionTracker(services.Clock);
         Metrics = services.Metrics;
         Links = new PeerLinks(new MemberId(_options.SelfId), _options.Members, (peer, endpoints) =>
-            new PeerLink(peer, endpoints, this, _log, time)
+            new PeerLink(peer, endpoints, this, _log, services.Clock)
         );
     }
 

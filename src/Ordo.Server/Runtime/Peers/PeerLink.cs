@@ -81,8 +81,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
             try
             {
                 using var socket = CreateSocket();
-                using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_disposeTokenSource.Token);
-                timeout.CancelAfter(DialTimeout);
+                using var timeout = new TimeoutSource(DialTimeout, _time, _disposeTokenSource.Token);
                 await ConnectAsync(socket, CurrentEndpoint, timeout.Token);
                 isReachable = true;
                 if (await OpenStreamAndHandshakeAsync(socket, timeout.Token) is { } stream)
@@ -111,7 +110,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
             }
 
             _endpointIndex++;
-            await Task.Delay(retryDelay, _disposeTokenSource.Token)
+            await Task.Delay(retryDelay, _time, _disposeTokenSource.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             retryDelay = retryDelay * 2 > MaxRetryDelay ? MaxRetryDelay : retryDelay * 2;
         }
@@ -215,14 +214,15 @@ internal sealed partial class PeerLink : IAsyncDisposable
     public static async Task<(Handshake? Handshake, string? Error, bool IsReachable)> ProbeWithHandshakeAsync(
         DnsEndPoint address,
         Handshake handshake,
-        MemberCertificates? certificates
+        MemberCertificates? certificates,
+        TimeProvider time
     )
     {
         var isReachable = false;
         try
         {
             using var socket = CreateSocket();
-            using var timeout = new CancellationTokenSource(DialTimeout);
+            using var timeout = new CancellationTokenSource(DialTimeout, time);
             await ConnectAsync(socket, address, timeout.Token);
             isReachable = true;
             await using Stream plainStream = new NetworkStream(socket);
