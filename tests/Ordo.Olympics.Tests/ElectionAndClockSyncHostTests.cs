@@ -10,6 +10,7 @@ using Ordo.Testing;
 namespace Ordo.Olympics.Tests;
 
 /// <summary>Three servers elect a leader and synchronize their clocks over HTTP, in one process.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class ElectionAndClockSyncHostTests : IAsyncLifetime
 {
     private static readonly ElectionAndClockSettings ElectionSettings = new()

@@ -4,6 +4,7 @@ namespace Ordo.Olympics.Tests;
 
 /// <summary>Tests real server processes that store the scores in files.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class FileStoreProcessTests(FileStoreProcessTests.FileStoreClusterFixture olympics)
     : IClassFixture<FileStoreProcessTests.FileStoreClusterFixture>
 {

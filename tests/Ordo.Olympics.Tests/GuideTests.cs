@@ -2,6 +2,7 @@ namespace Ordo.Olympics.Tests;
 
 /// <summary>Runs the commands of the guide in a shell, in order.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class GuideTests(OlympicsUpCommandFixture olympics) : IClassFixture<OlympicsUpCommandFixture>
 {
     [Fact]

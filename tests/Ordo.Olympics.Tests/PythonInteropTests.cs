@@ -2,6 +2,7 @@ namespace Ordo.Olympics.Tests;
 
 /// <summary>Tests real Olympics processes with independent Python programs that use only the HTTP API.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class PythonInteropTests
 {
     [Theory]

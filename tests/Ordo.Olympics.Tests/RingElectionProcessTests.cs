@@ -2,6 +2,7 @@ namespace Ordo.Olympics.Tests;
 
 /// <summary>Tests elections and their options with real processes.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class RingElectionProcessTests
 {
     [Theory]

@@ -10,6 +10,7 @@ namespace Ordo.Olympics.Tests;
 /// <summary>
 /// Tests which score store, files or replicated state, a server may use when it starts after all servers have stopped.
 /// </summary>
+[Kind(TestKind.RealTime)]
 public sealed class ScoreStoreSelectionGuardTests : IAsyncLifetime
 {
     private OrdoTestMember _ordoTestMember = null!;

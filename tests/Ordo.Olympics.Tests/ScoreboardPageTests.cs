@@ -6,6 +6,7 @@ namespace Ordo.Olympics.Tests;
 
 /// <summary>Tests the web pages of <c>ordo olympics up</c> in Chromium.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class ScoreboardPageTests(ChromiumFixture chromium, OlympicsUpCommandFixture olympics)
     : IClassFixture<ChromiumFixture>,
         IClassFixture<OlympicsUpCommandFixture>

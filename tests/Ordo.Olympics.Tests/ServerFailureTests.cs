@@ -7,6 +7,7 @@ namespace Ordo.Olympics.Tests;
 
 /// <summary>Tests that the system recovers from server failures without losing acknowledged updates.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class ServerFailureTests(OlympicsClusterFixture olympics) : IClassFixture<OlympicsClusterFixture>
 {
     [Theory]

@@ -1,6 +1,7 @@
 namespace Ordo.Olympics.Tests;
 
 /// <summary>Starts the whole system with <c>ordo olympics up</c> and uses it once.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class SmokeTests(OlympicsUpCommandFixture olympics) : IClassFixture<OlympicsUpCommandFixture>
 {
     [Fact]

@@ -12,6 +12,7 @@ using Ordo.Testing;
 namespace Ordo.Olympics.Tests;
 
 /// <summary>Tests the HTTP endpoints of two front ends, the database server and the dispatcher.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class TierEndpointsTests : IAsyncLifetime
 {
     private const string ScoreUpdateSecret = "3f7ec58a7fb3617730d1d458de624044";

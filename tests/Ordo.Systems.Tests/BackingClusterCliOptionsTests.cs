@@ -4,6 +4,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Systems.Tests;
 
+[Kind(TestKind.RealTime)]
 public sealed class BackingClusterCliOptionsTests : IDisposable
 {
     private readonly TemporaryFolder _temporaryDataFolder = new();

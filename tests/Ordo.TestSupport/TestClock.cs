@@ -1,26 +1,64 @@
-using System.Collections.Concurrent;
-using Microsoft.Extensions.Time.Testing;
-
 namespace Ordo.TestSupport;
 
 /// <summary>A clock that stands still until the test advances it.</summary>
 /// <remarks>
 /// The code under test often starts its timers on another thread. A test that advances the clock too early misses such
 /// a timer, and then waits forever. This class therefore lets a test wait for a timer before it advances the clock.
+/// It does not build on <c>FakeTimeProvider</c>, which can skip a due timer while another thread starts one.
 /// </remarks>
-public sealed class TestClock(DateTimeOffset start) : FakeTimeProvider(start)
+public sealed class TestClock(DateTimeOffset start) : TimeProvider
 {
-    private readonly ConcurrentDictionary<ObservedTimer, Schedule> _pendingTimers = new();
+    private readonly Lock _lock = new();
+
+    /// <summary>The timers in the order in which they were started. This order decides between equal times.</summary>
+    private readonly List<Schedule> _pendingTimers = [];
+    private long _elapsedTicks;
 
     /// <summary>Creates a clock that starts on January 1, 2030, at midnight UTC.</summary>
     public TestClock()
         : this(new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero)) { }
 
+    public DateTimeOffset Start => start;
+
+    public override TimeZoneInfo LocalTimeZone => TimeZoneInfo.Utc;
+
+    public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
     /// <summary>How far the clock has been advanced.</summary>
-    public TimeSpan Elapsed => GetUtcNow() - Start;
+    public TimeSpan Elapsed => TimeSpan.FromTicks(Interlocked.Read(ref _elapsedTicks));
 
     /// <summary>The delays with which the timers were started that have not yet fired or been stopped.</summary>
-    public IReadOnlyList<TimeSpan> PendingDelays => [.. _pendingTimers.Values.Select(timer => timer.Delay).Order()];
+    public IReadOnlyList<TimeSpan> PendingDelays => [.. CopyPendingTimers().Select(timer => timer.Delay).Order()];
+
+    public override DateTimeOffset GetUtcNow() => start + Elapsed;
+
+    public override long GetTimestamp() => GetUtcNow().UtcTicks;
+
+    /// <summary>
+    /// Advances the clock in one jump, and then fires the due timers on this thread. A periodic timer fires once for
+    /// each period.
+    /// </summary>
+    public void Advance(TimeSpan delta)
+    {
+        AdvanceWithoutFiringTimers(delta);
+        while (DequeueDueTimer() is { } timer)
+        {
+            timer.Fire();
+        }
+    }
+
+    /// <summary>Simulates late timers. They fire at the next call of <see cref="Advance"/>.</summary>
+    public void AdvanceWithoutFiringTimers(TimeSpan delta)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(delta, TimeSpan.Zero);
+        lock (_lock)
+        {
+            Interlocked.Add(ref _elapsedTicks, delta.Ticks);
+        }
+    }
+
+    /// <summary>Advances the clock to the given time.</summary>
+    public void SetUtcNow(DateTimeOffset value) => Advance(value - GetUtcNow());
 
     /// <summary>Waits until a timer is pending that was started with this delay.</summary>
     public Task WaitForTimerAsync(TimeSpan delay) => FindTimerAsync(delay);
@@ -71,13 +109,38 @@ public sealed class TestClock(DateTimeOffset start) : FakeTimeProvider(start)
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
-        var timer = new ObservedTimer(this, () => callback(state));
+        var timer = new TestTimer(this, () => callback(state));
         timer.Change(dueTime, period);
         return timer;
     }
 
-    private ITimer CreateStoppedTimer(Action callback) =>
-        base.CreateTimer(_ => callback(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    private Schedule[] CopyPendingTimers()
+    {
+        lock (_lock)
+        {
+            return [.. _pendingTimers];
+        }
+    }
+
+    private TestTimer? DequeueDueTimer()
+    {
+        lock (_lock)
+        {
+            var next = _pendingTimers.MinBy(timer => timer.DueAt);
+            if (next is null || next.DueAt > Elapsed)
+            {
+                return null;
+            }
+
+            _pendingTimers.Remove(next);
+            if (next.Period > TimeSpan.Zero)
+            {
+                _pendingTimers.Add(next with { Delay = next.Period, DueAt = next.DueAt + next.Period });
+            }
+
+            return next.Timer;
+        }
+    }
 
     private void AdvanceTo(Schedule timer) => Advance(TimeSpan.FromTicks(Math.Max(0, (timer.DueAt - Elapsed).Ticks)));
 
@@ -88,7 +151,7 @@ public sealed class TestClock(DateTimeOffset start) : FakeTimeProvider(start)
             () => $"a timer of {delay?.ToString() ?? "any delay"} among [{string.Join(", ", PendingDelays)}]",
             () =>
             {
-                var candidates = _pendingTimers.Values.Where(timer => delay is null || timer.Delay == delay);
+                var candidates = CopyPendingTimers().Where(timer => delay is null || timer.Delay == delay);
                 found = candidates.MinBy(timer => timer.DueAt);
                 return Task.FromResult(found is not null);
             }
@@ -96,48 +159,48 @@ public sealed class TestClock(DateTimeOffset start) : FakeTimeProvider(start)
         return found!;
     }
 
-    private sealed record Schedule(TimeSpan Delay, TimeSpan DueAt);
+    private sealed record Schedule(TestTimer Timer, TimeSpan Delay, TimeSpan DueAt, TimeSpan Period);
 
-    /// <summary>A timer that is listed in <see cref="_pendingTimers"/> while it is pending.</summary>
-    private sealed class ObservedTimer : ITimer
+    private sealed class TestTimer(TestClock clock, Action callback) : ITimer
     {
-        private readonly Lock _lock = new();
-        private readonly TestClock _clock;
-        private readonly ITimer _timer;
-        private TimeSpan _period;
+        private bool _isDisposed;
 
-        /// <summary>Counts the times that the timer has been changed, has fired or has been disposed.</summary>
-        private int _version;
-
-        public ObservedTimer(TestClock clock, Action callback)
-        {
-            _clock = clock;
-            _timer = clock.CreateStoppedTimer(() =>
-            {
-                List(_period, Unlist());
-                callback();
-            });
-        }
+        public void Fire() => callback();
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {
-            // List the timer only after it has been started. A test that finds it can then advance the clock at once.
-            var version = Unlist();
-            _period = period;
-            if (!_timer.Change(dueTime, period))
+            ArgumentOutOfRangeException.ThrowIfLessThan(dueTime, Timeout.InfiniteTimeSpan);
+            var firesAtOnce = dueTime != Timeout.InfiniteTimeSpan && dueTime <= TimeSpan.Zero;
+            var delay = firesAtOnce ? period : dueTime;
+            lock (clock._lock)
             {
-                return false;
+                if (_isDisposed)
+                {
+                    return false;
+                }
+
+                Stop();
+                if (delay > TimeSpan.Zero)
+                {
+                    clock._pendingTimers.Add(new Schedule(this, delay, clock.Elapsed + delay, period));
+                }
             }
 
-            List(dueTime, version);
+            if (firesAtOnce)
+            {
+                Fire();
+            }
+
             return true;
         }
 
         public void Dispose()
         {
-            _period = Timeout.InfiniteTimeSpan;
-            _timer.Dispose();
-            Unlist();
+            lock (clock._lock)
+            {
+                _isDisposed = true;
+                Stop();
+            }
         }
 
         public ValueTask DisposeAsync()
@@ -146,26 +209,6 @@ public sealed class TestClock(DateTimeOffset start) : FakeTimeProvider(start)
             return ValueTask.CompletedTask;
         }
 
-        private int Unlist()
-        {
-            lock (_lock)
-            {
-                _clock._pendingTimers.TryRemove(this, out _);
-                return ++_version;
-            }
-        }
-
-        /// <summary>Lists the timer, unless something has happened to it since the given version.</summary>
-        private void List(TimeSpan delay, int version)
-        {
-            var schedule = new Schedule(delay, _clock.Elapsed + delay);
-            lock (_lock)
-            {
-                if (version == _version && delay > TimeSpan.Zero)
-                {
-                    _clock._pendingTimers[this] = schedule;
-                }
-            }
-        }
+        private void Stop() => clock._pendingTimers.RemoveAll(pending => pending.Timer == this);
     }
 }

@@ -9,6 +9,7 @@ using Ordo.Chord.Tests.Registry;
 namespace Ordo.Chord.Tests.Client;
 
 /// <summary>Tests the interactive client's output against registries, nodes and misbehaving peers.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class InteractiveClientTests : IDisposable
 {
     private readonly TemporaryFolder _tempFolder = new();

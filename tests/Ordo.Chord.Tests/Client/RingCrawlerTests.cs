@@ -9,6 +9,7 @@ using NodeRef = Ordo.Chord.V1.NodeRef;
 namespace Ordo.Chord.Tests.Client;
 
 /// <summary>Tests crawling a ring whose nodes report inconsistent or invalid state.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class RingCrawlerTests
 {
     private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;

@@ -45,6 +45,7 @@ public sealed class RegistryCommandTests : IDisposable
         Assert.Equal(errorCount, ClientCommand.Create().Parse(arguments).Errors.Count);
 
     [Fact]
+    [Kind(TestKind.RealTime)]
     public async Task Registry_runs_until_canceled_and_prints_a_shutdown_message()
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
@@ -63,6 +64,7 @@ public sealed class RegistryCommandTests : IDisposable
     }
 
     [Fact]
+    [Kind(TestKind.RealTime)]
     public async Task Blocked_output_does_not_block_or_stop_the_registry()
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);

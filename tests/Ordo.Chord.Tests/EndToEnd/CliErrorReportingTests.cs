@@ -8,6 +8,7 @@ namespace Ordo.Chord.Tests.EndToEnd;
 /// Tests that an invalid or failed command prints one actionable line and returns the correct exit code.
 /// </summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class CliErrorReportingTests : IDisposable
 {
     private readonly TemporaryFolder _tempFolder = new();

@@ -2,6 +2,7 @@ namespace Ordo.Chord.Tests.EndToEnd;
 
 /// <summary>Runs the commands from Chord's GUIDE.md in a shell, in the order in which they appear.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class GuideTests : IDisposable
 {
     private const string GuideMarkdownPath = "systems/Ordo.Chord/docs/GUIDE.md";

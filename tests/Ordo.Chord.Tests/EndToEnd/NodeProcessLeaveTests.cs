@@ -8,6 +8,7 @@ namespace Ordo.Chord.Tests.EndToEnd;
 
 /// <summary>Tests the graceful shutdown of node processes.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class NodeProcessLeaveTests : IDisposable
 {
     private readonly TemporaryFolder _tempFolder = new();

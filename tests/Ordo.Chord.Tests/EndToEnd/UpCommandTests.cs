@@ -8,6 +8,7 @@ namespace Ordo.Chord.Tests.EndToEnd;
 
 /// <summary>Tests rings of real processes through the CLI.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class UpCommandTests : IDisposable
 {
     private readonly TemporaryFolder _tempFolder = new();

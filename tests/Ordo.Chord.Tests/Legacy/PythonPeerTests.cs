@@ -7,6 +7,7 @@ namespace Ordo.Chord.Tests.Legacy;
 
 /// <summary>Tests Ordo's registry against Python programs that use the Chord protocol in classic.proto.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class PythonPeerTests : IDisposable
 {
     private readonly TemporaryFolder _tempFolder = new();

@@ -7,6 +7,7 @@ using Ordo.CommandLine;
 namespace Ordo.Chord.Tests.Node;
 
 /// <summary>Tests recovery after a node's process is killed.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class KilledNodeTests(ITestOutputHelper output) : IDisposable
 {
     private readonly TemporaryFolder _tempFolder = new();

@@ -9,6 +9,7 @@ namespace Ordo.Chord.Tests.Node;
 
 /// <summary>Tests delayed and incomplete handovers between an Ordo node and its non-Ordo successor.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class LegacyKeyHandoverTests : IDisposable
 {
     private readonly TemporaryFolder _tempFolder = new();

@@ -12,6 +12,7 @@ namespace Ordo.Chord.Tests.Node;
 /// <summary>
 /// Tests how an Ordo node interprets responses from other Chord implementations, which support only classic.proto.
 /// </summary>
+[Kind(TestKind.RealTime)]
 public sealed class LegacyProtocolForwarderTests
 {
     private static readonly IdSpace IdSpace = new(5, KeyHashAlgorithm.Adler32);

@@ -7,6 +7,7 @@ namespace Ordo.Chord.Tests.Node;
 
 /// <summary>Tests rings that mix Ordo nodes with Python nodes.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class PythonAndOrdoRingTests : IDisposable
 {
     private readonly TemporaryFolder _tempFolder = new();

@@ -10,6 +10,7 @@ namespace Ordo.Chord.Tests.Node;
 
 /// <summary>Tests Ordo nodes with Python nodes, registries and clients that mimic other implementations.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output) : IDisposable
 {
     private static readonly IdSpace IdSpace = new(5, KeyHashAlgorithm.Adler32);

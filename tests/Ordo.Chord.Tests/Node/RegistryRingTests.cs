@@ -8,6 +8,7 @@ using Ordo.CommandLine;
 namespace Ordo.Chord.Tests.Node;
 
 /// <summary>Tests nodes that use Ordo's registry over real connections.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
 {
     private readonly TemporaryFolder _tempFolder = new();

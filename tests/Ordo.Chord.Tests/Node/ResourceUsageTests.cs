@@ -5,6 +5,7 @@ using Ordo.Chord.Tests.Registry;
 namespace Ordo.Chord.Tests.Node;
 
 /// <summary>Tests that stopped nodes release their resources and that an idle ring does little work.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class ResourceUsageTests(ITestOutputHelper output) : IDisposable
 {
     private readonly TemporaryFolder _tempFolder = new();

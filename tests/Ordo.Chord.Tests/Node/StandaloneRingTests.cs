@@ -7,6 +7,7 @@ using Ordo.CommandLine;
 namespace Ordo.Chord.Tests.Node;
 
 /// <summary>Tests rings without a registry over real connections.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class StandaloneRingTests
 {
     private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;

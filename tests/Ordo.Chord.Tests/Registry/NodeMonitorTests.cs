@@ -6,6 +6,7 @@ using Ordo.CommandLine;
 namespace Ordo.Chord.Tests.Registry;
 
 /// <summary>Tests that the registry removes dead nodes automatically.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class NodeMonitorTests : IDisposable
 {
     private static readonly FailureDetectorOptions FastDetectorOptions = new()

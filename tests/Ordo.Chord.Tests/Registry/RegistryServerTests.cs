@@ -6,6 +6,7 @@ using Ordo.CommandLine;
 namespace Ordo.Chord.Tests.Registry;
 
 /// <summary>Tests the registry's console output and its implementation of classic.proto.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class RegistryServerTests : IDisposable
 {
     private readonly TemporaryFolder _tempFolder = new();

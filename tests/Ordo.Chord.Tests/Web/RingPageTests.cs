@@ -9,6 +9,7 @@ namespace Ordo.Chord.Tests.Web;
 /// console or violates its content security policy.
 /// </summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class RingPageTests(ChromiumFixture chromium) : IClassFixture<ChromiumFixture>
 {
     // The first six IDs that the registry assigns in a 5-bit ring.

@@ -14,7 +14,7 @@ public sealed partial class WebEndpointsTests : IAsyncLifetime
     private const int RegexTimeoutMs = 60_000;
 
     private readonly FakeRingInspector _ringInspector = new(5, 24, 26, 2, 16, 31, 25);
-    private readonly ManualTimeProvider _timeProvider = new();
+    private readonly TestClock _timeProvider = new();
     private readonly HttpClient _httpClient = new();
     private WebHostHarness _webHost = null!;
 

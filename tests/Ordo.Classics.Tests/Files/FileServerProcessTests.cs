@@ -7,6 +7,7 @@ namespace Ordo.Classics.Tests.Files;
 
 /// <summary>Tests real file server processes against a client and a peer that share no code with the server.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class FileServerProcessTests : IAsyncDisposable
 {
     private const string NewLeaderLinePrefix = "FOLLOWER: New leader is ";

@@ -19,6 +19,7 @@ public sealed class RequestFramingTests
 
     [Theory]
     [MemberData(nameof(FirstPartLengths))]
+    [Kind(TestKind.RealTime)]
     public async Task A_pause_does_not_truncate_a_long_command(int length)
     {
         var reading = SendAndReadAsync(_connection, LongRequest[..length]);
@@ -36,6 +37,7 @@ public sealed class RequestFramingTests
 
     [Theory]
     [MemberData(nameof(FirstPartLengths))]
+    [Kind(TestKind.RealTime)]
     public async Task A_long_command_is_invalid_if_the_connection_closes_before_its_end(int length)
     {
         var reading = SendAndReadAsync(_connection, LongRequest[..length]);

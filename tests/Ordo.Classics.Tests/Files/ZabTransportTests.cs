@@ -8,6 +8,7 @@ using Ordo.Systems.Hosting;
 
 namespace Ordo.Classics.Tests.Files;
 
+[Kind(TestKind.RealTime)]
 public sealed class ZabTransportTests
 {
     private const long LeaderToken = 55;

@@ -7,6 +7,7 @@ namespace Ordo.Classics.Tests.Hosting;
 
 /// <summary>Tests servers that receive more idle connections than their process has file descriptors.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class ConnectionFloodTests : IDisposable
 {
     private const int FileDescriptorLimit = 600;

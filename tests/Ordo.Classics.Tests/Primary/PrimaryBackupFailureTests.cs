@@ -6,6 +6,7 @@ namespace Ordo.Classics.Tests.Primary;
 
 /// <summary>Kills, pauses and reconfigures real processes.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class PrimaryBackupFailureTests : IAsyncDisposable
 {
     private const int IdsPerPhase = 50;

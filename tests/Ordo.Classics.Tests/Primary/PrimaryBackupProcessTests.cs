@@ -12,6 +12,7 @@ namespace Ordo.Classics.Tests.Primary;
 /// servers, which mimic the course project that this sequencer reimplements.
 /// </summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class PrimaryBackupProcessTests : IAsyncDisposable
 {
     private const string DocPath = "systems/Ordo.Classics/docs/PRIMARY.md";

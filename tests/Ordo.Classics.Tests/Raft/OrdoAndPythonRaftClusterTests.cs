@@ -2,6 +2,7 @@ namespace Ordo.Classics.Tests.Raft;
 
 /// <summary>Clusters of real processes in which Ordo servers and Python servers (lab7_server.py) take part.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class OrdoAndPythonRaftClusterTests
 {
     /// <summary>The ID of the Python server. Servers 0 and 1 are Ordo servers.</summary>

@@ -2,6 +2,7 @@ namespace Ordo.Classics.Tests.Raft;
 
 /// <summary>Runs the sample session of RAFT.md in a shell, on free ports.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class RaftDocumentationTests
 {
     private const string DocPath = "systems/Ordo.Classics/docs/RAFT.md";

@@ -5,6 +5,7 @@ namespace Ordo.Classics.Tests.Raft;
 /// share no code with Ordo.
 /// </summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class RaftLabProcessTests
 {
     [Fact]

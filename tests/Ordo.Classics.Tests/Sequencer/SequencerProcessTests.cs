@@ -10,6 +10,7 @@ namespace Ordo.Classics.Tests.Sequencer;
 
 /// <summary>The sequencer and its servers as real processes, with clients and peers in Python.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed partial class SequencerProcessTests : IDisposable
 {
     private const string DocPath = "systems/Ordo.Classics/docs/SEQUENCER.md";
@@ -54,6 +55,7 @@ public sealed partial class SequencerProcessTests : IDisposable
     /// </summary>
     [Fact]
     [Part(TestPart.Variants)]
+    [Kind(TestKind.Exclusive)]
     public Task Forty_eight_server_processes_serve_three_clients() => Run48ServerScenarioAsync("--processes");
 
     [Fact]

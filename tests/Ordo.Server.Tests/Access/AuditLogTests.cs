@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Time.Testing;
 using Ordo.Client;
 using Ordo.Server.Embedded;
 using Ordo.Server.Operations;
@@ -13,6 +12,7 @@ using static Ordo.ZooKeeper.TestKit.ZkRequest;
 
 namespace Ordo.Server.Tests.Access;
 
+[Kind(TestKind.RealTime)]
 public sealed class AuditLogTests
 {
     private static readonly (string, string) Root = ("Authorization", "Bearer token-of-root");
@@ -109,7 +109,7 @@ public sealed class AuditLogTests
     public async Task Only_rejected_requests_are_truncated_and_limited_for_each_user()
     {
         using var logger = new RecordingLogger();
-        var time = new FakeTimeProvider();
+        var time = new TestClock();
         var log = new AuditLog(logger, member: 1, time);
         var subject = new AuditSubject("a", new string('x', 100_000) + "end");
         var rejected = new AuditEntry(

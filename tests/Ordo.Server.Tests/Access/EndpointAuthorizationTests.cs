@@ -61,7 +61,10 @@ public sealed class EndpointAuthorizationTests
 
                 // There are more endpoints than allowed authentication failures, so later failures are throttled.
                 Assert.Contains(
-                    await SendHttpAndGetStatusAsync(http, method, path, "wrong"),
+                    await cluster.Clock.AdvanceUntilAsync(
+                        SendHttpAndGetStatusAsync(http, method, path, "wrong"),
+                        AuthenticationThrottle.ThrottleDelay
+                    ),
                     new[] { HttpStatusCode.Unauthorized, HttpStatusCode.TooManyRequests }
                 );
                 if (endpoint.RoutePattern.GetParameter("path") is not null)
@@ -132,7 +135,10 @@ public sealed class EndpointAuthorizationTests
 
             // There are more methods than allowed authentication failures, so later failures are throttled.
             Assert.Contains(
-                await CallGrpcAndGetStatusAsync(channel, method, "wrong"),
+                await cluster.Clock.AdvanceUntilAsync(
+                    CallGrpcAndGetStatusAsync(channel, method, "wrong"),
+                    AuthenticationThrottle.ThrottleDelay
+                ),
                 new[] { StatusCode.Unauthenticated, StatusCode.ResourceExhausted }
             );
             if (await CallGrpcAndGetStatusAsync(channel, method, LimitedUserToken) != StatusCode.PermissionDenied)
@@ -197,15 +203,14 @@ public sealed class EndpointAuthorizationTests
     private static async Task SetLimitedUserPermissionAsync(HttpClient http, string permission = "read")
     {
         var digest = Convert.ToHexStringLower(Authenticator.HashToken(LimitedUserToken));
-        await Eventually.TrueAsync("the permission is granted", async () =>
-            await SendHttpAndGetStatusAsync(
-                http,
-                "PUT",
-                "/v1/access/small",
-                AdminToken,
-                $$"""{"tokenSha256":"{{digest}}","{{permission}}":["zzz"]}"""
-            ) == HttpStatusCode.OK
+        var status = await SendHttpAndGetStatusAsync(
+            http,
+            "PUT",
+            "/v1/access/small",
+            AdminToken,
+            $$"""{"tokenSha256":"{{digest}}","{{permission}}":["zzz"]}"""
         );
+        Assert.Equal(HttpStatusCode.OK, status);
     }
 
     private static async Task<HttpStatusCode> SendHttpAndGetStatusAsync(

@@ -9,6 +9,7 @@ using static Ordo.Server.Tests.Access.TestUsers;
 namespace Ordo.Server.Tests.Access;
 
 /// <summary>Users with few permissions can do their work, and cannot block each other.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class MultiTenancyTests
 {
     [Fact]
@@ -100,10 +101,12 @@ public sealed class MultiTenancyTests
         var api = cluster.CreateApiClient(1);
         var admin = await CreateUserAndGetAuthHeaderAsync(api, "root", "admin");
 
-        var guesses = await Task.WhenAll(
-            Enumerable
-                .Range(0, 4 * AuthenticationThrottle.MaxFailureBurstPerAddress)
-                .Select(guess => api.PostAsync("/v1/sessions", ("Authorization", $"Bearer guess-{guess}")))
+        var guesses = await cluster.Clock.SkipUntilAsync(
+            Task.WhenAll(
+                Enumerable
+                    .Range(0, 4 * AuthenticationThrottle.MaxFailureBurstPerAddress)
+                    .Select(guess => api.PostAsync("/v1/sessions", ("Authorization", $"Bearer guess-{guess}")))
+            )
         );
 
         Assert.Equal(
@@ -124,16 +127,16 @@ public sealed class MultiTenancyTests
 
         // Two members form a quorum, but users cannot be created until the third member has connected at least once.
         await Task.WhenAll(cluster.StartMemberAsync(1), cluster.StartMemberAsync(2));
-        await Eventually.TrueAsync("only the first admin is missing", async () =>
-            (await cluster.CreateApiClient(1).GetAsync("/health/ready")).BodyText.Contains(
-                "first admin",
-                StringComparison.Ordinal
+        await cluster.WaitForLeaderAsync();
+        await cluster.Clock.RunUntilAsync(
+            Eventually.TrueAsync("only the first admin is missing", async () =>
+                (await cluster.CreateApiClient(1).GetAsync("/health/ready")).BodyText.Contains(
+                    "first admin",
+                    StringComparison.Ordinal
+                )
             )
         );
-        await cluster.StartMemberAsync(3);
-        await Eventually.TrueAsync("the member is ready", async () =>
-            (await cluster.CreateApiClient(1).GetAsync("/health/ready")).Status == HttpStatusCode.OK
-        );
+        await cluster.StartAllAsync();
 
         var users = await cluster
             .CreateApiClient(1)
@@ -208,7 +211,7 @@ public sealed class MultiTenancyTests
     [Fact]
     public void One_user_cannot_reserve_all_request_memory()
     {
-        var limiter = new RequestMemoryLimiter(maxBytes: 1000);
+        var limiter = new RequestMemoryLimiter(maxBytes: 1000, new TestClock());
         var heavyUser = new AccessUser("greedy", default, [new AccessRule(Permission.Write, "")]) { Id = 1 };
 
         using (limiter.TryReserve(heavyUser, 200))

@@ -25,10 +25,8 @@ internal static class TestUsers
         var header = ("Authorization", $"Bearer {token}");
         var hash = Convert.ToHexString(Authenticator.HashToken(token));
         var body = $$"""{"tokenSha256":"{{hash}}","{{permission}}":[""]}""";
-        await Eventually.TrueAsync($"the user {user} is created", async () =>
-            (await api.PutAsync($"/v1/access/{user}", body, headers.Length > 0 ? headers : [header])).Status
-            == HttpStatusCode.OK
-        );
+        var response = await api.PutAsync($"/v1/access/{user}", body, headers.Length > 0 ? headers : [header]);
+        Assert.True(response.Status == HttpStatusCode.OK, response.BodyText);
         return header;
     }
 }

@@ -18,7 +18,7 @@ public sealed class UnconfirmedDenialTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        await Task.WhenAll(_cluster.StartMemberAsync(1), _cluster.StartMemberAsync(2));
+        await _cluster.StartAllAsync();
         var api = _cluster.CreateApiClient(1);
         var admin = await CreateUserAndGetAuthHeaderAsync(api, "root", "admin");
         await CreateUserAndGetAuthHeaderAsync(api, "reader", "read", admin);
@@ -41,7 +41,9 @@ public sealed class UnconfirmedDenialTests : IAsyncLifetime
         await call.RequestStream.WriteAsync(new NextFrame { Items = { items } }, cancellation);
         await call.RequestStream.CompleteAsync();
 
-        var frames = await call.ResponseStream.ReadAllAsync(cancellation).ToListAsync(cancellation);
+        var frames = await _cluster.Clock.SkipUntilAsync(
+            call.ResponseStream.ReadAllAsync(cancellation).ToListAsync(cancellation).AsTask()
+        );
         Assert.Equal(
             [StatusCode.Unavailable, StatusCode.Unavailable],
             frames.SelectMany(frame => frame.Items).Select(item => (StatusCode)item.Code)
@@ -52,9 +54,11 @@ public sealed class UnconfirmedDenialTests : IAsyncLifetime
     public async Task ZooKeeper_client_is_disconnected_instead_of_failing_authentication()
     {
         var port = _cluster.MemberConfigEntries[0].ZooKeeperPort;
-        await using var client = await ZkConnectionExtensions.ConnectWithRetryAsync(port, request: null, ping: false);
+        await using var client = await ZkConnectionExtensions.ConnectAsync(port, request: null, ping: false);
         await _cluster.StopMemberAsync(2);
 
-        await Assert.ThrowsAnyAsync<IOException>(() => client.SendAsync(ZkRequest.Auth("digest", "reader:new-token")));
+        await _cluster.Clock.SkipUntilAsync(
+            Assert.ThrowsAnyAsync<IOException>(() => client.SendAsync(ZkRequest.Auth("digest", "reader:new-token")))
+        );
     }
 }

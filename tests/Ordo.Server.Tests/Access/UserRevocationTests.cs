@@ -46,11 +46,9 @@ public sealed class UserRevocationTests
         await using var cluster = new TestCluster(3);
         var (admin, revoked) = await StartClusterWithTwoAdminsAsync(cluster);
         await cluster.StopMemberAsync(3);
-        await Eventually.TrueAsync("the user is revoked", async () =>
-            (await cluster.CreateApiClient(1).DeleteAsync("/v1/access/fired", admin)).Status
-                is HttpStatusCode.NoContent
-                    or HttpStatusCode.NotFound
-        );
+        await cluster.WaitForLeaderAsync();
+        var revocation = await cluster.CreateApiClient(1).DeleteAsync("/v1/access/fired", admin);
+        Assert.Equal(HttpStatusCode.NoContent, revocation.Status);
         await cluster.StopMemberAsync(1);
         await cluster.StopMemberAsync(2);
 
@@ -61,9 +59,13 @@ public sealed class UserRevocationTests
 
         // The status endpoint works without a quorum, but it still requires an authenticated user.
         await Eventually.TrueAsync("the status is served", async () =>
-            (await api.SendAsync("GET", "/v1/cluster", headers: admin)).Status == HttpStatusCode.OK
+            (await cluster.Clock.SkipUntilAsync(api.SendAsync("GET", "/v1/cluster", headers: admin))).Status
+            == HttpStatusCode.OK
         );
-        Assert.Equal(HttpStatusCode.Unauthorized, (await api.GetAsync("/v1/cluster")).Status);
+        Assert.Equal(
+            HttpStatusCode.Unauthorized,
+            (await cluster.Clock.SkipUntilAsync(api.GetAsync("/v1/cluster"))).Status
+        );
 
         (string Method, string Path)[] requests =
         [
@@ -77,7 +79,7 @@ public sealed class UserRevocationTests
         {
             Assert.Equal(
                 HttpStatusCode.ServiceUnavailable,
-                (await api.SendAsync(method, path, headers: revoked)).Status
+                (await cluster.Clock.SkipUntilAsync(api.SendAsync(method, path, headers: revoked))).Status
             );
         }
     }
@@ -88,6 +90,7 @@ public sealed class UserRevocationTests
         await using var cluster = new TestCluster(3);
         var (admin, _) = await StartClusterWithTwoAdminsAsync(cluster);
         await cluster.StopMemberAsync(3);
+        await cluster.WaitForLeaderAsync();
         var hired = await CreateUserAndGetAuthHeaderAsync(cluster.CreateApiClient(1), "hired", "read", admin);
         await cluster.StopMemberAsync(1);
         await cluster.StopMemberAsync(2);
@@ -95,12 +98,17 @@ public sealed class UserRevocationTests
         await cluster.StartMemberAsync(3);
         var api = cluster.CreateApiClient(3);
         await Eventually.TrueAsync("the status is served", async () =>
-            (await api.SendAsync("GET", "/v1/cluster", headers: admin)).Status == HttpStatusCode.OK
+            (await cluster.Clock.SkipUntilAsync(api.SendAsync("GET", "/v1/cluster", headers: admin))).Status
+            == HttpStatusCode.OK
         );
 
         // This many requests also exceed the limit on failed authentications.
-        var responses = await Task.WhenAll(
-            Enumerable.Range(0, 70).Select(_ => api.SendAsync("GET", "/v1/sequences/ids?read=local", headers: hired))
+        var responses = await cluster.Clock.SkipUntilAsync(
+            Task.WhenAll(
+                Enumerable
+                    .Range(0, 70)
+                    .Select(_ => api.SendAsync("GET", "/v1/sequences/ids?read=local", headers: hired))
+            )
         );
 
         Assert.All(responses, response => Assert.Equal(HttpStatusCode.ServiceUnavailable, response.Status));
@@ -157,16 +165,12 @@ public sealed class UserRevocationTests
         TestCluster cluster
     )
     {
-        await Task.WhenAll(cluster.MemberConfigEntries.Select(member => cluster.StartMemberAsync(member.Id)));
+        await cluster.StartAllAsync();
         var admin = await CreateUserAndGetAuthHeaderAsync(cluster.CreateApiClient(1), "root", "admin");
         var revoked = await CreateUserAndGetAuthHeaderAsync(cluster.CreateApiClient(1), "fired", "admin", admin);
         var lastMember = cluster.CreateApiClient(cluster.MemberConfigEntries.Count);
-        await Eventually.TrueAsync("the last member has applied the users", async () =>
-            (await lastMember.SendAsync("GET", "/v1/access", headers: revoked)).Status == HttpStatusCode.OK
-        );
-        await Eventually.TrueAsync("the last member serves commands", async () =>
-            (await lastMember.PostAsync("/v1/sequences/ids/next", revoked)).Status == HttpStatusCode.OK
-        );
+        Assert.Equal(HttpStatusCode.OK, (await lastMember.SendAsync("GET", "/v1/access", headers: revoked)).Status);
+        Assert.Equal(HttpStatusCode.OK, (await lastMember.PostAsync("/v1/sequences/ids/next", revoked)).Status);
         return (admin, revoked);
     }
 }

@@ -4,6 +4,7 @@ using Ordo.Replication;
 namespace Ordo.Server.Tests.ClientContract;
 
 /// <summary>Tests the administrative operations that need only one member.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class AdminContractTests(ClientContractFixture clients) : IClassFixture<ClientContractFixture>
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

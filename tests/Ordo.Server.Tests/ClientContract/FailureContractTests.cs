@@ -5,6 +5,7 @@ namespace Ordo.Server.Tests.ClientContract;
 /// <summary>
 /// Tests how clients handle cancellation, disposal, outages and restarts. Each test has its own member.
 /// </summary>
+[Kind(TestKind.RealTime)]
 public sealed class FailureContractTests : IAsyncLifetime
 {
     private readonly ClientContractFixture _clients = new();

@@ -3,6 +3,7 @@ using Ordo.Server.Tests.Topics;
 
 namespace Ordo.Server.Tests.ClientContract;
 
+[Kind(TestKind.RealTime)]
 public sealed class InProcessFenceContractTests(ClientContractFixture clients) : FenceContractTests
 {
     protected override IOrdoClient Client => clients.GetClient(Transport.InProcess);

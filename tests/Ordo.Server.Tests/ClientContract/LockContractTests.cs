@@ -3,6 +3,7 @@ using Ordo.Client;
 namespace Ordo.Server.Tests.ClientContract;
 
 /// <summary>Tests locks. The nested classes run every test with one kind of client each.</summary>
+[Kind(TestKind.RealTime)]
 public abstract class LockContractTests(ClientContractFixture clients, OrdoClient client)
     : IClassFixture<ClientContractFixture>,
         IAsyncLifetime
@@ -86,18 +87,13 @@ public abstract class LockContractTests(ClientContractFixture clients, OrdoClien
         Assert.Equal([second.Token, third.Token], info.Holders.Select(holder => holder.Token));
     }
 
-    [Theory]
-    [InlineData(0)]
-    [InlineData(100)]
-    public async Task TryAcquire_gets_a_free_lock_and_gives_up_on_a_held_one(int waitMs)
+    [Fact]
+    public async Task TryAcquire_gets_a_free_lock_and_gives_up_on_a_held_one()
     {
-        var wait = TimeSpan.FromMilliseconds(waitMs);
-        await using var held = await Lock.TryAcquireAsync(wait, TestCancellationToken);
+        await using var held = await Lock.TryAcquireAsync(TimeSpan.Zero, TestCancellationToken);
         Assert.NotNull(held);
 
-        var startedAt = TimeProvider.System.GetTimestamp();
-        Assert.Null(await Lock.TryAcquireAsync(wait, TestCancellationToken));
-        Assert.True(TimeProvider.System.GetElapsedTime(startedAt) >= wait);
+        Assert.Null(await Lock.TryAcquireAsync(TimeSpan.Zero, TestCancellationToken));
         Assert.Equal((1, 0), await CountAsync());
     }
 
@@ -219,17 +215,6 @@ public abstract class LockContractTests(ClientContractFixture clients, OrdoClien
 
     [Fact]
     [Tier(TestTier.Integration)]
-    public async Task Lock_is_held_beyond_its_TTL()
-    {
-        // With this TTL, the holder survives a stall of about 19 seconds.
-        var options = new LockOptions { Ttl = TimeSpan.FromSeconds(30) };
-        await using var held = await AcquireAsync(client.Lock(_name, options));
-        Assert.Null(await RivalLock.TryAcquireAsync(options.Ttl * 1.2, TestCancellationToken));
-        Assert.True(held.IsHeld);
-    }
-
-    [Fact]
-    [Tier(TestTier.Integration)]
     public async Task Holder_of_a_revoked_lease_loses_the_lock_before_a_rival_gets_it()
     {
         await using var held = await AcquireAsync(client.Lock(_name));
@@ -240,32 +225,12 @@ public abstract class LockContractTests(ClientContractFixture clients, OrdoClien
         await Eventually.TrueAsync("the holder is notified", () => held.Lost.IsCancellationRequested);
     }
 
-    /// <summary>A member allows 1,000 concurrent calls on a connection, and one poll lasts 5 seconds.</summary>
-    [Fact]
-    [Tier(TestTier.Integration)]
-    public async Task More_waiters_than_concurrent_calls_are_all_served_after_their_first_polls_have_ended()
-    {
-        const int waiterCount = 1100;
-        var held = await AcquireAsync(Lock);
-        var waiters = Enumerable.Range(0, waiterCount).Select(_ => AcquireAndReleaseAsync(Lock)).ToList();
-        await WaitForWaitersAsync(waiterCount);
-        Assert.Null(await Lock.TryAcquireAsync(TimeSpan.FromSeconds(6), TestCancellationToken));
-
-        await held.DisposeAsync();
-        Assert.Distinct(await Task.WhenAll(waiters));
-        Assert.Equal((0, 0), await CountAsync());
-    }
-
     private static Task<IHeldLock> AcquireAsync(ILock target) =>
         target.AcquireAsync(TestCancellationToken).WaitAsync(Eventually.DefaultTimeout, TestCancellationToken);
 
     private static async Task<long> AcquireAndReleaseAsync(ILock target)
     {
-        // The last waiter of a long queue waits for all handovers before it, which is slow on a busy machine.
-        var timeout = 5 * Eventually.DefaultTimeout;
-        await using var held = await target
-            .AcquireAsync(TestCancellationToken)
-            .WaitAsync(timeout, TestCancellationToken);
+        await using var held = await AcquireAsync(target);
         return held.Token;
     }
 

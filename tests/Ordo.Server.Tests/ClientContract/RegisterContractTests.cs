@@ -3,6 +3,7 @@ using Ordo.Client;
 namespace Ordo.Server.Tests.ClientContract;
 
 /// <summary>Tests issuing and voiding formatted numbers over both transports.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class RegisterContractTests(ClientContractFixture clients) : IClassFixture<ClientContractFixture>
 {
     private static readonly DateOnly LastDayOfYear = new(2026, 12, 31);

@@ -7,6 +7,7 @@ namespace Ordo.Server.Tests.ClientContract;
 /// <summary>
 /// Tests that all replicas of a topic reach the same state, including after failed messages and restarts.
 /// </summary>
+[Kind(TestKind.RealTime)]
 public sealed class ReplicaContractTests(ClientContractFixture clients) : IClassFixture<ClientContractFixture>
 {
     private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;

@@ -5,6 +5,7 @@ using Ordo.Client;
 namespace Ordo.Server.Tests.ClientContract;
 
 /// <summary>Tests sequences, argument validation and telemetry. Each test has its own member.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class SequenceContractTests : IAsyncLifetime
 {
     private readonly ClientContractFixture _clients = new();

@@ -4,6 +4,7 @@ using Ordo.Client;
 namespace Ordo.Server.Tests.ClientContract;
 
 /// <summary>Tests publishing, reading, consumers and checkpoints over both transports.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class TopicContractTests(ClientContractFixture clients) : IClassFixture<ClientContractFixture>
 {
     private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;

@@ -5,6 +5,7 @@ using static Ordo.Server.Tests.ClientContract.TreeAssertions;
 
 namespace Ordo.Server.Tests.ClientContract;
 
+[Kind(TestKind.RealTime)]
 public sealed class TreeContractTests(ClientContractFixture clients) : IClassFixture<ClientContractFixture>
 {
     private const int LongNameLength = 4000;

@@ -1,7 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Microsoft.Extensions.Time.Testing;
 using Ordo.Server.Http;
 using Ordo.Server.WebConsole;
 
@@ -12,7 +11,7 @@ public sealed class MetricsHistoryTests : IDisposable
     /// <summary>The maximum size of one hour of chart data.</summary>
     public const int MaxResponseBytes = 40_000;
 
-    private readonly FakeTimeProvider _timeProvider = new();
+    private readonly TestClock _clock = new();
     private readonly Meter _meter = new("Ordo");
     private readonly Histogram<double> _requestDurationHistogram;
     private readonly MetricsHistory _history;
@@ -27,7 +26,7 @@ public sealed class MetricsHistoryTests : IDisposable
         _meter.CreateObservableCounter("ordo.messages", () => CreateMeasurements(2 * _issuedIdCount));
         _meter.CreateObservableGauge("ordo.leader", () => CreateMeasurements(_leaderId));
         _meter.CreateObservableGauge("ordo.backend.healthy", () => CreateMeasurements(1));
-        _history = new MetricsHistory(_meter, _timeProvider);
+        _history = new MetricsHistory(_meter, _clock);
 
         // The first interval includes the replay of the log, and must not appear in any history.
         AdvanceClockOneSampleInterval();
@@ -80,7 +79,7 @@ public sealed class MetricsHistoryTests : IDisposable
         Assert.InRange(json.ToJsonString().Length, 1000, MaxResponseBytes);
     }
 
-    private void AdvanceClockOneSampleInterval() => _timeProvider.Advance(TimeSpan.FromSeconds(5));
+    private void AdvanceClockOneSampleInterval() => _clock.Advance(TimeSpan.FromSeconds(5));
 
     private IEnumerable<Measurement<long>> CreateMeasurements(long value) => _isMemberRunning ? [new(value)] : [];
 

@@ -7,6 +7,7 @@ using Ordo.Server.Embedded;
 namespace Ordo.Server.Tests.Embedded;
 
 /// <summary>Tests how the in-process client behaves when its member shuts down.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class EmbeddedClientTests : IAsyncDisposable
 {
     private readonly EmbeddedHostHarness _hosts = new();

@@ -12,6 +12,7 @@ using Ordo.Storage;
 namespace Ordo.Server.Tests.Embedded;
 
 /// <summary>Tests the defaults, ports, clustering and failures of an embedded member.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class EmbeddedMemberTests : IAsyncDisposable
 {
     private readonly EmbeddedHostHarness _embeddedHostHarness = new();
@@ -210,10 +211,8 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     [Fact]
     public async Task Health_check_reports_whether_the_member_can_serve_requests()
     {
-        // A single member becomes leader immediately. The long timeouts only give the readiness check enough time on a
-        // busy machine.
         var singleMemberHost = await _embeddedHostHarness.StartHostAsync(
-            new() { ["Ordo:election:timeoutMinMs"] = "5000", ["Ordo:election:timeoutMaxMs"] = "10000" },
+            configure: options => options.Clock = new TestClock(),
             configureServices: services => services.AddHealthChecks().AddOrdoMember()
         );
         var health = singleMemberHost.Services.GetRequiredService<HealthCheckService>();

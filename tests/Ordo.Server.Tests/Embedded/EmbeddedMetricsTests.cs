@@ -7,6 +7,7 @@ using Ordo.Client;
 namespace Ordo.Server.Tests.Embedded;
 
 /// <summary>An application can collect the metrics of its embedded member with its own telemetry.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class EmbeddedMetricsTests : IAsyncDisposable
 {
     // The metrics listener also receives the metrics of concurrent tests. No other test may use this member ID.

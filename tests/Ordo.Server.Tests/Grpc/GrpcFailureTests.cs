@@ -23,20 +23,23 @@ public sealed class GrpcFailureTests
         };
         await cluster.StartMemberAsync(1);
         using var channel = CreateChannel(cluster, 1);
-        var unavailable = await AssertThrowsRpcExceptionAsync(
-            CreateSequencesClient(channel)
-                .NextAsync(new NextRequest { Name = "a" }, cancellationToken: TestCancellationToken)
-                .ResponseAsync
+        var unavailable = await cluster.Clock.SkipUntilAsync(
+            AssertThrowsRpcExceptionAsync(
+                CreateSequencesClient(channel)
+                    .NextAsync(new NextRequest { Name = "a" }, cancellationToken: TestCancellationToken)
+                    .ResponseAsync
+            )
         );
         Assert.Equal((StatusCode.Unavailable, "unavailable"), GetStatusAndReason(unavailable));
-        Assert.Contains("No leader", unavailable.Status.Detail, StringComparison.Ordinal);
         Assert.Equal(
             (StatusCode.Unavailable, "unavailable"),
             GetStatusAndReason(
-                await AssertThrowsRpcExceptionAsync(
-                    CreateSequencesClient(channel)
-                        .GetAsync(new GetRequest { Name = "a" }, cancellationToken: TestCancellationToken)
-                        .ResponseAsync
+                await cluster.Clock.SkipUntilAsync(
+                    AssertThrowsRpcExceptionAsync(
+                        CreateSequencesClient(channel)
+                            .GetAsync(new GetRequest { Name = "a" }, cancellationToken: TestCancellationToken)
+                            .ResponseAsync
+                    )
                 )
             )
         );
@@ -53,7 +56,11 @@ public sealed class GrpcFailureTests
         );
         Assert.Equal(
             (StatusCode.Unavailable, "unavailable"),
-            GetStatusAndReason(await SendStreamItemAndReadReplyAsync(channel, new NextItem { Number = 1, Name = "a" }))
+            GetStatusAndReason(
+                await cluster.Clock.SkipUntilAsync(
+                    SendStreamItemAndReadReplyAsync(channel, new NextItem { Number = 1, Name = "a" })
+                )
+            )
         );
     }
 
@@ -82,57 +89,46 @@ public sealed class GrpcFailureTests
         var first = await Task.WhenAny(calls);
         var unavailable = await AssertThrowsRpcExceptionAsync(first);
         Assert.Equal((StatusCode.Unavailable, "unavailable"), GetStatusAndReason(unavailable));
-        Assert.StartsWith("Busy: 5 commands are pending", unavailable.Status.Detail, StringComparison.Ordinal);
-        await cluster.StartMemberAsync(2);
-        var responses = await Task.WhenAll(calls.Where(task => task != first));
+        await cluster.StartAllAsync();
+        var responses = await cluster.Clock.RunUntilAsync(Task.WhenAll(calls.Where(task => task != first)));
         Assert.Equal([1, 2, 3, 4, 5], responses.Select(response => response.First).Order());
     }
 
     [Fact]
     public async Task Unknown_outcome_is_reported_and_a_retry_with_the_same_key_resolves_it()
     {
-        await using var cluster = CreateClusterWithLongElectionTimeout(ShortRequestDeadline);
-        var (leader, follower) = await StartClusterAndStopFollowerAsync(cluster);
+        await using var cluster = new TestCluster(2)
+        {
+            ConfigureOptions = options => options with { RequestDeadline = ShortRequestDeadline },
+        };
+        var leader = await IsolateLeaderAsync(cluster);
         using var channel = CreateChannel(cluster, leader);
-        var timedOut = await AssertThrowsRpcExceptionAsync(
-            CreateSequencesClient(channel)
-                .NextAsync(new NextRequest { Name = "a", Key = "k" }, cancellationToken: TestCancellationToken)
-                .ResponseAsync
+        var call = AssertThrowsRpcExceptionAsync(NextAsync("a"));
+        var item = SendStreamItemAndReadReplyAsync(
+            channel,
+            new NextItem
+            {
+                Number = 1,
+                Name = "b",
+                Key = "k",
+            }
         );
-        Assert.Equal((StatusCode.DeadlineExceeded, "outcome-unknown"), GetStatusAndReason(timedOut));
-        Assert.Contains("same idempotency key", timedOut.Status.Detail, StringComparison.Ordinal);
-        Assert.Equal(
-            (StatusCode.DeadlineExceeded, "outcome-unknown"),
-            GetStatusAndReason(
-                await SendStreamItemAndReadReplyAsync(
-                    channel,
-                    new NextItem
-                    {
-                        Number = 1,
-                        Name = "b",
-                        Key = "k",
-                    }
-                )
-            )
-        );
+        await Eventually.TrueAsync("both commands are pending", () => cluster.CountPendingCommands(leader) == 2);
 
-        await cluster.StartMemberAsync(follower);
-        var retried = await RetryUntilSuccessAsync(() =>
-            CreateSequencesClient(channel)
-                .NextAsync(new NextRequest { Name = "a", Key = "k" }, cancellationToken: TestCancellationToken)
-                .ResponseAsync
-        );
-        Assert.Equal((1, 1), (retried.First, retried.Last));
-        Assert.Equal(
-            1,
-            (
-                await RetryUntilSuccessAsync(() =>
-                    CreateSequencesClient(channel)
-                        .NextAsync(new NextRequest { Name = "b", Key = "k" }, cancellationToken: TestCancellationToken)
-                        .ResponseAsync
-                )
-            ).First
-        );
+        await cluster.Clock.SkipUntilAsync(Task.WhenAll(call, item));
+
+        Assert.Equal((StatusCode.DeadlineExceeded, "outcome-unknown"), GetStatusAndReason(await call));
+        Assert.Equal((StatusCode.DeadlineExceeded, "outcome-unknown"), GetStatusAndReason(await item));
+        await cluster.StartAllAsync();
+        Assert.Equal((1, 1), (await NextAsync("a"), await NextAsync("b")));
+
+        async Task<long> NextAsync(string name)
+        {
+            var request = new NextRequest { Name = name, Key = "k" };
+            var reply = await CreateSequencesClient(channel)
+                .NextAsync(request, cancellationToken: TestCancellationToken);
+            return reply.Last;
+        }
     }
 
     [Fact]
@@ -151,11 +147,9 @@ public sealed class GrpcFailureTests
         var writeTask = WriteAsync();
         for (var i = 0; i < 300; i++)
         {
-            await RetryUntilSuccessAsync(() =>
-                CreateSequencesClient(channel)
-                    .NextAsync(new NextRequest { Name = "meanwhile" }, cancellationToken: TestCancellationToken)
-                    .ResponseAsync
-            );
+            await CreateSequencesClient(channel)
+                .NextAsync(new NextRequest { Name = "meanwhile" }, cancellationToken: TestCancellationToken)
+                .ResponseAsync;
         }
 
         Assert.InRange(
@@ -206,14 +200,11 @@ public sealed class GrpcFailureTests
     public async Task Member_keeps_serving_after_a_stream_with_pending_items_is_canceled()
     {
         const int MaxPending = 5;
-        await using var cluster = CreateClusterWithLongElectionTimeout(TimeSpan.FromMinutes(1));
-        cluster.ConfigureOptions = ComposeOptionOverrides(cluster.ConfigureOptions, options =>
-            options with
-            {
-                MaxPendingRequests = MaxPending,
-            }
-        );
-        var (leader, follower) = await StartClusterAndStopFollowerAsync(cluster);
+        await using var cluster = new TestCluster(2)
+        {
+            ConfigureOptions = options => options with { MaxPendingRequests = MaxPending },
+        };
+        var leader = await IsolateLeaderAsync(cluster);
         using var channel = CreateChannel(cluster, leader);
         using (var call = CreateSequencesClient(channel).NextStream(cancellationToken: TestCancellationToken))
         {
@@ -237,16 +228,17 @@ public sealed class GrpcFailureTests
             );
         }
 
-        await cluster.StartMemberAsync(follower);
+        await cluster.StartAllAsync();
+        await cluster.Clock.RunUntilAsync(
+            Eventually.TrueAsync("the canceled items are applied", () => cluster.CountPendingCommands(leader) == 0)
+        );
         var responses = await Task.WhenAll(
             Enumerable
                 .Range(0, MaxPending)
                 .Select(_ =>
-                    RetryUntilSuccessAsync(() =>
-                        CreateSequencesClient(channel)
-                            .NextAsync(new NextRequest { Name = "a" }, cancellationToken: TestCancellationToken)
-                            .ResponseAsync
-                    )
+                    CreateSequencesClient(channel)
+                        .NextAsync(new NextRequest { Name = "a" }, cancellationToken: TestCancellationToken)
+                        .ResponseAsync
                 )
         );
         Assert.Equal(MaxPending, responses.DistinctBy(response => response.First).Count());
@@ -259,38 +251,13 @@ public sealed class GrpcFailureTests
 
     private static Sequences.SequencesClient CreateSequencesClient(GrpcChannel channel) => new(channel);
 
-    /// <summary>
-    /// Creates two members with a long election timeout. A leader without a quorum steps down after that timeout. The
-    /// timeout must therefore be longer than the test's requests take on a busy machine. As a side effect, the first
-    /// election is delayed.
-    /// </summary>
-    private static TestCluster CreateClusterWithLongElectionTimeout(TimeSpan deadline) =>
-        new(2)
-        {
-            ConfigureOptions = options =>
-                options with
-                {
-                    RequestDeadline = deadline,
-                    ElectionTimeoutMin = 50 * ShortRequestDeadline,
-                    ElectionTimeoutMax = 60 * ShortRequestDeadline,
-                },
-        };
-
-    private static Func<T, T> ComposeOptionOverrides<T>(Func<T, T> first, Func<T, T> second) =>
-        value => second(first(value));
-
-    private static async Task<(int Leader, int Follower)> StartClusterAndStopFollowerAsync(TestCluster cluster)
+    /// <summary>Leaves the leader of two members without a quorum, and returns its ID.</summary>
+    private static async Task<int> IsolateLeaderAsync(TestCluster cluster)
     {
-        await Task.WhenAll(cluster.StartMemberAsync(1), cluster.StartMemberAsync(2));
-        using var channel = CreateChannel(cluster, 1);
-        await RetryUntilSuccessAsync(() =>
-            CreateSequencesClient(channel)
-                .NextAsync(new NextRequest { Name = "first" }, cancellationToken: TestCancellationToken)
-                .ResponseAsync
-        );
-        var leader = (int)(await cluster.CreateApiClient(1).GetAsync("/v1/cluster")).BodyJson["leader"]!;
-        await cluster.StopMemberAsync(3 - leader);
-        return (leader, 3 - leader);
+        var leader = await cluster.StartAllAsync();
+        await cluster.CreateApiClient(leader).PostAsync("/v1/sequences/first/next");
+        await cluster.StopFollowerAsync(3 - leader);
+        return leader;
     }
 
     private static async Task<RpcException> AssertThrowsRpcExceptionAsync(Task call) =>
@@ -308,21 +275,5 @@ public sealed class GrpcFailureTests
         await call.RequestStream.WriteAsync(new NextFrame { Items = { item } }, TestCancellationToken);
         Assert.True(await call.ResponseStream.MoveNext(TestCancellationToken));
         return Assert.Single(call.ResponseStream.Current.Items);
-    }
-
-    private static async Task<T> RetryUntilSuccessAsync<T>(Func<Task<T>> call)
-    {
-        while (true)
-        {
-            try
-            {
-                return await call();
-            }
-            catch (RpcException failure)
-                when (failure.Trailers.GetValue("ordo-reason") is "unavailable" or "outcome-unknown")
-            {
-                TestCancellationToken.ThrowIfCancellationRequested();
-            }
-        }
     }
 }

@@ -8,36 +8,31 @@ using ServingStatus = Grpc.Health.V1.HealthCheckResponse.Types.ServingStatus;
 namespace Ordo.Server.Tests.Grpc;
 
 /// <summary>Tests the standard gRPC health and reflection services on the API port.</summary>
-public sealed class GrpcHealthAndReflectionTests
+public sealed class GrpcHealthAndReflectionTests(ListeningMemberFixture member) : IClassFixture<ListeningMemberFixture>
 {
     private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
-    [Theory]
-    [InlineData("")]
-    [InlineData("ordo.v1.Sequences")]
-    [InlineData("ordo.v1.Registers")]
-    [InlineData("ordo.v1.Cluster")]
-    public async Task Health_watch_reports_serving_only_while_there_is_a_quorum(string service)
+    [Fact]
+    public async Task Health_watch_reports_serving_only_while_there_is_a_quorum()
     {
         await using var cluster = new TestCluster(2);
         await cluster.StartMemberAsync(1);
-        using var channel = CreateChannel(cluster);
+        using var channel = GrpcChannel.ForAddress(cluster.CreateApiClient(1).BaseAddress);
         var health = new Health.HealthClient(channel);
-        using var watch = health.Watch(
-            new HealthCheckRequest { Service = service },
-            cancellationToken: TestCancellationToken
+        using var watch = health.Watch(new HealthCheckRequest(), cancellationToken: TestCancellationToken);
+        Assert.Equal(
+            ServingStatus.NotServing,
+            (await cluster.Clock.SkipUntilAsync(ReadNextStreamMessageAsync(watch.ResponseStream))).Status
         );
-        Assert.Equal(ServingStatus.NotServing, (await ReadNextStreamMessageAsync(watch.ResponseStream)).Status);
-        await cluster.StartMemberAsync(2);
-        await WaitForServingStatusAsync(watch, ServingStatus.Serving);
+        await cluster.StartAllAsync();
+        await cluster.Clock.RunUntilAsync(WaitForServingStatusAsync(watch, ServingStatus.Serving));
         await cluster.StopMemberAsync(2);
-        await WaitForServingStatusAsync(watch, ServingStatus.NotServing);
+        await cluster.Clock.SkipUntilAsync(WaitForServingStatusAsync(watch, ServingStatus.NotServing));
         Assert.Equal(
             ServingStatus.NotServing,
             (
-                await health.CheckAsync(
-                    new HealthCheckRequest { Service = service },
-                    cancellationToken: TestCancellationToken
+                await cluster.Clock.SkipUntilAsync(
+                    health.CheckAsync(new HealthCheckRequest(), cancellationToken: TestCancellationToken).ResponseAsync
                 )
             ).Status
         );
@@ -45,28 +40,29 @@ public sealed class GrpcHealthAndReflectionTests
         while (await watch.ResponseStream.MoveNext(TestCancellationToken)) { }
     }
 
-    [Fact]
-    public async Task Health_status_matches_the_REST_readiness_endpoint()
+    [Theory]
+    [InlineData("")]
+    [InlineData("ordo.v1.Sequences")]
+    [InlineData("ordo.v1.Registers")]
+    [InlineData("ordo.v1.Cluster")]
+    public async Task Health_status_matches_the_REST_readiness_endpoint(string service)
     {
-        await using var cluster = new TestCluster(1);
-        await cluster.StartMemberAsync(1);
-        using var channel = CreateChannel(cluster);
+        using var channel = GrpcChannel.ForAddress(member.Api.BaseAddress);
         var health = new Health.HealthClient(channel);
-        using var watch = health.Watch(new HealthCheckRequest(), cancellationToken: TestCancellationToken);
+        var request = new HealthCheckRequest { Service = service };
+        using var watch = health.Watch(request, cancellationToken: TestCancellationToken);
         await WaitForServingStatusAsync(watch, ServingStatus.Serving);
-        Assert.Equal(System.Net.HttpStatusCode.OK, (await cluster.CreateApiClient(1).GetAsync("/health/ready")).Status);
+        Assert.Equal(System.Net.HttpStatusCode.OK, (await member.Api.GetAsync("/health/ready")).Status);
         Assert.Equal(
             ServingStatus.Serving,
-            (await health.CheckAsync(new HealthCheckRequest(), cancellationToken: TestCancellationToken)).Status
+            (await health.CheckAsync(request, cancellationToken: TestCancellationToken)).Status
         );
     }
 
     [Fact]
     public async Task Unknown_service_is_NotFound_for_Check_and_ServiceUnknown_for_Watch()
     {
-        await using var cluster = new TestCluster(1);
-        await cluster.StartMemberAsync(1);
-        using var channel = CreateChannel(cluster);
+        using var channel = GrpcChannel.ForAddress(member.Api.BaseAddress);
         var health = new Health.HealthClient(channel);
         var request = new HealthCheckRequest { Service = "ordo.v1.Nothing" };
         var failure = await Assert.ThrowsAsync<RpcException>(async () =>
@@ -80,9 +76,7 @@ public sealed class GrpcHealthAndReflectionTests
     [Fact]
     public async Task Reflection_lists_services_and_returns_file_descriptors()
     {
-        await using var cluster = new TestCluster(1);
-        await cluster.StartMemberAsync(1);
-        using var channel = CreateChannel(cluster);
+        using var channel = GrpcChannel.ForAddress(member.Api.BaseAddress);
         var health = new Health.HealthClient(channel);
         using var call = new ServerReflection.ServerReflectionClient(channel).ServerReflectionInfo(
             cancellationToken: TestCancellationToken
@@ -109,15 +103,7 @@ public sealed class GrpcHealthAndReflectionTests
         );
     }
 
-    private static GrpcChannel CreateChannel(TestCluster cluster) =>
-        GrpcChannel.ForAddress(
-            $"http://{cluster.MemberConfigEntries[0].Address}:{cluster.MemberConfigEntries[0].ApiPort}"
-        );
-
-    /// <summary>
-    /// Reads until the watch reports the expected status. On a busy machine, the members can lose their quorum briefly,
-    /// which causes additional updates.
-    /// </summary>
+    /// <summary>Reads until the watch reports the expected status.</summary>
     private static async Task WaitForServingStatusAsync(
         AsyncServerStreamingCall<HealthCheckResponse> watch,
         ServingStatus expected

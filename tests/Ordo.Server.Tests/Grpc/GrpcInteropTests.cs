@@ -11,6 +11,7 @@ namespace Ordo.Server.Tests.Grpc;
 /// Tests the status codes, reasons, deadlines and limits of the gRPC API with Python and Node.js clients.
 /// </summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clients)
     : IClassFixture<GrpcInteropTests.InteropClientsFixture>
 {
@@ -165,11 +166,13 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
         Assert.Equal(
             (StatusCode.Unavailable, "unavailable"),
             GetStatusAndReason(
-                await clients.CallRpcFromLanguageAsync(
-                    language,
-                    $"{SequencesServicePath}Next",
-                    requests,
-                    cluster: cluster
+                await cluster.Clock.SkipUntilAsync(
+                    clients.CallRpcFromLanguageAsync(
+                        language,
+                        $"{SequencesServicePath}Next",
+                        requests,
+                        cluster: cluster
+                    )
                 )
             )
         );
@@ -194,8 +197,7 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
                 cluster: cluster
             )
         );
-        // The status depends on whether the client or the server reaches the deadline first.
-        Assert.Contains(status, new[] { (StatusCode.DeadlineExceeded, ""), (StatusCode.Unavailable, "unavailable") });
+        Assert.Equal((StatusCode.DeadlineExceeded, ""), status);
     }
 
     private Task<JsonNode> CallNextRpcAsync(string language, object request) =>

@@ -3,6 +3,7 @@ using Ordo.Client;
 namespace Ordo.Server.Tests.Hosting;
 
 /// <summary>The administrative operations that need several members or credentials.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class AdminClientTests
 {
     private static readonly UserPermissions ClusterAdmin = new() { Admin = [""] };
@@ -12,20 +13,23 @@ public sealed class AdminClientTests
     [Fact]
     public async Task Client_of_a_follower_finds_the_leader()
     {
-        await using var cluster = TestCluster.CreateWithStableLeader(3);
-        await Task.WhenAll(Enumerable.Range(1, 3).Select(cluster.StartMemberAsync));
-        await using var observer = CreateClient(cluster, memberId: 1);
+        await using var cluster = new TestCluster(3);
+        await cluster.StartAllAsync();
+        await using var observer = cluster.CreateClient(1);
         await observer.GetSequence("a").NextAsync(Token);
         var leader = (await observer.DescribeClusterAsync(Token)).LeaderId!.Value;
         var follower = (leader % 3) + 1;
 
-        await using var first = CreateClient(cluster, follower);
-        Assert.Equal(follower, await first.Admin.TransferLeaderAsync(follower, Token));
+        await using var first = cluster.CreateClient(follower);
+        Assert.Equal(follower, await cluster.Clock.RunUntilAsync(first.Admin.TransferLeaderAsync(follower, Token)));
+        await cluster.WaitForLeaderAsync();
 
         var removed = (follower % 3) + 1;
-        await using var second = CreateClient(cluster, leader);
-        await second.Admin.RemoveMemberAsync(removed, Token);
-        Assert.DoesNotContain((await second.DescribeClusterAsync(Token)).Members, member => member.Id == removed);
+        await using var second = cluster.CreateClient(leader);
+        await cluster.Clock.RunUntilAsync(second.Admin.RemoveMemberAsync(removed, Token));
+        Assert.DoesNotContain((await cluster.Clock.RunUntilAsync(second.DescribeClusterAsync(Token))).Members, member =>
+            member.Id == removed
+        );
     }
 
     [Fact]
@@ -34,15 +38,15 @@ public sealed class AdminClientTests
         await using var cluster = new TestCluster(1);
         await cluster.StartMemberAsync(1);
         var (bossToken, shopToken) = (OrdoAdmin.GenerateToken(), OrdoAdmin.GenerateToken());
-        await using var anonymous = CreateClient(cluster, memberId: 1);
+        await using var anonymous = cluster.CreateClient(1);
         await anonymous.Admin.GrantAsync("boss", ClusterAdmin, bossToken, cancellationToken: Token);
 
-        await using var boss = CreateClient(cluster, memberId: 1, bossToken);
+        await using var boss = cluster.CreateClient(1, bossToken);
         var user = await boss.Admin.GrantAsync("shop", new UserPermissions { Write = ["shop."] }, shopToken, 10, Token);
         Assert.Equal((true, "shop.", 10), (user.HasToken, user.Permissions.Write.Single(), user.QuotaPercent));
         Assert.Equal(["boss", "shop"], (await boss.Admin.ListUsersAsync(Token)).Select(listed => listed.Name));
 
-        await using var shop = CreateClient(cluster, memberId: 1, shopToken);
+        await using var shop = cluster.CreateClient(1, shopToken);
         Assert.Equal(1, await shop.GetSequence("shop.orders").NextAsync(Token));
         var denial = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
             shop.Admin.BackupAsync(Stream.Null, cancellationToken: Token)
@@ -61,7 +65,7 @@ public sealed class AdminClientTests
     {
         await using var cluster = new TestCluster(1);
         await cluster.StartMemberAsync(1);
-        await using var client = CreateClient(cluster, memberId: 1, useSessions: false);
+        await using var client = cluster.CreateClient(1, useSessions: false);
         var invoices = client.GetSequence("invoices");
         await invoices.CreateAsync(new NumberFormat("I-{id}"), Token);
 
@@ -74,21 +78,4 @@ public sealed class AdminClientTests
             (await client.Admin.ListQuotasAsync(Token)).Single(quota => quota.Resource == "sessions").Count
         );
     }
-
-    private static OrdoClient CreateClient(
-        TestCluster cluster,
-        int memberId,
-        string? token = null,
-        bool useSessions = true
-    ) =>
-        new(
-            new OrdoClientOptions
-            {
-                Endpoints = { $"127.0.0.1:{cluster.MemberConfigEntries[memberId - 1].ApiPort}" },
-                Token = token,
-                UseSessions = useSessions,
-                Timeout = Eventually.DefaultTimeout,
-                StallTimeout = Eventually.DefaultTimeout,
-            }
-        );
 }

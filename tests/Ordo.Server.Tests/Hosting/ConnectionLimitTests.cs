@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Ordo.Server.Tests.Hosting;
 
@@ -8,7 +7,7 @@ public sealed class ConnectionLimitTests
     [Fact]
     public void Rejected_connections_are_all_counted_and_logged_once_a_minute()
     {
-        var (clock, log) = (new FakeTimeProvider(), new FakeLogger());
+        var (clock, log) = (new TestClock(), new FakeLogger());
         var limiter = new ConnectionLimiter("API", () => 2, "Close some.", log, clock);
         limiter.RecordRejection();
         limiter.RecordRejection();

@@ -18,6 +18,7 @@ namespace Ordo.Server.Tests.Hosting;
 /// Tests members that lose their data and restart with <c>bootstrap</c> enabled. Such members could create a second
 /// cluster beside the original one.
 /// </summary>
+[Kind(TestKind.RealTime)]
 public sealed class DuplicateClusterTests : IAsyncDisposable
 {
     /// <summary>
@@ -26,6 +27,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
     /// </summary>
     private static readonly TimeSpan LongDiscoveryPeriod = TimeSpan.FromMinutes(10);
 
+    private readonly TestClock _clock = new(DateTimeOffset.UtcNow);
     private readonly TemporaryFolder _folder = new();
     private readonly IReadOnlyList<ClusterFileMember> _memberConfigEntries;
     private readonly Dictionary<int, OrdoServer> _runningServers = [];
@@ -42,41 +44,22 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
     public async Task Wiped_first_member_of_a_grown_cluster_rejoins_instead_of_bootstrapping(string clusterName)
     {
         await StartMemberAsync(1, configuredMembers: 1, clusterName);
-        Assert.Equal(1, await AllocateIdWithRetryAsync(1));
+        Assert.Equal(1, await AllocateIdAsync(1));
         foreach (var id in new[] { 2, 3 })
         {
             await StartMemberAsync(id, configuredMembers: 3, clusterName);
             var address = $"127.0.0.1:{_memberConfigEntries[id - 1].PeerPort}";
-            await Eventually.TrueAsync($"member {id} is added", async () =>
-            {
-                await GetMemberHost(1)
-                    .Membership.ChangeAsync(
-                        Principal.System,
-                        new MembershipRequest(MembershipRequestKind.AddVoter, Address: address),
-                        Eventually.DefaultTimeout
-                    );
-                return GetMemberHost(id).BootstrapState == BootstrapState.Bootstrapped;
-            });
-            Assert.Equal(id, await AllocateIdWithRetryAsync(id));
+            await ChangeMembershipAsync(1, new MembershipRequest(MembershipRequestKind.AddVoter, Address: address));
+            await WaitForVotersAsync(id);
+            Assert.Equal(id, await AllocateIdAsync(id));
         }
 
-        await Eventually.TrueAsync("all members vote", async () =>
-            (await GetMemberHost(1).GetClusterStatusAsync()).Members.All(member => member.IsVoter)
-        );
         await StopMemberAndDeleteDataAsync(1);
         await StartMemberAsync(1, configuredMembers: 1, clusterName, LongDiscoveryPeriod);
         await WaitForBootstrapStateAsync(1, BootstrapState.DataLost);
 
-        await Eventually.TrueAsync("member 1 is replaced", async () =>
-            await GetMemberHost(2)
-                .Membership.ChangeAsync(
-                    Principal.System,
-                    new MembershipRequest(MembershipRequestKind.Replace, 1),
-                    Eventually.DefaultTimeout
-                )
-                is (_, null)
-        );
-        Assert.Equal(4, await AllocateIdWithRetryAsync(1));
+        await ChangeMembershipAsync(2, new MembershipRequest(MembershipRequestKind.Replace, 1));
+        Assert.Equal(4, await AllocateIdAsync(1));
     }
 
     [Theory]
@@ -91,13 +74,13 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
         await StopMemberAsync(3);
         await StopMemberAndDeleteDataAsync(1);
         await StartMemberAsync(1, configuredMembers: 1);
-        Assert.Equal(1, await AllocateIdWithRetryAsync(1));
+        Assert.Equal(1, await AllocateIdAsync(1));
 
         await StartMemberAsync(2, configuredMembers: 3);
         await StartMemberAsync(3, configuredMembers: 3);
         await WaitForBootstrapStateAsync(1, BootstrapState.DuplicateCluster);
         await AssertRejectsWritesAndReadsAsync(1);
-        Assert.Equal(2, await AllocateIdWithRetryAsync(2));
+        Assert.Equal(2, await AllocateIdAsync(2));
 
         await StopMemberAsync(2);
         await StopMemberAsync(3);
@@ -111,12 +94,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
     {
         await BootstrapThreeMembersAsync();
 
-        // A member ignores the handshake while it knows no leader, so resend the handshake until the member stops.
-        await Eventually.TrueAsync("member 1 stops", async () =>
-        {
-            await SendHandshakeOfOlderClusterAsync(1);
-            return GetMemberHost(1).BootstrapState == BootstrapState.DuplicateCluster;
-        });
+        await SendHandshakeOfOlderClusterAsync(1);
         foreach (var id in new[] { 1, 2, 3 })
         {
             await WaitForBootstrapStateAsync(id, BootstrapState.DuplicateCluster);
@@ -129,9 +107,9 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
     {
         _tlsFilePaths = WriteCaAndMemberCertificate();
         await StartMemberAsync(1, configuredMembers: 1);
-        Assert.Equal(1, await AllocateIdWithRetryAsync(1));
+        Assert.Equal(1, await AllocateIdAsync(1));
         await SendHandshakeOfOlderClusterAsync(1);
-        Assert.Equal(2, await AllocateIdWithRetryAsync(1));
+        Assert.Equal(2, await AllocateIdAsync(1));
     }
 
     [Fact]
@@ -139,14 +117,16 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
     public async Task Wiped_quorum_of_a_named_cluster_does_not_bootstrap_a_duplicate()
     {
         await BootstrapThreeMembersAsync("orders");
-        await Eventually.TrueAsync("member 3 has recorded the incarnations of its peers", () =>
-            Enumerable
-                .Range(1, 2)
-                .All(id =>
-                    GetMemberHost(3)
-                        .Peers.CreateOutgoingHandshake(new MemberId(id))
-                        .LastSeenReceiverIncarnation?.Incarnation > 0
-                )
+        await _clock.RunUntilAsync(
+            Eventually.TrueAsync("member 3 has recorded the incarnations of its peers", () =>
+                Enumerable
+                    .Range(1, 2)
+                    .All(id =>
+                        GetMemberHost(3)
+                            .Peers.CreateOutgoingHandshake(new MemberId(id))
+                            .LastSeenReceiverIncarnation?.Incarnation > 0
+                    )
+            )
         );
         await StopMemberAndDeleteDataAsync(1);
         await StopMemberAndDeleteDataAsync(2);
@@ -167,11 +147,11 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
             options.Members.Add(_memberConfigEntries[0] with { Data = "empty" });
             options.DiscoveryPeriod = LongDiscoveryPeriod;
         });
-        await host.StartAsync(TestCancellationToken).WaitAsync(Eventually.DefaultTimeout, TestCancellationToken);
+        await _clock.RunUntilAsync(host.StartAsync(TestCancellationToken));
 
         var cluster = await EmbeddedHostHarness.GetOrdoClient(host).DescribeClusterAsync(TestCancellationToken);
         Assert.Null(cluster.Id);
-        Assert.Equal(2, await AllocateIdWithRetryAsync(2));
+        Assert.Equal(2, await AllocateIdAsync(2));
     }
 
     [Fact]
@@ -189,7 +169,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(_runningServers.Values.Select(server => server.DisposeAsync().AsTask()));
+        await Task.WhenAll(_runningServers.Keys.ToList().Select(StopMemberAsync));
         _folder.Dispose();
     }
 
@@ -209,6 +189,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
         var options = new OrdoMemberOptions
         {
             MemberId = id,
+            Clock = _clock,
             Members = [.. _memberConfigEntries.Take(configuredMembers)],
             DataDirectory = _memberConfigEntries[id - 1].Data,
             Bootstrap = true,
@@ -231,14 +212,15 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
 
         foreach (var member in _memberConfigEntries)
         {
-            Assert.Equal(1, await AllocateIdWithRetryAsync(member.Id, idempotencyKey: "first"));
+            Assert.Equal(1, await AllocateIdAsync(member.Id, idempotencyKey: "first"));
         }
     }
 
     private async Task StopMemberAsync(int id)
     {
         _runningServers.Remove(id, out var server);
-        await server!.DisposeAsync();
+        await _clock.RunUntilAsync(server!.DisposeAsync().AsTask());
+        await server.MemberHost.DirectoryReleasedTask;
     }
 
     private async Task StopMemberAndDeleteDataAsync(int id)
@@ -248,19 +230,40 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
     }
 
     private Task WaitForBootstrapStateAsync(int id, BootstrapState state) =>
-        Eventually.TrueAsync($"member {id} is in the state {state}", () => GetMemberHost(id).BootstrapState == state);
+        _clock.RunUntilAsync(
+            Eventually.TrueAsync($"member {id} is in the state {state}", () =>
+                GetMemberHost(id).BootstrapState == state
+            )
+        );
 
-    /// <summary>Retries with one idempotency key until the member issues a number.</summary>
-    private async Task<long> AllocateIdWithRetryAsync(int id, string? idempotencyKey = null)
+    private async Task<MemberHost> WaitUntilReadyAsync(int id)
     {
+        await _clock.RunUntilAsync(TestCluster.WaitUntilReadyAsync(_runningServers[id]));
+        return GetMemberHost(id);
+    }
+
+    private Task WaitForVotersAsync(int count) =>
+        _clock.AdvanceUntilAsync(
+            $"{count} voters",
+            async () =>
+                (await GetMemberHost(1).GetClusterStatusAsync()).Members.Count(member => member.IsVoter) == count,
+            TestClockExtensions.ShortStep
+        );
+
+    private async Task ChangeMembershipAsync(int id, MembershipRequest request)
+    {
+        var host = await WaitUntilReadyAsync(id);
+        var change = host.Membership.ChangeAsync(Principal.System, request, Eventually.DefaultTimeout);
+        Assert.Null((await _clock.RunUntilAsync(change)).Failure);
+    }
+
+    private async Task<long> AllocateIdAsync(int id, string? idempotencyKey = null)
+    {
+        var host = await WaitUntilReadyAsync(id);
         var command = new NextIdsCommand("orders", IdempotencyKey: idempotencyKey ?? $"{Guid.NewGuid()}");
-        CommandOutcome outcome = default;
-        await Eventually.TrueAsync($"member {id} issues a number", async () =>
-        {
-            outcome = await GetMemberHost(id)
-                .SubmitAsync(Principal.System, command, session: null, TimeSpan.FromSeconds(5));
-            return outcome.Failure is null;
-        });
+        var submission = host.SubmitAsync(Principal.System, command, session: null, Eventually.DefaultTimeout);
+        var outcome = await _clock.RunUntilAsync(submission);
+        Assert.Null(outcome.Failure);
         return outcome.Result.GetPayload<IssuedIds>().FirstId;
     }
 

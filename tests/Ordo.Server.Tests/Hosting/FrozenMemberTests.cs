@@ -4,6 +4,7 @@ using Ordo.Client;
 
 namespace Ordo.Server.Tests.Hosting;
 
+[Kind(TestKind.RealTime)]
 public sealed class FrozenMemberTests
 {
     [Fact]

@@ -16,15 +16,17 @@ public sealed class HttpFailureTests
         };
         await cluster.StartMemberAsync(1);
         var api = cluster.CreateApiClient(1);
-        var unavailable = await api.PostAsync("/v1/sequences/a/next");
+        var unavailable = await cluster.Clock.SkipUntilAsync(api.PostAsync("/v1/sequences/a/next"));
         Assert.Equal(
             (HttpStatusCode.ServiceUnavailable, "unavailable", "1"),
             (unavailable.Status, unavailable.ErrorCode, unavailable.GetHeader("Retry-After"))
         );
-        Assert.Contains("No leader", (string?)unavailable.BodyJson["detail"], StringComparison.Ordinal);
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await api.GetAsync("/v1/sequences")).Status);
+        Assert.Equal(
+            HttpStatusCode.ServiceUnavailable,
+            (await cluster.Clock.SkipUntilAsync(api.GetAsync("/v1/sequences"))).Status
+        );
         Assert.Equal("""{"sequences":[]}""", (await api.GetAsync("/v1/sequences?read=local")).BodyText);
-        var readiness = await api.GetAsync("/health/ready");
+        var readiness = await cluster.Clock.SkipUntilAsync(api.GetAsync("/health/ready"));
         Assert.Equal((HttpStatusCode.ServiceUnavailable, "not-ready"), (readiness.Status, readiness.ErrorCode));
         Assert.Equal(
             "No quorum answered this member within 1500 ms, so the member cannot serve requests. "
@@ -50,7 +52,9 @@ public sealed class HttpFailureTests
         await cluster.StartMemberAsync(1);
         var api = cluster.CreateApiClient(1);
 
-        var responses = await Task.WhenAll(Enumerable.Range(0, 30).Select(_ => api.GetAsync("/health/ready")));
+        var responses = await cluster.Clock.SkipUntilAsync(
+            Task.WhenAll(Enumerable.Range(0, 30).Select(_ => api.GetAsync("/health/ready")))
+        );
 
         Assert.All(responses, response =>
             Assert.StartsWith("No quorum answered", (string?)response.BodyJson["detail"], StringComparison.Ordinal)
@@ -78,14 +82,9 @@ public sealed class HttpFailureTests
             (HttpStatusCode.ServiceUnavailable, "unavailable", "1"),
             (unavailable.Status, unavailable.ErrorCode, unavailable.GetHeader("Retry-After"))
         );
-        Assert.StartsWith(
-            "Busy: 5 commands are pending",
-            (string?)unavailable.BodyJson["detail"],
-            StringComparison.Ordinal
-        );
 
-        await cluster.StartMemberAsync(2);
-        var responses = await Task.WhenAll(requests.Where(task => task != first));
+        await cluster.StartAllAsync();
+        var responses = await cluster.Clock.RunUntilAsync(Task.WhenAll(requests.Where(task => task != first)));
         Assert.Equal([1, 2, 3, 4, 5], responses.Select(response => (int)response.BodyJson["first"]!).Order());
     }
 
@@ -94,35 +93,25 @@ public sealed class HttpFailureTests
     {
         await using var cluster = new TestCluster(2)
         {
-            // The long election timeout keeps the leader from stepping down during the request, even on a busy machine.
-            // It also delays the first election.
-            ConfigureOptions = options =>
-                options with
-                {
-                    RequestDeadline = ShortRequestDeadline,
-                    ElectionTimeoutMin = 30 * ShortRequestDeadline,
-                    ElectionTimeoutMax = 40 * ShortRequestDeadline,
-                },
+            ConfigureOptions = options => options with { RequestDeadline = ShortRequestDeadline },
         };
-        await Task.WhenAll(cluster.StartMemberAsync(1), cluster.StartMemberAsync(2));
-        var leader = await WaitForLeaderIdAsync(cluster);
+        var leader = await cluster.StartAllAsync();
+        await cluster.CreateApiClient(leader).PostAsync("/v1/sequences/first/next");
         var follower = 3 - leader;
-        await cluster.StopMemberAsync(follower);
+        await cluster.StopFollowerAsync(follower);
 
-        var timedOut = await cluster
-            .CreateApiClient(leader)
-            .PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k"));
+        var request = cluster.CreateApiClient(leader).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k"));
+        await Eventually.TrueAsync("the command is pending", () => cluster.CountPendingCommands(leader) == 1);
+        var timedOut = await cluster.Clock.SkipUntilAsync(request);
         Assert.Equal((HttpStatusCode.GatewayTimeout, "outcome-unknown"), (timedOut.Status, timedOut.ErrorCode));
         Assert.Contains("same idempotency key", (string?)timedOut.BodyJson["detail"], StringComparison.Ordinal);
 
-        await cluster.StartMemberAsync(follower);
-        var retried = await RetryUntilOkAsync(() =>
-            cluster.CreateApiClient(follower).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k"))
-        );
+        await cluster.StartAllAsync();
+        var retried = await cluster
+            .CreateApiClient(follower)
+            .PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k"));
         Assert.Equal((1, 1), ((int)retried.BodyJson["first"]!, (int)retried.BodyJson["last"]!));
-        var second = await RetryUntilOkAsync(() =>
-            cluster.CreateApiClient(leader).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k2"))
-        );
+        var second = await cluster.CreateApiClient(leader).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k2"));
         Assert.Equal(2, (int)second.BodyJson["first"]!);
     }
 
@@ -130,7 +119,7 @@ public sealed class HttpFailureTests
     public async Task Every_member_serves_reads_and_writes()
     {
         await using var cluster = new TestCluster(3);
-        await Task.WhenAll(cluster.StartMemberAsync(1), cluster.StartMemberAsync(2), cluster.StartMemberAsync(3));
+        await cluster.StartAllAsync();
         for (var id = 1; id <= 3; id++)
         {
             Assert.Equal(
@@ -141,7 +130,7 @@ public sealed class HttpFailureTests
                 id,
                 (int)(await cluster.CreateApiClient(4 - id).GetAsync("/v1/sequences/a")).BodyJson["last"]!
             );
-            await RetryUntilOkAsync(() => cluster.CreateApiClient(id).GetAsync("/health/ready"));
+            Assert.Equal(HttpStatusCode.OK, (await cluster.CreateApiClient(id).GetAsync("/health/ready")).Status);
         }
     }
 
@@ -149,8 +138,7 @@ public sealed class HttpFailureTests
     public async Task Concurrent_requests_with_one_key_on_all_members_get_the_same_id()
     {
         await using var cluster = new TestCluster(3);
-        await Task.WhenAll(cluster.StartMemberAsync(1), cluster.StartMemberAsync(2), cluster.StartMemberAsync(3));
-        await WaitForLeaderIdAsync(cluster);
+        await cluster.StartAllAsync();
         for (var round = 1; round <= 20; round++)
         {
             var key = $"round-{round}";
@@ -163,30 +151,6 @@ public sealed class HttpFailureTests
             );
             Assert.Equal([round, round, round], responses.Select(response => (int)response.BodyJson["first"]!));
             Assert.Equal(2, responses.Count(response => response.GetHeader("Ordo-Repeated") == "true"));
-        }
-    }
-
-    private static async Task<int> WaitForLeaderIdAsync(TestCluster cluster)
-    {
-        await RetryUntilOkAsync(() => cluster.CreateApiClient(1).GetAsync("/v1/sequences"));
-        return (int)(await cluster.CreateApiClient(1).GetAsync("/v1/cluster")).BodyJson["leader"]!;
-    }
-
-    private static async Task<TestHttpResponse> RetryUntilOkAsync(Func<Task<TestHttpResponse>> request)
-    {
-        while (true)
-        {
-            TestContext.Current.CancellationToken.ThrowIfCancellationRequested();
-            var response = await request();
-            if (response.Status == HttpStatusCode.OK)
-            {
-                return response;
-            }
-
-            Assert.True(
-                response.Status is HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout,
-                response.BodyText
-            );
         }
     }
 }

@@ -5,6 +5,8 @@ public sealed class ListeningMemberFixture : IAsyncLifetime
 {
     private readonly TestCluster _cluster = new(1);
 
+    internal TestClock Clock => _cluster.Clock;
+
     internal TestApiClient Api { get; private set; } = null!;
 
     public async ValueTask InitializeAsync()

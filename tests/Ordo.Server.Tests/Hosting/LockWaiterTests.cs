@@ -63,7 +63,6 @@ public sealed class LockWaiterTests(ListeningMemberFixture member) : IClassFixtu
     }
 
     [Fact]
-    [Tier(TestTier.Integration)]
     public async Task A_wait_outlasts_the_request_deadline_of_the_member()
     {
         await using var cluster = new TestCluster(1)
@@ -75,7 +74,7 @@ public sealed class LockWaiterTests(ListeningMemberFixture member) : IClassFixtu
         var holder = await api.HoldLockAsync("long");
         var waiter = await api.JoinQueueAsync("long");
 
-        AssertOk(await api.GetAsync($"/v1/locks/long?tokens={holder.Token}&wait=11s"));
+        AssertOk(await cluster.Clock.SkipUntilAsync(api.GetAsync($"/v1/locks/long?tokens={holder.Token}&wait=11s")));
         await api.DeleteAsync($"/v1/leases/{holder.Lease}");
 
         AssertGranted(await waiter.Response);

@@ -3,6 +3,7 @@ using Ordo.Client;
 namespace Ordo.Server.Tests.Hosting;
 
 /// <summary>Tests the client library against a real member whose response is lost.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class LostResponseTests
 {
     private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Ordo.Server.Tests.Hosting;
 
 /// <summary>Tests startup and shutdown. A startup failure must produce a one-line, actionable error.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class MemberStartAndStopTests
 {
     [Fact]
@@ -175,7 +176,7 @@ public sealed class MemberStartAndStopTests
     public async Task In_flight_requests_get_a_response_when_the_member_stops()
     {
         await using var cluster = new TestCluster(3);
-        await Task.WhenAll(cluster.StartMemberAsync(1), cluster.StartMemberAsync(2), cluster.StartMemberAsync(3));
+        await cluster.StartAllAsync();
         var api = cluster.CreateApiClient(1);
         await api.PostAsync("/v1/sequences/a/next");
         var requests = Enumerable.Range(0, 50).Select(_ => api.PostAsync("/v1/sequences/a/next")).ToList();

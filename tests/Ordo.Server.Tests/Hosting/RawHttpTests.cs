@@ -122,9 +122,11 @@ public sealed class RawHttpTests
     {
         await using var cluster = new TestCluster(3);
         await cluster.StartMemberAsync(1);
-        var response = await SendRawAndReadUntilClosedAsync(
-            cluster.MemberConfigEntries[0].ApiPort,
-            "OPTIONS /health/ready HTTP/1.0\r\n\r\n"
+        var response = await cluster.Clock.SkipUntilAsync(
+            SendRawAndReadUntilClosedAsync(
+                cluster.MemberConfigEntries[0].ApiPort,
+                "OPTIONS /health/ready HTTP/1.0\r\n\r\n"
+            )
         );
         Assert.StartsWith("HTTP/1.1 503 ", response, StringComparison.Ordinal);
     }

@@ -5,7 +5,6 @@ using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 using Ordo.Protocol.V1;
 using Ordo.Server.Options;
 
@@ -195,7 +194,7 @@ public sealed class ServerTlsTests : IDisposable
         using var old = CreateSelfSignedCertificate(now.AddDays(-1), now.AddDays(1));
         using var renewed = CreateSelfSignedCertificate(now.AddDays(-1), now.AddDays(10));
         var files = WriteTlsFiles(old.ExportCertificatePem(), _serverPrivateKey.ExportPkcs8PrivateKeyPem());
-        var time = new FakeTimeProvider(now);
+        var time = new TestClock(now);
         var loaded = ReloadingCertificateProvider.Load(files, NullLoggerFactory.Instance, time)!;
 
         ReplaceCertificate("not readable yet");

@@ -1,4 +1,3 @@
-using System.Net;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.TestHost;
@@ -15,8 +14,8 @@ namespace Ordo.Server.Tests.Hosting;
 public sealed class SingleMemberFixture : IAsyncLifetime
 {
     /// <summary>
-    /// A single member becomes leader immediately. The long election timeouts only give the readiness check enough time
-    /// on a busy machine.
+    /// A single member holds no election, but it takes a flush for hung after twice the election timeout. That must not
+    /// happen while a test skips ahead to the expiry of a lease.
     /// </summary>
     internal static readonly TimeSpan ElectionTimeoutMin = TimeSpan.FromSeconds(5);
 
@@ -27,6 +26,8 @@ public sealed class SingleMemberFixture : IAsyncLifetime
     private OrdoServer? _server;
 
     internal ILoggerFactory LoggerFactory { get; init; } = NullLoggerFactory.Instance;
+
+    internal TestClock Clock { get; } = new();
 
     internal TestApiClient Api { get; private set; } = null!;
 
@@ -40,6 +41,7 @@ public sealed class SingleMemberFixture : IAsyncLifetime
             new OrdoMemberOptions
             {
                 MemberId = 1,
+                Clock = Clock,
                 Members = [new ClusterFileMember(1, "127.0.0.1", 7410, 7412, "member-1")],
                 DataDirectory = _temporaryDataFolder.Path,
                 Bootstrap = true,
@@ -62,14 +64,13 @@ public sealed class SingleMemberFixture : IAsyncLifetime
         Api = new TestApiClient(
             new HttpClient(new DocumentedErrorHandler(server.CreateHandler())) { BaseAddress = server.BaseAddress }
         );
-        await Eventually.TrueAsync("the member has elected itself and is ready", async () =>
-            (await Api.GetAsync("/health/ready")).Status == HttpStatusCode.OK
-        );
+        await TestCluster.WaitUntilReadyAsync(_server);
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _server!.DisposeAsync();
+        await Clock.SkipUntilAsync(_server!.DisposeAsync().AsTask());
+        await _server.MemberHost.DirectoryReleasedTask;
         _temporaryDataFolder.Dispose();
     }
 }

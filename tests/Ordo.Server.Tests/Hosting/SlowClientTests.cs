@@ -53,7 +53,7 @@ public sealed class SlowClientTests
     {
         using var services = new ServiceCollection().BuildServiceProvider();
         var app = new ApplicationBuilder(services);
-        SlowClientGuard.Use(app, TimeProvider.System);
+        SlowClientGuard.Use(app, new TestClock());
         app.Run(_ => Task.CompletedTask);
         var rateFeature = new FakeDataRateFeature();
         var context = new DefaultHttpContext();
@@ -71,7 +71,7 @@ public sealed class SlowClientTests
         using var services = new ServiceCollection().BuildServiceProvider();
         var (app, clock, lifetime) = (
             new ApplicationBuilder(services),
-            new ManualTimeProvider(),
+            new TestClock(),
             new FakeRequestLifetimeFeature()
         );
         SlowClientGuard.Use(app, clock);
@@ -88,9 +88,9 @@ public sealed class SlowClientTests
         var requestTask = app.Build()(context);
         if (expectAbort)
         {
-            var timer = await clock.WaitForNextCreatedTimerAsync();
-            Assert.Equal((SlowClientGuard.FlushTimeout, false), (timer.DueTime, requestTask.IsCompleted));
-            timer.Fire();
+            await clock.WaitForTimerAsync(SlowClientGuard.FlushTimeout);
+            Assert.False(requestTask.IsCompleted);
+            clock.Advance(SlowClientGuard.FlushTimeout);
         }
 
         await requestTask;

@@ -1,11 +1,17 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Ordo.Client;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Tests.Hosting;
 
 /// <summary>A bootstrapped cluster on free ports. The test chooses which members to start.</summary>
+/// <remarks>
+/// The members share a clock that stands still, so nothing times out and the leader stays until the test advances it.
+/// Under the load of eight or more callers, a leader that has seen time pass holds commands to fill a batch. A test that
+/// has both must wait for its commands with <see cref="TestClockExtensions.RunUntilAsync(TestClock, Task)"/>.
+/// </remarks>
 internal sealed class TestCluster : IAsyncDisposable
 {
     private readonly TemporaryFolder _temporaryDataFolder = new();
@@ -47,6 +53,9 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>Customizes the options of every member that is started afterward.</summary>
     public Func<OrdoMemberOptions, OrdoMemberOptions> ConfigureOptions { get; set; } = options => options;
 
+    /// <summary>Starts at the real date, because TLS checks certificates against the system clock.</summary>
+    public TestClock Clock { get; } = new(DateTimeOffset.UtcNow);
+
     public ILoggerFactory LoggerFactory { get; init; } = NullLoggerFactory.Instance;
 
     private bool IsSingleMember => MemberConfigEntries.Count == 1;
@@ -58,7 +67,7 @@ internal sealed class TestCluster : IAsyncDisposable
                 MemberId = id,
                 Members = [.. MemberConfigEntries],
                 DataDirectory = MemberConfigEntries[id - 1].Data,
-                // With shorter timeouts, a busy machine causes elections, and a slow flush counts as a failed disk.
+                Clock = Clock,
                 ElectionTimeoutMin = IsSingleMember
                     ? SingleMemberFixture.ElectionTimeoutMin
                     : TimeSpan.FromMilliseconds(1000),
@@ -72,31 +81,70 @@ internal sealed class TestCluster : IAsyncDisposable
 
     public OrdoServer BuildUnstartedMember(int id) => OrdoServer.Build(GetMemberOptions(id), LoggerFactory);
 
-    /// <summary>Creates a cluster whose election timeouts outlast the stalls of a busy machine.</summary>
-    public static TestCluster CreateWithStableLeader(int memberCount) =>
-        new(memberCount)
-        {
-            ConfigureOptions = options =>
-                options with
-                {
-                    ElectionTimeoutMin = TimeSpan.FromSeconds(4),
-                    ElectionTimeoutMax = TimeSpan.FromSeconds(5),
-                },
-        };
-
+    /// <summary>Starts a member. The only member of a cluster elects itself, and is ready afterward.</summary>
     public async Task<OrdoServer> StartMemberAsync(int id)
     {
         var server = BuildUnstartedMember(id);
         _runningServers.Add(id, server);
         await server.StartAsync();
         await server.MemberStartedTask;
+        if (IsSingleMember)
+        {
+            await WaitUntilReadyAsync(server);
+        }
+
         return server;
     }
 
-    public async Task StopMemberAsync(int id)
+    public static Task WaitUntilReadyAsync(OrdoServer server) =>
+        Eventually.TrueAsync("the member is ready", async () =>
+            await server.MemberHost.GetNotReadyReasonAsync() is null
+        );
+
+    /// <summary>Starts all members that are not running, and returns the leader.</summary>
+    public async Task<int> StartAllAsync()
     {
-        _runningServers.Remove(id, out var server);
-        await server!.DisposeAsync();
+        var stopped = MemberConfigEntries.Select(member => member.Id).Except(_runningServers.Keys).ToList();
+        await Clock.RunUntilAsync(Task.WhenAll(stopped.Select(StartMemberAsync)));
+        await WaitForLeaderAsync();
+        await Clock.RunUntilAsync(Task.WhenAll(_runningServers.Values.Select(WaitUntilReadyAsync)));
+        return await WaitForLeaderAsync();
+    }
+
+    /// <summary>Advances the clock until the running members are connected and agree on a leader.</summary>
+    public async Task<int> WaitForLeaderAsync()
+    {
+        int? leader = null;
+        await Clock.AdvanceUntilAsync(
+            "a leader",
+            async () => (leader = await FindAgreedLeaderAsync()) is not null,
+            step: TimeSpan.FromMilliseconds(50)
+        );
+        return leader!.Value;
+    }
+
+    /// <summary>Stops a member, and advances the clock meanwhile in case the shutdown waits for a timeout.</summary>
+    public Task StopMemberAsync(int id) => StopMemberAsync(id, TestClockExtensions.ShortStep);
+
+    /// <summary>Stops a follower without clients. No time passes, so the leader cannot notice a lost quorum.</summary>
+    public Task StopFollowerAsync(int id) => StopMemberAsync(id, step: TimeSpan.Zero);
+
+    public MemberHost GetHost(int id) => _runningServers[id].MemberHost;
+
+    public long CountPendingCommands(int id) => GetHost(id).Metrics.Statistics!.Value.PendingCommandCount;
+
+    /// <summary>Creates a .NET client that connects to one member and uses the cluster's clock.</summary>
+    public OrdoClient CreateClient(int id, string? token = null, bool useSessions = true)
+    {
+        var options = new OrdoClientOptions
+        {
+            Endpoints = { $"127.0.0.1:{MemberConfigEntries[id - 1].ApiPort}" },
+            Token = token,
+            UseSessions = useSessions,
+            Timeout = Eventually.DefaultTimeout,
+            StallTimeout = Eventually.DefaultTimeout,
+        };
+        return new OrdoClient(ClientSettings.FromOptions(options, Clock, Random.Shared));
     }
 
     /// <summary>Creates a client for the API port of a member.</summary>
@@ -114,8 +162,33 @@ internal sealed class TestCluster : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(_runningServers.Values.Select(server => server.DisposeAsync().AsTask()));
+        await Task.WhenAll(
+            _runningServers.Keys.ToList().Select(id => StopMemberAsync(id, TestClockExtensions.LongStep))
+        );
         _createdHttpClients.ForEach(client => client.Dispose());
         _temporaryDataFolder.Dispose();
+    }
+
+    private async Task StopMemberAsync(int id, TimeSpan step)
+    {
+        _runningServers.Remove(id, out var server);
+        await Clock.AdvanceUntilAsync(server!.DisposeAsync().AsTask(), step);
+
+        // If the clock has outrun the disk, the member has taken it for hung, and closes its files in the background.
+        await server.MemberHost.DirectoryReleasedTask;
+    }
+
+    /// <summary>Returns the leader, if all running members follow it and have received each other's status.</summary>
+    private async Task<int?> FindAgreedLeaderAsync()
+    {
+        var running = _runningServers.Keys;
+        var statuses = await Task.WhenAll(running.Select(id => GetHost(id).GetClusterStatusAsync()));
+        var leader = statuses[0].LeaderId ?? 0;
+        var agree = statuses.All(status => status.LeaderId == leader && status.Term == statuses[0].Term);
+        var areConnected = statuses
+            .SelectMany(status => status.Members)
+            .Where(member => running.Contains(member.Id))
+            .All(member => member.Role is "leader" or "follower");
+        return agree && areConnected && running.Contains(leader) ? leader : null;
     }
 }

@@ -5,6 +5,7 @@ using static Ordo.Server.Tests.ClientContract.TreeAssertions;
 namespace Ordo.Server.Tests.Hosting;
 
 /// <summary>Tests the tree of a network client with failing members, lost responses and users.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class TreeClientTests
 {
     private const string AdminToken = "the-token-of-the-first-admin";
@@ -14,7 +15,7 @@ public sealed class TreeClientTests
     public async Task Watch_misses_nothing_when_its_member_stops()
     {
         await using var cluster = new TestCluster(3);
-        await Task.WhenAll(Enumerable.Range(1, 3).Select(cluster.StartMemberAsync));
+        await cluster.StartAllAsync();
         await using var watcher = new OrdoClient(CreateOptions(cluster));
         await using var writer = new OrdoClient(CreateOptions(cluster));
         await using var watch = watcher.Tree.StartWatch("/app", await writer.Tree.CreateAllAsync("/app"));
@@ -23,6 +24,7 @@ public sealed class TreeClientTests
 
         var waiting = watch.NextAsync();
         await cluster.StopMemberAsync((await watcher.DescribeClusterAsync(Cancellation)).RespondingMemberId);
+        await cluster.WaitForLeaderAsync();
         await writer.Tree.CreateAllAsync("/app/during");
         await writer.Tree.CreateAllAsync("/app/after");
         Assert.Equal("Created /app/during", await waiting);

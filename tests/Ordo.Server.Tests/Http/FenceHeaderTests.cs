@@ -10,6 +10,7 @@ using Ordo.Server.Tests.Hosting;
 namespace Ordo.Server.Tests.Http;
 
 /// <summary>These tests use a real port, because the in-memory test server drops empty headers.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class FenceHeaderTests(ListeningMemberFixture member) : IClassFixture<ListeningMemberFixture>
 {
     private readonly TestApiClient _api = member.Api;

@@ -1,11 +1,13 @@
 using System.Net;
 using Grpc.Net.Client;
 using Ordo.Protocol.V1;
+using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Http;
 
 /// <summary>Tests leadership transfers that an operator requests.</summary>
-public sealed class LeadershipTransferTests
+[Kind(TestKind.RealTime)]
+public sealed class LeadershipTransferTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
 {
     private const string TransferLeaderUrlPath = "/v1/cluster/transfer-leader";
 
@@ -14,17 +16,18 @@ public sealed class LeadershipTransferTests
     [Fact]
     public async Task Any_member_transfers_leadership_to_the_requested_member()
     {
-        await using var cluster = Hosting.TestCluster.CreateWithStableLeader(3);
-        await Task.WhenAll(Enumerable.Range(1, 3).Select(cluster.StartMemberAsync));
+        await using var cluster = new TestCluster(3);
+        await cluster.StartAllAsync();
         await cluster.CreateApiClient(1).PostAsync("/v1/sequences/a/next");
         var leader = (int)(await cluster.CreateApiClient(1).GetAsync("/v1/cluster")).BodyJson["leader"]!;
         var (other, third) = ((leader % 3) + 1, ((leader + 1) % 3) + 1);
 
         await cluster.CreateApiClient(third).PostAsync("/v1/sequences/a/next");
-        var transferred = await cluster
-            .CreateApiClient(third)
-            .SendAsync("POST", TransferLeaderUrlPath, $$"""{"to":{{other}}}""");
+        var transferred = await cluster.Clock.RunUntilAsync(
+            cluster.CreateApiClient(third).SendAsync("POST", TransferLeaderUrlPath, $$"""{"to":{{other}}}""")
+        );
         Assert.Equal((HttpStatusCode.OK, $$"""{"leader":{{other}}}"""), (transferred.Status, transferred.BodyText));
+        Assert.Equal(other, await cluster.WaitForLeaderAsync());
         Assert.Equal(
             HttpStatusCode.OK,
             (await cluster.CreateApiClient(leader).PostAsync("/v1/sequences/a/next")).Status
@@ -35,9 +38,13 @@ public sealed class LeadershipTransferTests
         Assert.Equal(
             (uint)third,
             (
-                await client.TransferLeaderAsync(
-                    new TransferLeaderRequest { To = (uint)third },
-                    cancellationToken: TestCancellationToken
+                await cluster.Clock.RunUntilAsync(
+                    client
+                        .TransferLeaderAsync(
+                            new TransferLeaderRequest { To = (uint)third },
+                            cancellationToken: TestCancellationToken
+                        )
+                        .ResponseAsync
                 )
             ).Leader
         );
@@ -48,8 +55,8 @@ public sealed class LeadershipTransferTests
     [InlineData(false)]
     public async Task Follower_forwards_the_removal_of_another_member_and_then_shows_it(bool removesLeader)
     {
-        await using var cluster = Hosting.TestCluster.CreateWithStableLeader(3);
-        await Task.WhenAll(Enumerable.Range(1, 3).Select(cluster.StartMemberAsync));
+        await using var cluster = new TestCluster(3);
+        await cluster.StartAllAsync();
         await Task.WhenAll(
             Enumerable.Range(1, 3).Select(id => cluster.CreateApiClient(id).PostAsync("/v1/sequences/a/next"))
         );
@@ -62,30 +69,35 @@ public sealed class LeadershipTransferTests
         Assert.Contains("its own removal", await RemoveAsync(follower), StringComparison.Ordinal);
         Assert.Equal($$"""{"member":{{removed}}}""", await RemoveAsync(removed));
         var members = (await api.GetAsync("/v1/cluster")).BodyJson["members"]!.AsArray();
-        Assert.Equal(Enumerable.Range(1, 3).Except([removed]), members.Select(member => (int)member!["id"]!));
+        Assert.Equal(Enumerable.Range(1, 3).Except([removed]), members.Select(entry => (int)entry!["id"]!));
 
         async Task<string> RemoveAsync(int id) =>
-            (await api.SendAsync("POST", "/v1/cluster/members", $$"""{"remove":{{id}}}""")).BodyText;
+            (
+                await cluster.Clock.RunUntilAsync(
+                    api.SendAsync("POST", "/v1/cluster/members", $$"""{"remove":{{id}}}""")
+                )
+            ).BodyText;
     }
 
     [Fact]
     public async Task Leadership_can_be_transferred_to_a_replaced_member_and_away_from_it()
     {
-        await using var cluster = new Hosting.TestCluster(3);
-        await Task.WhenAll(Enumerable.Range(1, 3).Select(cluster.StartMemberAsync));
-        Hosting.TestApiClient[] members =
-        [
-            cluster.CreateApiClient(1),
-            cluster.CreateApiClient(2),
-            cluster.CreateApiClient(3),
-        ];
+        await using var cluster = new TestCluster(3);
+        await cluster.StartAllAsync();
         await cluster.StopMemberAsync(3);
         Directory.Delete(cluster.MemberConfigEntries[2].Data, recursive: true);
-        await PostUntilAcceptedAsync(members[..2], "/v1/cluster/members", """{"replace":3}""");
-        await cluster.StartMemberAsync(3);
+        await PostToLeaderAsync("/v1/cluster/members", """{"replace":3}""");
+        await cluster.StartAllAsync();
 
-        await PostUntilAcceptedAsync(members, TransferLeaderUrlPath, """{"to":3}""");
-        await PostUntilAcceptedAsync(members, TransferLeaderUrlPath, """{"to":1}""");
+        await PostToLeaderAsync(TransferLeaderUrlPath, """{"to":3}""");
+        await PostToLeaderAsync(TransferLeaderUrlPath, """{"to":1}""");
+
+        async Task PostToLeaderAsync(string path, string body)
+        {
+            var leader = cluster.CreateApiClient(await cluster.WaitForLeaderAsync());
+            var response = await cluster.Clock.RunUntilAsync(leader.SendAsync("POST", path, body));
+            Assert.True(response.Status == HttpStatusCode.OK, response.BodyText);
+        }
     }
 
     [Theory]
@@ -94,12 +106,8 @@ public sealed class LeadershipTransferTests
     [InlineData("a", 300, 400)]
     public async Task Adding_a_member_at_an_impossible_address_is_rejected(string hostPart, int repetitions, int status)
     {
-        await using var cluster = new Hosting.TestCluster(1);
-        await cluster.StartMemberAsync(1);
         var host = string.Concat(Enumerable.Repeat(hostPart, repetitions));
-        var response = await cluster
-            .CreateApiClient(1)
-            .SendAsync("POST", "/v1/cluster/members", $$"""{"add":"{{host}}:7412"}""");
+        var response = await member.Api.SendAsync("POST", "/v1/cluster/members", $$"""{"add":"{{host}}:7412"}""");
         Assert.Equal(status, (int)response.Status);
     }
 
@@ -114,20 +122,8 @@ public sealed class LeadershipTransferTests
         string expectedText
     )
     {
-        await using var cluster = new Hosting.TestCluster(1);
-        await cluster.StartMemberAsync(1);
-        await cluster.CreateApiClient(1).PostAsync("/v1/sequences/a/next");
-        var response = await cluster.CreateApiClient(1).SendAsync("POST", TransferLeaderUrlPath, body);
+        var response = await member.Api.SendAsync("POST", TransferLeaderUrlPath, body);
         Assert.Equal(status, response.Status);
         Assert.Contains(expectedText, response.BodyText, StringComparison.Ordinal);
-    }
-
-    /// <summary>Sends a request to the members in turn until the leader accepts it.</summary>
-    private static Task PostUntilAcceptedAsync(Hosting.TestApiClient[] members, string path, string body)
-    {
-        var attempt = 0;
-        return Eventually.TrueAsync($"{path} accepts {body}", async () =>
-            (await members[attempt++ % members.Length].SendAsync("POST", path, body)).Status == HttpStatusCode.OK
-        );
     }
 }

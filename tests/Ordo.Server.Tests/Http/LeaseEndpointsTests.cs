@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using Ordo.Server.Tests.Hosting;
 using static Ordo.Server.Tests.Http.LockRequests;
@@ -77,19 +76,14 @@ public sealed class LeaseEndpointsTests(SingleMemberFixture member) : IClassFixt
     public async Task A_lease_expires_on_an_idle_cluster_and_its_lock_passes_to_the_waiter()
     {
         var successor = await _api.GrantLeaseAsync();
-        var lease = "";
-        var sinceGrant = new Stopwatch();
-        await Eventually.TrueAsync("a short lease gets the lock before it expires", async () =>
-        {
-            sinceGrant.Restart();
-            lease = (string)AssertOk(await _api.RequestLeaseAsync(1))["id"]!;
-            return (await _api.PostAsync($"/v1/locks/idle?lease={lease}")).Status == HttpStatusCode.OK;
-        });
+        var lease = (string)AssertOk(await _api.RequestLeaseAsync(1))["id"]!;
+        AssertGranted(await _api.PostAsync($"/v1/locks/idle?lease={lease}"));
+        var grantedAt = member.Clock.Elapsed;
 
         // The member receives no other request during this wait.
-        AssertGranted(await _api.PostAsync($"/v1/locks/idle?lease={successor}&wait=1h"));
+        AssertGranted(await member.Clock.SkipUntilAsync(_api.PostAsync($"/v1/locks/idle?lease={successor}&wait=1h")));
 
-        Assert.True(sinceGrant.ElapsedMilliseconds >= 1000, $"The lease expired after {sinceGrant.Elapsed}.");
+        Assert.InRange(member.Clock.Elapsed - grantedAt, TimeSpan.FromSeconds(1), TimeSpan.MaxValue);
         await _api.AssertLeaseNotFoundAsync(lease, "idle");
     }
 

@@ -21,12 +21,10 @@ public sealed class LockEndpointsTests(SingleMemberFixture member) : IClassFixtu
     {
         var (lease, _) = await _api.HoldLockAsync("countdown");
         var start = await GetRemainingMsAsync();
-        await Eventually.TrueAsync("the time has decreased", async () => await GetRemainingMsAsync() < start - 200);
-        await Eventually.TrueAsync("a renewal has increased the time", async () =>
-        {
-            await _api.PostAsync($"/v1/leases/{lease}/keepalive");
-            return await GetRemainingMsAsync() > start - 200;
-        });
+        member.Clock.Advance(TimeSpan.FromMilliseconds(200));
+        Assert.Equal(start - 200, await GetRemainingMsAsync());
+        await _api.PostAsync($"/v1/leases/{lease}/keepalive");
+        Assert.Equal(start, await GetRemainingMsAsync());
 
         async Task<long> GetRemainingMsAsync() =>
             (long)(await _api.GetLockAsync("countdown"))["holder"]!["remainingMs"]!;
@@ -39,7 +37,11 @@ public sealed class LockEndpointsTests(SingleMemberFixture member) : IClassFixtu
     {
         await _api.HoldLockAsync(name);
         var lease = await _api.GrantLeaseAsync();
-        AssertError(409, "lock-held", await _api.PostAsync($"/v1/locks/{name}?lease={lease}{wait}"));
+        AssertError(
+            409,
+            "lock-held",
+            await member.Clock.RunUntilAsync(_api.PostAsync($"/v1/locks/{name}?lease={lease}{wait}"))
+        );
         Assert.Equal(0, await _api.CountWaitersAsync(name));
     }
 
@@ -107,7 +109,11 @@ public sealed class LockEndpointsTests(SingleMemberFixture member) : IClassFixtu
     {
         await _api.HoldLockAsync("expired");
         var lease = (string)AssertOk(await _api.RequestLeaseAsync(1))["id"]!;
-        AssertError(404, "lease-not-found", await _api.PostAsync($"/v1/locks/expired?lease={lease}&wait=1h"));
+        AssertError(
+            404,
+            "lease-not-found",
+            await member.Clock.SkipUntilAsync(_api.PostAsync($"/v1/locks/expired?lease={lease}&wait=1h"))
+        );
         Assert.Equal(0, await _api.CountWaitersAsync("expired"));
     }
 
@@ -144,7 +150,11 @@ public sealed class LockEndpointsTests(SingleMemberFixture member) : IClassFixtu
         Assert.Equal(token, (long)AssertOk(await untilHeld)["holder"]!["token"]!);
 
         var untilChanged = _api.GetAsync($"/v1/locks/observed?wait=1h&tokens={token}");
-        Assert.NotNull(AssertOk(await _api.GetAsync($"/v1/locks/observed?wait=20ms&tokens={token}"))["holder"]);
+        Assert.NotNull(
+            AssertOk(await member.Clock.SkipUntilAsync(_api.GetAsync($"/v1/locks/observed?wait=20ms&tokens={token}")))[
+                "holder"
+            ]
+        );
         await _api.DeleteAsync($"/v1/locks/observed?lease={lease}");
         Assert.Null(AssertOk(await untilChanged)["holder"]);
     }

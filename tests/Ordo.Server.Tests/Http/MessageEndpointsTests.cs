@@ -30,7 +30,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
             CultureInfo.InvariantCulture,
             DateTimeStyles.AdjustToUniversal
         );
-        Assert.InRange(time, DateTime.UtcNow.AddMinutes(-5), DateTime.UtcNow.AddMinutes(5));
+        Assert.Equal(member.Clock.GetUtcNow().UtcDateTime, time);
     }
 
     [Theory]
@@ -163,7 +163,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
         var topicId = (await _api.GetAsync("/v1/topics/paged")).BodyJson["id"];
         Assert.Equal(
             $$"""{"messages":[],"next":6,"cursor":"{{topicId}}-5"}""",
-            (await _api.GetAsync("/v1/topics/paged/messages?from=6&wait=1ms")).BodyText
+            (await member.Clock.SkipUntilAsync(_api.GetAsync("/v1/topics/paged/messages?from=6&wait=1ms"))).BodyText
         );
         Assert.Equal("local", (await _api.GetAsync("/v1/topics/paged/messages?read=local")).GetHeader("Ordo-Read"));
     }

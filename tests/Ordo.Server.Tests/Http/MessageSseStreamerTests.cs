@@ -132,24 +132,24 @@ public sealed class MessageSseStreamerTests
         var api = cluster.CreateApiClient(1);
         (string, string)[] headers = [("Authorization", $"Bearer {firstAdminToken}"), ("Last-Event-ID", "1-1")];
 
-        var stream = await api.SendAsync(
-            "GET",
-            "/v1/topics/t/messages",
-            headers: [.. headers, ("Accept", "text/event-stream")]
+        var stream = await cluster.Clock.SkipUntilAsync(
+            api.SendAsync("GET", "/v1/topics/t/messages", headers: [.. headers, ("Accept", "text/event-stream")])
         );
         Assert.Equal((HttpStatusCode.OK, "text/event-stream"), (stream.Status, stream.MediaType));
         Assert.StartsWith("retry: 1000\n", stream.BodyText, StringComparison.Ordinal);
 
-        var page = await api.SendAsync("GET", "/v1/topics/t/messages", headers: headers);
+        var page = await cluster.Clock.SkipUntilAsync(api.SendAsync("GET", "/v1/topics/t/messages", headers: headers));
         Assert.Equal(HttpStatusCode.ServiceUnavailable, page.Status);
-        var ready = await api.SendAsync("GET", "/health/ready", headers: ("Accept", "text/event-stream"));
+        var ready = await cluster.Clock.SkipUntilAsync(
+            api.SendAsync("GET", "/health/ready", headers: ("Accept", "text/event-stream"))
+        );
         Assert.Equal(HttpStatusCode.ServiceUnavailable, ready.Status);
     }
 
     [Fact]
     public async Task Idle_stream_sends_a_keep_alive_after_15_seconds()
     {
-        var (clock, responsePipe) = (new ManualTimeProvider(), new Pipe());
+        var (clock, responsePipe) = (new TestClock(), new Pipe());
         using var disconnect = new CancellationTokenSource();
         var context = new DefaultHttpContext { RequestAborted = disconnect.Token };
         context.Features.Set<IHttpResponseBodyFeature>(new StreamResponseBodyFeature(responsePipe.Writer.AsStream()));
@@ -159,16 +159,7 @@ public sealed class MessageSseStreamerTests
             onStarted: _ => { },
             clock
         ).ExecuteAsync(context);
-        for (var isKeepAliveTimer = false; !isKeepAliveTimer; )
-        {
-            var timer = await clock.WaitForNextCreatedTimerAsync();
-            // Fire only the keep-alive timer. The stream also creates a timer to detect a stalled client.
-            isKeepAliveTimer = timer.DueTime == TimeSpan.FromSeconds(15);
-            if (isKeepAliveTimer)
-            {
-                timer.Fire();
-            }
-        }
+        await clock.AdvanceToTimerAsync(TimeSpan.FromSeconds(15));
 
         Assert.Equal(
             ":\n\n",

@@ -173,10 +173,9 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
     public async Task Response_includes_the_expiry_of_the_idempotency_key()
     {
         await _api.PutAsync("/v1/sequences/short", """{"keyRetentionMs":60000}""");
-        var before = DateTimeOffset.UtcNow;
         var response = await _api.PostAsync("/v1/sequences/short/next", (IdempotencyKeyHeaderName, "k"));
         var expires = DateTimeOffset.Parse((string)response.BodyJson["keyExpires"]!);
-        Assert.InRange(expires, before.AddSeconds(59), DateTimeOffset.UtcNow.AddSeconds(61));
+        Assert.Equal(member.Clock.GetUtcNow().AddMinutes(1), expires);
         Assert.Matches(
             """^\{"name":"short","first":1,"last":1,"keyExpires":"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z"\}$""",
             response.BodyText

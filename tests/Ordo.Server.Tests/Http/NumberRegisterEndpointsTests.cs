@@ -207,7 +207,7 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
         var rejected = await PostNextNumberAsync("""{"date":"2026-12-31"}""", "closed");
         Assert.Equal((HttpStatusCode.Conflict, "period-closed"), GetStatusAndErrorCode(rejected));
         Assert.Contains(
-            $"closed on {DateTime.UtcNow:yyyy-}",
+            $"closed on {member.Clock.GetUtcNow():yyyy-}",
             (string?)rejected.BodyJson["detail"],
             StringComparison.Ordinal
         );

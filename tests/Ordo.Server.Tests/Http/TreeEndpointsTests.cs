@@ -194,7 +194,7 @@ public sealed class TreeEndpointsTests(ListeningMemberFixture member) : IClassFi
         Assert.True((bool)(await _api.GetAsync(Url)).BodyJson["missed"]!);
         var start = (await _api.GetAsync($"{Nodes}/watched")).GetHeader("Ordo-Position");
         var poll = _api.GetAsync($"{Url}?after={start}&wait=1m");
-        Assert.Empty(GetChanges(await _api.GetAsync($"{Url}?after={start}&wait=50ms")));
+        Assert.Empty(GetChanges(await member.Clock.RunUntilAsync(_api.GetAsync($"{Url}?after={start}&wait=50ms"))));
         await CreateAsync("/watched");
         Assert.Equal(["created /watched"], GetChanges(await poll));
 

@@ -10,6 +10,7 @@ using Ordo.Testing;
 namespace Ordo.Server.Tests.Integrations;
 
 /// <summary>Tests <c>AddOrdoSequence</c> and <c>AddOrdoTopic</c> against real members.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class DeclarationTests : IAsyncDisposable
 {
     private static readonly NumberFormat InvoiceFormat = new("INV-{yyyy}-{id:000}", NumberPeriod.Year);

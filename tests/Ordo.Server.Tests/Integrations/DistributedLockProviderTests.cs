@@ -7,6 +7,7 @@ using Ordo.Testing;
 namespace Ordo.Server.Tests.Integrations;
 
 /// <summary>Tests that the provider behaves like those of the DistributedLock library.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class DistributedLockProviderTests : IAsyncLifetime
 {
     private OrdoTestMember _member = null!;

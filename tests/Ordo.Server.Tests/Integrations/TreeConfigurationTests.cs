@@ -7,6 +7,7 @@ using static Ordo.Server.Tests.ClientContract.TreeAssertions;
 
 namespace Ordo.Server.Tests.Integrations;
 
+[Kind(TestKind.RealTime)]
 public sealed class TreeConfigurationTests : IAsyncLifetime
 {
     private readonly ConfigurationManager _configuration = new();

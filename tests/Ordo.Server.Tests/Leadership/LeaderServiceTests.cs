@@ -6,6 +6,7 @@ using Ordo.Server.Tests.Embedded;
 namespace Ordo.Server.Tests.Leadership;
 
 /// <summary>Tests <c>AddLeaderService</c>.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class LeaderServiceTests : IAsyncLifetime
 {
     private readonly Inbox<Job> _jobs = new();

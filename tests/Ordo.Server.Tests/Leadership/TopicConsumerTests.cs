@@ -6,6 +6,7 @@ using Ordo.Client;
 namespace Ordo.Server.Tests.Leadership;
 
 /// <summary>Tests <c>AddTopicConsumer</c>.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class TopicConsumerTests : IAsyncLifetime
 {
     private const string LockName = "orders:consumer:billing";

@@ -1,13 +1,12 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Ordo.Server.Tests.Logging;
 
 /// <summary>Tests the format of log lines, including the escaping of untrusted text.</summary>
 public sealed class LogLineFormatterTests
 {
-    private readonly FakeTimeProvider _timeProvider = new(new DateTimeOffset(2026, 11, 21, 12, 0, 0, TimeSpan.Zero));
+    private readonly TestClock _clock = new(new DateTimeOffset(2026, 11, 21, 12, 0, 0, TimeSpan.Zero));
 
     [Fact]
     public void Only_framework_messages_are_prefixed_with_their_category()
@@ -43,7 +42,7 @@ public sealed class LogLineFormatterTests
             exception: null,
             static (state, _) => state
         );
-        new LogLineFormatter(_timeProvider).Write(entry, scopeProvider: null, output);
+        new LogLineFormatter(_clock).Write(entry, scopeProvider: null, output);
         return output.ToString();
     }
 }

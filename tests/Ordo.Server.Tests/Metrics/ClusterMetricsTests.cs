@@ -54,15 +54,17 @@ public sealed class TwoMemberTlsFixture : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        await Task.WhenAll(_cluster.StartMemberAsync(1), _cluster.StartMemberAsync(2));
+        await _cluster.StartAllAsync();
         using var response = await _httpClient.PostAsync(
             GetMemberUri(1, "/v1/sequences/mine/next"),
             content: null,
             TestContext.Current.CancellationToken
         );
         response.EnsureSuccessStatusCode();
-        await Eventually.TrueAsync("member 2 has caught up", async () =>
-            (await GetMetricLinesAsync(1)).Contains("ordo_lag_entries{member=\"2\"} 0")
+        await _cluster.Clock.RunUntilAsync(
+            Eventually.TrueAsync("member 2 has caught up", async () =>
+                (await GetMetricLinesAsync(1)).Contains("ordo_lag_entries{member=\"2\"} 0")
+            )
         );
     }
 

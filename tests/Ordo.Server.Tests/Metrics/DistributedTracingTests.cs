@@ -6,9 +6,14 @@ using Ordo.Server.Tests.Hosting;
 namespace Ordo.Server.Tests.Metrics;
 
 /// <summary>One trace covers a request from the client to the flush that makes its IDs durable.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class DistributedTracingTests : IAsyncLifetime
 {
-    private readonly TestCluster _cluster = new(3);
+    private readonly TestCluster _cluster = new(3)
+    {
+        // Spans need a clock that moves between the stages of one command.
+        ConfigureOptions = options => options with { Clock = TimeProvider.System },
+    };
     private readonly ConcurrentQueue<Activity> _completedSpans = [];
     private readonly ActivityTraceId _traceId = ActivityTraceId.CreateRandom();
     private readonly Activity _rootActivity = new("test");
@@ -39,8 +44,8 @@ public sealed class DistributedTracingTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        await Task.WhenAll(_cluster.MemberConfigEntries.Select(member => _cluster.StartMemberAsync(member.Id)));
-        await _cluster.CreateApiClient(1).PostAsync("/v1/sequences/warm/next"); // Waits for a leader.
+        await _cluster.StartAllAsync();
+        await _cluster.CreateApiClient(1).PostAsync("/v1/sequences/warm/next");
     }
 
     public async ValueTask DisposeAsync()

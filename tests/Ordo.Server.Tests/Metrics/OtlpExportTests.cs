@@ -10,6 +10,7 @@ using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Metrics;
 
+[Kind(TestKind.RealTime)]
 public sealed class OtlpExportTests : IAsyncLifetime
 {
     private const string MetricsExportRpcPath = "/opentelemetry.proto.collector.metrics.v1.MetricsService/Export";

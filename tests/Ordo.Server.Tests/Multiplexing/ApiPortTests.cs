@@ -11,7 +11,7 @@ public sealed class ApiPortTests
     public async Task Members_in_one_process_serve_HTTP_1_and_HTTP_2_concurrently()
     {
         await using var cluster = new TestCluster(3);
-        await Task.WhenAll(cluster.StartMemberAsync(1), cluster.StartMemberAsync(2), cluster.StartMemberAsync(3));
+        await cluster.StartAllAsync();
         var ids = await Task.WhenAll(
             from member in cluster.MemberConfigEntries
             from version in new[] { HttpVersion.Version11, HttpVersion.Version20 }

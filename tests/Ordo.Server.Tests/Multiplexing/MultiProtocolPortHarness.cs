@@ -35,14 +35,14 @@ internal sealed class MultiProtocolPortHarness : ILoggerProvider, ILogger, IAsyn
             () => maxConnections,
             "",
             loggerFactory.CreateLogger<ConnectionLimiter>(),
-            TimeProvider.System
+            Clock
         );
         PendingConnectionLimiter = new ConnectionLimiter(
             "API",
             () => maxPending,
             "",
             loggerFactory.CreateLogger<ConnectionLimiter>(),
-            TimeProvider.System,
+            Clock,
             "silent connections"
         );
         PortUnderTest = new MultiProtocolPort(ConnectionLimiter, PendingConnectionLimiter, Clock);
@@ -56,7 +56,7 @@ internal sealed class MultiProtocolPortHarness : ILoggerProvider, ILogger, IAsyn
 
     public IPEndPoint ListenEndPoint { get; }
 
-    public ManualTimeProvider Clock { get; } = new();
+    public TestClock Clock { get; } = new();
 
     public ConnectionLimiter ConnectionLimiter { get; }
 
@@ -107,6 +107,10 @@ internal sealed class MultiProtocolPortHarness : ILoggerProvider, ILogger, IAsyn
             }
         }
     }
+
+    /// <summary>Waits until this many connections have no known protocol yet. Each of them has a timer.</summary>
+    public Task WaitForPendingConnectionsAsync(int count) =>
+        Eventually.TrueAsync($"{count} pending connections", () => Clock.PendingDelays.Count == count);
 
     public Task StopAsync() => _app.StopAsync(TestContext.Current.CancellationToken);
 

@@ -80,9 +80,7 @@ public sealed class MultiProtocolPortTests
         await using var server = await MultiProtocolPortHarness.StartAsync();
         using var connection = await server.OpenRawConnectionAsync();
         await connection.SendAsync(prefix);
-        var timer = await server.Clock.WaitForNextCreatedTimerAsync();
-        Assert.Equal(TimeSpan.FromSeconds(10), timer.DueTime);
-        timer.Fire();
+        await server.Clock.AdvanceToTimerAsync(TimeSpan.FromSeconds(10));
         await connection.AssertClosedAsync();
         Assert.Equal(
             (1L, 0L),
@@ -136,9 +134,9 @@ public sealed class MultiProtocolPortTests
         for (var i = 0; i < 3; i++)
         {
             using var connection = await server.OpenRawConnectionAsync();
-            var timer = await server.Clock.WaitForNextCreatedTimerAsync();
+            await server.WaitForPendingConnectionsAsync(1);
             connection.CloseWithTcpReset();
-            await timer.DisposedTask;
+            await server.WaitForPendingConnectionsAsync(0);
         }
 
         Assert.Equal(0, server.PortUnderTest.ProtocolDetectionTimeoutCount);
@@ -151,17 +149,13 @@ public sealed class MultiProtocolPortTests
         await using var server = await MultiProtocolPortHarness.StartAsync(maxPending: 2);
         using var first = await server.OpenRawConnectionAsync();
         using var second = await server.OpenRawConnectionAsync();
-        var timers = new[]
-        {
-            await server.Clock.WaitForNextCreatedTimerAsync(),
-            await server.Clock.WaitForNextCreatedTimerAsync(),
-        };
+        await server.WaitForPendingConnectionsAsync(2);
         using var third = await server.OpenRawConnectionAsync();
         await third.AssertClosedAsync();
         Assert.Equal((1L, 0L), (server.PendingConnectionLimiter.RejectedCount, server.ConnectionLimiter.RejectedCount));
         await first.SendAsync(Http1Request);
         Assert.Equal(Http1OkStatusLine, await first.ReceiveAsync(Http1OkStatusLine.Length));
-        await Task.WhenAny(timers.Select(timer => timer.DisposedTask));
+        await server.WaitForPendingConnectionsAsync(1);
         using var fourth = await server.OpenRawConnectionAsync();
         await fourth.SendAsync(Http1Request);
         Assert.Equal(Http1OkStatusLine, await fourth.ReceiveAsync(Http1OkStatusLine.Length));
@@ -193,15 +187,11 @@ public sealed class MultiProtocolPortTests
             using var idleConnection = await server.OpenRawConnectionAsync();
             using var partialConnection = await server.OpenRawConnectionAsync();
             await partialConnection.SendAsync(RawTcpConnection.Http2Preface[..5]);
-            var timers = new[]
-            {
-                await server.Clock.WaitForNextCreatedTimerAsync(),
-                await server.Clock.WaitForNextCreatedTimerAsync(),
-            };
+            await server.WaitForPendingConnectionsAsync(2);
             await server.StopAsync();
             using var listener = new TcpListener(server.ListenEndPoint);
             listener.Start();
-            await Task.WhenAll(timers.Select(timer => timer.DisposedTask));
+            await server.WaitForPendingConnectionsAsync(0);
             await idleConnection.AssertClosedAsync();
             Assert.Equal(0, server.PortUnderTest.ProtocolDetectionTimeoutCount);
             Assert.Empty(server.LoggedErrors);

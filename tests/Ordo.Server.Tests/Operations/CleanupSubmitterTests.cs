@@ -5,6 +5,8 @@ namespace Ordo.Server.Tests.Operations;
 
 public sealed class CleanupSubmitterTests
 {
+    private readonly TestClock _clock = new();
+
     private static readonly Command Withdrawal = new WithdrawLockClaimCommand(
         "nightly",
         LeaseId: 1,
@@ -15,9 +17,9 @@ public sealed class CleanupSubmitterTests
     public async Task Command_is_retried_until_it_is_applied()
     {
         var attempts = 0;
-        var submitter = new CleanupSubmitter(_ => Task.FromResult(++attempts == 3), CancellationToken.None);
+        var submitter = new CleanupSubmitter(_ => Task.FromResult(++attempts == 3), _clock, CancellationToken.None);
 
-        await submitter.SubmitUntilAppliedAsync(Withdrawal);
+        await _clock.SkipUntilAsync(submitter.SubmitUntilAppliedAsync(Withdrawal));
 
         Assert.Equal(3, attempts);
     }
@@ -26,7 +28,11 @@ public sealed class CleanupSubmitterTests
     public async Task Stopping_member_makes_one_attempt()
     {
         var attempts = 0;
-        var submitter = new CleanupSubmitter(_ => Task.FromResult(++attempts == 3), new CancellationToken(true));
+        var submitter = new CleanupSubmitter(
+            _ => Task.FromResult(++attempts == 3),
+            _clock,
+            new CancellationToken(true)
+        );
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => submitter.SubmitUntilAppliedAsync(Withdrawal));
 
@@ -44,6 +50,7 @@ public sealed class CleanupSubmitterTests
                 Interlocked.Increment(ref attempts);
                 return applied.Task;
             },
+            _clock,
             CancellationToken.None
         );
 

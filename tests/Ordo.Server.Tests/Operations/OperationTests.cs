@@ -112,7 +112,9 @@ public sealed class InProcessOperationTests(SingleMemberFixture member) : Operat
             deadline: DateTime.UtcNow.AddMilliseconds(200),
             cancellationToken: Cancellation
         );
-        await AssertFailsAsync(StatusCode.DeadlineExceeded, reason: null, call.ResponseStream.MoveNext(Cancellation));
+        await Member.Clock.SkipUntilAsync(
+            AssertFailsAsync(StatusCode.DeadlineExceeded, reason: null, call.ResponseStream.MoveNext(Cancellation))
+        );
     }
 
     protected override CallInvoker CreateInvoker(SingleMemberFixture target) =>
@@ -475,9 +477,7 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
             TokenSha256 = ByteString.CopyFrom(Authenticator.HashToken("secret")),
             Grants = new Grants { Admin = { "" } },
         };
-        await Eventually.TrueAsync("the cluster supports users", async () =>
-            await Record.ExceptionAsync(() => access.GrantAsync(grant, asAdmin).ResponseAsync) is null
-        );
+        await access.GrantAsync(grant, asAdmin);
 
         var app = await access.GrantAsync(
             new GrantRequest

@@ -1,7 +1,5 @@
-using System.Diagnostics;
 using System.Net;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Time.Testing;
 using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.Replication;
@@ -18,7 +16,7 @@ public sealed class MemberHostTests : IDisposable
 
     private readonly MemoryDisk _disk = new();
     private readonly RecordingLogger _logger = new();
-    private readonly FakeTimeProvider _timeProvider = new();
+    private readonly TestClock _clock = new();
 
     [Fact]
     public async Task Stops_despite_a_hung_identity_write()
@@ -42,7 +40,7 @@ public sealed class MemberHostTests : IDisposable
         try
         {
             await flushStarted.Task.WaitAsync(MemberInputRecorder.DefaultWaitTimeout, cancellation);
-            await host.DisposeAsync().AsTask().WaitAsync(MemberInputRecorder.DefaultWaitTimeout, cancellation);
+            await _clock.SkipUntilAsync(host.DisposeAsync().AsTask());
             Assert.NotNull((await pending.WaitAsync(MemberInputRecorder.DefaultWaitTimeout, cancellation)).Failure);
             Assert.Throws<DirectoryLockedException>(() => StorageLock.Acquire(_disk));
         }
@@ -62,7 +60,7 @@ public sealed class MemberHostTests : IDisposable
         var read = host.ReadAsync(_ => true, local: false, LongRequestDeadline);
         // After this read, the event loop has received both earlier requests.
         await host.ReadAsync(_ => true, local: true, LongRequestDeadline);
-        await host.StopAsync();
+        await _clock.SkipUntilAsync(host.StopAsync());
         Assert.Equal(
             FailureKind.Unavailable,
             (await command.WaitAsync(MemberInputRecorder.DefaultWaitTimeout, TestContext.Current.CancellationToken))
@@ -188,7 +186,7 @@ public sealed class MemberHostTests : IDisposable
         Assert.EndsWith("is data.", line, StringComparison.Ordinal);
         Assert.Contains("belongs to cluster", host.PeerRejectionReason, StringComparison.Ordinal);
 
-        _timeProvider.Advance(TimeSpan.FromSeconds(61));
+        _clock.Advance(TimeSpan.FromSeconds(61));
         host.Peers.HandleHandshake(handshake);
         Assert.Equal(2, GetPeerRejectionWarnings().Count);
         var identity = GetDirectoryIdentity(host);
@@ -267,7 +265,7 @@ public sealed class MemberHostTests : IDisposable
             Assert.False(host.StopReasonTask.IsCompleted);
         }
 
-        await using (var host = new MemberHost(CreateHostOptions(3), _logger, copy, _timeProvider))
+        await using (var host = new MemberHost(CreateHostOptions(3), _logger, copy))
         {
             host.Start();
             Assert.Contains(
@@ -341,7 +339,7 @@ public sealed class MemberHostTests : IDisposable
     {
         await InitializeDirectoryAndStartHost(members: 1).DisposeAsync();
         _disk.FlipBits("wal-0000000000000001.log", 100, 1);
-        await using var host = new MemberHost(CreateHostOptions(1), _logger, _disk, _timeProvider);
+        await using var host = new MemberHost(CreateHostOptions(1), _logger, _disk);
         host.Start();
         Assert.Contains(
             "is damaged at offset 64",
@@ -376,9 +374,7 @@ public sealed class MemberHostTests : IDisposable
             MemberInputRecorder.DefaultWaitTimeout,
             TestContext.Current.CancellationToken
         );
-        await host.DisposeAsync()
-            .AsTask()
-            .WaitAsync(MemberInputRecorder.DefaultWaitTimeout, TestContext.Current.CancellationToken);
+        await _clock.SkipUntilAsync(host.DisposeAsync().AsTask());
         Assert.Equal(
             FailureKind.OutcomeUnknown,
             (await inFlight.WaitAsync(MemberInputRecorder.DefaultWaitTimeout, TestContext.Current.CancellationToken))
@@ -389,15 +385,8 @@ public sealed class MemberHostTests : IDisposable
         Assert.Throws<DirectoryLockedException>(() => StorageLock.Acquire(_disk));
 
         resumeFlush.Set();
-        var startedAt = Stopwatch.GetTimestamp();
-        while (_disk.TryLockFile(StorageLock.FileName) is null)
-        {
-            Assert.True(
-                Stopwatch.GetElapsedTime(startedAt) < MemberInputRecorder.DefaultWaitTimeout,
-                "The directory is still locked after the disk recovered."
-            );
-            await Task.Yield();
-        }
+        await host.DirectoryReleasedTask;
+        Assert.NotNull(_disk.TryLockFile(StorageLock.FileName));
     }
 
     /// <summary>Counts how often a command's outcome is reported.</summary>
@@ -459,7 +448,7 @@ public sealed class MemberHostTests : IDisposable
     {
         await InitializeDirectoryAndStartHost(members: 1).DisposeAsync();
         _disk.CapacityBytes = 0;
-        await using var host = new MemberHost(CreateHostOptions(1), _logger, _disk, _timeProvider);
+        await using var host = new MemberHost(CreateHostOptions(1), _logger, _disk);
         host.Start();
         Assert.Equal(
             FailureKind.Unavailable,
@@ -469,10 +458,7 @@ public sealed class MemberHostTests : IDisposable
                 .Kind
         );
         _disk.CapacityBytes = long.MaxValue;
-        await host.StartupFinishedTask.WaitAsync(
-            MemberInputRecorder.DefaultWaitTimeout,
-            TestContext.Current.CancellationToken
-        );
+        await _clock.RunUntilAsync(host.StartupFinishedTask);
         Assert.Equal(
             1,
             (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline))
@@ -489,8 +475,10 @@ public sealed class MemberHostTests : IDisposable
         Assert.Empty(_logger.GetMessages(LogLevel.Warning));
         for (var attempt = 0; attempt < 3; attempt++)
         {
-            _timeProvider.Advance(TimeSpan.FromSeconds(6));
-            await _logger.WaitForMessageAsync(LogLevel.Warning, "Member 2 at 127.0.0.1:1 has been unreachable for");
+            _clock.Advance(TimeSpan.FromSeconds(6));
+            await _clock.SkipUntilAsync(
+                _logger.WaitForMessageAsync(LogLevel.Warning, "Member 2 at 127.0.0.1:1 has been unreachable for")
+            );
         }
 
         Assert.Single(_logger.GetMessages(LogLevel.Warning));
@@ -499,7 +487,7 @@ public sealed class MemberHostTests : IDisposable
     [Fact]
     public async Task New_directory_logs_a_warning_only_without_bootstrap()
     {
-        await using (var host = new MemberHost(CreateHostOptions(3), _logger, new MemoryDisk(), _timeProvider))
+        await using (var host = new MemberHost(CreateHostOptions(3), _logger, new MemoryDisk()))
         {
             host.Start();
             Assert.Contains(
@@ -515,8 +503,7 @@ public sealed class MemberHostTests : IDisposable
                 AllowsBootstrap = true,
             },
             _logger,
-            new MemoryDisk(),
-            _timeProvider
+            new MemoryDisk()
         );
         bootstrapping.Start();
         Assert.NotNull(
@@ -542,7 +529,7 @@ public sealed class MemberHostTests : IDisposable
 
     private MemberHost StartHostOnExistingDirectory(int members, IDisk? disk = null)
     {
-        var host = new MemberHost(CreateHostOptions(members), _logger, disk ?? _disk, _timeProvider);
+        var host = new MemberHost(CreateHostOptions(members), _logger, disk ?? _disk);
         host.Start();
         host.StartupFinishedTask.WaitAsync(MemberInputRecorder.DefaultWaitTimeout).GetAwaiter().GetResult();
         return host;
@@ -578,10 +565,11 @@ public sealed class MemberHostTests : IDisposable
     }
 
     /// <summary>Creates the options of member 1. The peer addresses are unreachable.</summary>
-    private static MemberHostOptions CreateHostOptions(int members) =>
+    private MemberHostOptions CreateHostOptions(int members) =>
         new()
         {
             SelfId = 1,
+            Clock = _clock,
             Members =
             [
                 .. Enumerable

@@ -41,7 +41,9 @@ public sealed class SnapshotJobRunnerTests : IDisposable
     public async Task Installing_a_snapshot_compacts_the_log()
     {
         var last = TestStorage.AppendUntilSegmentCount(_storage, 4);
-        using (var log = new StorageThread(_storage, _metrics, "test", _ => { }, _reportedExceptions.Add))
+        using (
+            var log = new StorageThread(_storage, _metrics, new TestClock(), "test", _ => { }, _reportedExceptions.Add)
+        )
         {
             var runner = new SnapshotJobRunner(
                 _storage,

@@ -7,6 +7,7 @@ namespace Ordo.Server.Tests.Runtime;
 /// <summary>The storage thread loses no records when the disk is full or when the thread stops.</summary>
 public sealed class StorageThreadTests
 {
+    private readonly TestClock _clock = new();
     private readonly MemoryDisk _disk = new();
     private readonly MemberInputRecorder _inputRecorder = new();
     private readonly List<Exception> _reportedExceptions = [];
@@ -29,12 +30,15 @@ public sealed class StorageThreadTests
             // Wait until the thread has checked the free space three times. Check 1 may have started before the record
             // was queued. Check 2 is certain to see the record. When check 3 starts, the thread has reported the result
             // of check 2.
-            await WaitForFreeSpaceCheckAsync(observableDisk);
-            await WaitForFreeSpaceCheckAsync(observableDisk);
-            await WaitForFreeSpaceCheckAsync(observableDisk);
+            await _clock.SkipUntilAsync(WaitForFreeSpaceCheckAsync(observableDisk));
+            await _clock.SkipUntilAsync(WaitForFreeSpaceCheckAsync(observableDisk));
+            await _clock.SkipUntilAsync(WaitForFreeSpaceCheckAsync(observableDisk));
             Assert.Equal([new FreeSpaceChangedInput(HasFreeSpace: false)], _inputRecorder.Drain());
             _disk.CapacityBytes = long.MaxValue;
-            Assert.Equal(last, (await _inputRecorder.ExpectNextInputAsync<LogRecordPersistedInput>()).PersistId);
+            Assert.Equal(
+                last,
+                (await _clock.SkipUntilAsync(_inputRecorder.ExpectNextInputAsync<LogRecordPersistedInput>())).PersistId
+            );
         }
 
         Assert.Empty(_reportedExceptions);
@@ -63,6 +67,7 @@ public sealed class StorageThreadTests
             var thread = new StorageThread(
                 storage,
                 new MemberMetrics(),
+                _clock,
                 "test",
                 _inputRecorder.Record,
                 failed.SetResult
@@ -83,7 +88,7 @@ public sealed class StorageThreadTests
     }
 
     private StorageThread StartStorageThread(MemberStorage storage) =>
-        new(storage, new MemberMetrics(), "test", _inputRecorder.Record, _reportedExceptions.Add);
+        new(storage, new MemberMetrics(), _clock, "test", _inputRecorder.Record, _reportedExceptions.Add);
 
     private static async Task WaitForFreeSpaceCheckAsync(ObservableDisk disk)
     {

@@ -5,6 +5,7 @@ using Ordo.Client;
 namespace Ordo.Testing.Tests;
 
 /// <summary>Tests the faults of locks. The TTL is so long that no lease expires on its own.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class LockFaultsTests : IAsyncLifetime
 {
     private static readonly LockOptions LongTtl = new() { Ttl = TimeSpan.FromHours(1) };

@@ -3,6 +3,7 @@ using Ordo.Client;
 namespace Ordo.Testing.Tests;
 
 /// <summary>Each injected fault causes the same exception and the same state as the real fault.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class OrdoFaultsTests : IAsyncLifetime
 {
     private OrdoTestMember _member = null!;

@@ -1,9 +1,9 @@
-using Microsoft.Extensions.Time.Testing;
 using Ordo.Client;
 
 namespace Ordo.Testing.Tests;
 
 /// <summary>The in-memory test member behaves like a server, but needs no files or ports.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class OrdoTestMemberTests : IAsyncLifetime
 {
     private OrdoTestMember _member = null!;
@@ -65,7 +65,7 @@ public sealed class OrdoTestMemberTests : IAsyncLifetime
     [Fact]
     public async Task Custom_TimeProvider_replaces_the_built_in_clock()
     {
-        var clock = new FakeTimeProvider(new DateTimeOffset(2031, 5, 1, 12, 0, 0, TimeSpan.Zero));
+        var clock = new TestClock(new DateTimeOffset(2031, 5, 1, 12, 0, 0, TimeSpan.Zero));
         await using var ordo = await OrdoTestMember.StartAsync(new OrdoTestOptions { TimeProvider = clock });
         Assert.Equal(
             clock.GetUtcNow().AddDays(7),

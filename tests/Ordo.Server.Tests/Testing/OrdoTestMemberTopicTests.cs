@@ -4,6 +4,7 @@ using Ordo.Server.Tests.Topics;
 namespace Ordo.Testing.Tests;
 
 /// <summary>Tests topics and replicas on the in-memory member with injected faults.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class OrdoTestMemberTopicTests : IAsyncLifetime
 {
     private OrdoTestMember _member = null!;

@@ -3,6 +3,7 @@ using static Ordo.Server.Tests.ClientContract.TreeAssertions;
 
 namespace Ordo.Server.Tests.Testing;
 
+[Kind(TestKind.RealTime)]
 public sealed class OrdoTestMemberTreeTests
 {
     [Fact]

@@ -8,6 +8,7 @@ using Ordo.Server.Tests.Hosting;
 namespace Ordo.Server.Tests.Topics;
 
 /// <summary>Tests how a replica affects the startup and health of its application.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class ReplicaHostingTests
 {
     private static readonly ReplicaOptions InfiniteStartTimeoutOptions = new()

@@ -7,6 +7,7 @@ using Ordo.Testing;
 namespace Ordo.Server.Tests.Topics;
 
 /// <summary>Tests the form of a replica that trimmed applications use.</summary>
+[Kind(TestKind.RealTime)]
 public sealed partial class ReplicaWithoutReflectionTests
 {
     private static readonly OrdoTestOptions Options = new() { Timeout = TimeSpan.FromMinutes(1) };

@@ -8,6 +8,7 @@ using Ordo.Transfer.Storage;
 namespace Ordo.Transfer.Tests.EndToEnd;
 
 /// <summary>Tests the stop-and-wait receiver with real sockets and files.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class FileReceiverTests : IDisposable
 {
     private readonly TemporaryFolder _sourceFolder = new();

@@ -4,6 +4,7 @@ namespace Ordo.Transfer.Tests.EndToEnd;
 
 /// <summary>Runs the guide's commands in order and checks their results.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class GuideTests : IAsyncLifetime
 {
     private const string GuideMarkdownPath = "systems/Ordo.Transfer/docs/GUIDE.md";

@@ -8,6 +8,7 @@ namespace Ordo.Transfer.Tests.EndToEnd;
 
 /// <summary>Tests the commands as processes, including against an independent Python client and server.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class TransferCommandTests : IDisposable
 {
     private const string ReceiverReadyLine = "Server is ready to recieve messages";

@@ -4,6 +4,7 @@ namespace Ordo.Transfer.Tests.EndToEnd;
 
 /// <summary>Transfers between real processes while the network misbehaves or one side is killed.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class TransferFaultTests : IAsyncDisposable
 {
     private const string FileName = "file";

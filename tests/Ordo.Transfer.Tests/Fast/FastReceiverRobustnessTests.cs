@@ -230,6 +230,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
     }
 
     [Fact]
+    [Kind(TestKind.RealTime)]
     public void Unacknowledged_replies_are_bounded()
     {
         var sessionId = HandshakeAndGetSessionId();
@@ -263,6 +264,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
     }
 
     [Fact]
+    [Kind(TestKind.RealTime)]
     public void Random_records_leave_only_valid_and_partial_files_in_the_inbox()
     {
         var random = new SeededRandom((ulong)TestSeed.Get());

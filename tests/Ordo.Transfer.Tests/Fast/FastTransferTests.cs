@@ -9,6 +9,7 @@ using Ordo.Transfer.Storage;
 namespace Ordo.Transfer.Tests.Fast;
 
 /// <summary>Tests fast mode, the sliding-window protocol, with real sockets and disks.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class FastTransferTests
 {
     private const long ThrottledBytesPerSecond = 20_000_000;

@@ -3,6 +3,7 @@ using Ordo.Transfer.Sending;
 namespace Ordo.Transfer.Tests.Fast;
 
 /// <summary>Checks that files are stored only once even if their confirmations are lost.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class NetworkOutageTests : IDisposable
 {
     private const int FileCount = 400;

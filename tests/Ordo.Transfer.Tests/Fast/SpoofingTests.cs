@@ -9,6 +9,7 @@ namespace Ordo.Transfer.Tests.Fast;
 /// <summary>
 /// Tests the sender against an on-path attacker that impersonates the receiver without knowing the key.
 /// </summary>
+[Kind(TestKind.RealTime)]
 public sealed class SpoofingTests : IDisposable
 {
     private readonly TransferDirectories _directories = new();

@@ -8,6 +8,7 @@ using Ordo.Transfer.Tests.Fast;
 namespace Ordo.Transfer.Tests.Receiving;
 
 /// <summary>Checks that the receiver reports each failed fast-mode file by name.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class FileFailureReportingTests : IDisposable
 {
     private readonly TransferDirectories _directories = new();

@@ -9,6 +9,7 @@ namespace Ordo.Transfer.Tests.Receiving;
 /// An attacker can forge the message that starts a transfer. The receiver must therefore not reserve disk space or
 /// destroy data in response to that message.
 /// </summary>
+[Kind(TestKind.RealTime)]
 public sealed class ForgedStartMessageTests : IDisposable
 {
     private readonly TransferDirectories _directories = new();

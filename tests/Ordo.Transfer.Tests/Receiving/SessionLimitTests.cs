@@ -13,6 +13,7 @@ namespace Ordo.Transfer.Tests.Receiving;
 /// protocols. To admit a fast-mode session, it counts only fast-mode sessions. Otherwise, an attacker could block fast
 /// mode by forging stop-and-wait sessions.
 /// </summary>
+[Kind(TestKind.RealTime)]
 public sealed class SessionLimitTests : IDisposable
 {
     private readonly TransferDirectories _directories = new();

@@ -10,6 +10,7 @@ using Ordo.Transfer.Udp;
 namespace Ordo.Transfer.Tests.Sending;
 
 /// <summary>Tests sending several files when some of them fail, in both stop-and-wait mode and fast mode.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class FileSenderTests : IDisposable
 {
     private readonly TransferDirectories _directories = new();

@@ -7,6 +7,7 @@ namespace Ordo.Workers.Tests.EndToEnd;
 
 /// <summary>Tests that each client waits for a result until its timeout, and then reports the failure.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class ClientTimeoutTests
 {
     [Fact]

@@ -7,6 +7,7 @@ namespace Ordo.Workers.Tests.EndToEnd;
 /// Runs the commands from guides such as PRIMES.md in a shell. The output must match what the guide shows.
 /// </summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed partial class GuideTests : IAsyncLifetime
 {
     private readonly Dictionary<string, string> _portSubstitutions = [];

@@ -7,6 +7,7 @@ namespace Ordo.Workers.Tests.Grpc;
 
 /// <summary>Tests the server and the client against independent Python implementations in grpc_peer.py.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class GrpcPythonInteropTests
 {
     private static readonly string[] RequiredPythonModules = ["grpc", "grpc_tools.protoc"];

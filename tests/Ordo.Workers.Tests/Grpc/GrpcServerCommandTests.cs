@@ -9,6 +9,7 @@ namespace Ordo.Workers.Tests.Grpc;
 
 /// <summary>Tests the <c>grpc</c> and <c>grpc-client</c> commands as processes.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class GrpcServerCommandTests
 {
     private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;

@@ -6,6 +6,7 @@ using Ordo.Workers.Tests.EndToEnd;
 namespace Ordo.Workers.Tests.Tcp;
 
 /// <summary>Tests the client against Python servers, Ordo's server and an unreachable address.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class PrimeClientTests
 {
     internal static readonly string[] ExpectedOutputForDefaultNumbers =

@@ -7,6 +7,7 @@ using Ordo.Workers.Tcp;
 namespace Ordo.Workers.Tests.Tcp;
 
 /// <summary>Tests the server over real sockets.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class PrimeServerTests
 {
     [Fact]

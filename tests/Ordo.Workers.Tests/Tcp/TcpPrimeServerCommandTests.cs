@@ -6,6 +6,7 @@ namespace Ordo.Workers.Tests.Tcp;
 
 /// <summary>Tests the output, shutdown and errors of the <c>tcp</c> and <c>tcp-client</c> processes.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class TcpPrimeServerCommandTests
 {
     [Theory]

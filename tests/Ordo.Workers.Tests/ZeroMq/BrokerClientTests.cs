@@ -4,6 +4,7 @@ namespace Ordo.Workers.Tests.ZeroMq;
 
 /// <summary>Tests an in-process client against two sockets that simulate the broker.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class BrokerClientTests
 {
     [Fact]

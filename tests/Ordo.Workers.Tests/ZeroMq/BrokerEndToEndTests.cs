@@ -5,6 +5,7 @@ namespace Ordo.Workers.Tests.ZeroMq;
 /// implementations of the same protocol.
 /// </summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class BrokerEndToEndTests
 {
     [Fact]

@@ -6,6 +6,7 @@ namespace Ordo.Workers.Tests.ZeroMq;
 
 /// <summary>Tests an in-process worker against two sockets that simulate the broker.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class BrokerWorkerTests
 {
     [Fact]

@@ -8,6 +8,7 @@ namespace Ordo.Workers.Tests.ZeroMq;
 /// libzmq does not reconnect by itself.
 /// </summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class IncompatiblePeerTests
 {
     [Fact]

@@ -2,6 +2,7 @@ namespace Ordo.Workers.Tests.ZeroMq;
 
 /// <summary>Tests what happens to a request when the worker that received it crashes.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class WorkerCrashTests
 {
     [Fact]

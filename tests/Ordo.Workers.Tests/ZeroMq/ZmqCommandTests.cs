@@ -19,10 +19,12 @@ public sealed class ZmqCommandTests
     )]
     [InlineData(2, "primer 5002 0", "worker_outputs must be 1 to 65535, not '0'")]
     [InlineData(2, "client 5000 5001 --host a_b!", "The host must be a name or an IP address of 1 to 255 characters")]
+    [Kind(TestKind.RealTime)]
     public async Task Invalid_arguments_print_a_one_line_error(int code, string arguments, string expectedError) =>
         await AssertCommandFailsAsync(code, arguments, expectedError);
 
     [Fact]
+    [Kind(TestKind.RealTime)]
     public async Task Broker_fails_to_listen_on_a_non_local_address()
     {
         await using var harness = new ZmqProcessHarness(); // Skips the test if libzmq is not installed.
@@ -42,6 +44,7 @@ public sealed class ZmqCommandTests
     }
 
     [Fact]
+    [Kind(TestKind.RealTime)]
     public async Task Broker_reports_a_port_in_use()
     {
         await using var harness = new ZmqProcessHarness();
@@ -58,6 +61,7 @@ public sealed class ZmqCommandTests
     [Theory]
     [InlineData("::1")]
     [InlineData("[::1]")]
+    [Kind(TestKind.RealTime)]
     public async Task Accepts_an_IPv6_address_with_or_without_brackets(string host)
     {
         await using var harness = new ZmqProcessHarness();

@@ -1,9 +1,7 @@
-using System.Diagnostics;
 using System.IO.Pipelines;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Time.Testing;
 using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.Replication;
@@ -19,12 +17,12 @@ public sealed class PeerConnectionHandlerTests : IDisposable
     private static readonly MemberId PeerMemberId = new(2);
 
     private readonly RecordingLogger _logger = new();
-    private readonly FakeTimeProvider _timeProvider = new();
+    private readonly TestClock _clock = new();
     private readonly FakePeerHost _fakePeerHost = new();
     private readonly PeerConnectionHandler _handler;
 
     public PeerConnectionHandlerTests() =>
-        _handler = new PeerConnectionHandler(_fakePeerHost, new Logger<PeerConnectionHandler>(_logger), _timeProvider);
+        _handler = new PeerConnectionHandler(_fakePeerHost, new Logger<PeerConnectionHandler>(_logger), _clock);
 
     [Fact]
     public async Task Closed_connection_is_reported_as_link_down()
@@ -63,7 +61,7 @@ public sealed class PeerConnectionHandlerTests : IDisposable
         var connection = await ConnectAndHandshakeAsync();
         for (var sent = 0; sent < 3; sent++)
         {
-            _timeProvider.Advance(TimeSpan.FromSeconds(9));
+            _clock.Advance(TimeSpan.FromSeconds(9));
             await connection.SendToHandlerAsync(writer => PeerFrameCodec.Write(writer, SampleMemberStatusMessage));
             await _fakePeerHost
                 .ReceivedMessages.Reader.ReadAsync(TestContext.Current.CancellationToken)
@@ -72,19 +70,7 @@ public sealed class PeerConnectionHandlerTests : IDisposable
         }
 
         Assert.False(connection.ConnectionHandlerTask.IsCompleted);
-        var startedAt = Stopwatch.GetTimestamp();
-        while (!connection.ConnectionHandlerTask.IsCompleted)
-        {
-            Assert.True(
-                Stopwatch.GetElapsedTime(startedAt) < MemberInputRecorder.DefaultWaitTimeout,
-                "The idle connection was not closed."
-            );
-            // Advance repeatedly, because the handler may not have started its idle timer yet.
-            _timeProvider.Advance(TimeSpan.FromSeconds(11));
-            await Task.Yield();
-        }
-
-        await connection.ConnectionHandlerTask;
+        await _clock.AdvanceUntilAsync(connection.ConnectionHandlerTask, TimeSpan.FromSeconds(11));
         Assert.Equal([PeerMemberId], _fakePeerHost.DisconnectedPeerIds);
     }
 
@@ -108,7 +94,7 @@ public sealed class PeerConnectionHandlerTests : IDisposable
             Assert.Single(_logger.GetMessages(LogLevel.Information)),
             StringComparison.Ordinal
         );
-        _timeProvider.Advance(TimeSpan.FromSeconds(61));
+        _clock.Advance(TimeSpan.FromSeconds(61));
         await SendAndDisconnectAsync("GET / HTTP/1.1\r\n\r\n"u8.ToArray());
         Assert.Equal(2, _logger.GetMessages(LogLevel.Warning).Count);
         Assert.Empty(_fakePeerHost.DisconnectedPeerIds);

@@ -12,6 +12,7 @@ public sealed class PeerLinkTests : IDisposable
     private static readonly MemberId PeerMemberId = new(2);
 
     private readonly PeerConnectionHandlerTests.FakePeerHost _fakePeerHost = new();
+    private readonly TestClock _clock = new();
     private readonly Socket _peerListenerSocket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
 
     [Theory]
@@ -24,19 +25,10 @@ public sealed class PeerLinkTests : IDisposable
         var port = ((IPEndPoint)_peerListenerSocket.LocalEndPoint!).Port;
         DnsEndPoint[] addresses = [new(host, port), new("127.0.0.1", port)];
 
-        await using var link = new PeerLink(
-            PeerMemberId,
-            addresses,
-            _fakePeerHost,
-            NullLogger.Instance,
-            TimeProvider.System
-        );
+        await using var link = new PeerLink(PeerMemberId, addresses, _fakePeerHost, NullLogger.Instance, _clock);
 
         var cancellation = TestContext.Current.CancellationToken;
-        using var accepted = await _peerListenerSocket
-            .AcceptAsync(cancellation)
-            .AsTask()
-            .WaitAsync(Eventually.DefaultTimeout, cancellation);
+        using var accepted = await _clock.RunUntilAsync(_peerListenerSocket.AcceptAsync(cancellation).AsTask());
     }
 
     [Theory]
@@ -56,21 +48,18 @@ public sealed class PeerLinkTests : IDisposable
         var probe = PeerLink.ProbeWithHandshakeAsync(
             address,
             _fakePeerHost.CreateOutgoingHandshake(MemberId.None),
-            certificates: null
+            certificates: null,
+            _clock
         );
-        await using var link = new PeerLink(
-            PeerMemberId,
-            [address],
-            _fakePeerHost,
-            NullLogger.Instance,
-            TimeProvider.System
-        );
-        while (
-            behavior == "closes"
-            && !(probe.IsCompleted && _fakePeerHost.ReachableAtFirstDialFailureSource.Task.IsCompleted)
-        )
+        await using var link = new PeerLink(PeerMemberId, [address], _fakePeerHost, NullLogger.Instance, _clock);
+        if (behavior != "refuses")
         {
-            (await _peerListenerSocket.AcceptAsync(cancellation)).Dispose();
+            using var first = await AcceptHandshakeAsync();
+            using var second = await AcceptHandshakeAsync();
+            if (behavior == "stalls")
+            {
+                await _clock.SkipUntilAsync(Task.WhenAll(probe, _fakePeerHost.ReachableAtFirstDialFailureSource.Task));
+            }
         }
 
         Assert.Equal(
@@ -81,6 +70,13 @@ public sealed class PeerLinkTests : IDisposable
             )
         );
         Assert.Equal(isReachable, (await probe).IsReachable);
+
+        async Task<Socket> AcceptHandshakeAsync()
+        {
+            var connection = await _peerListenerSocket.AcceptAsync(cancellation);
+            await connection.ReceiveAsync(new byte[4096], cancellation);
+            return connection;
+        }
     }
 
     public void Dispose() => _peerListenerSocket.Dispose();

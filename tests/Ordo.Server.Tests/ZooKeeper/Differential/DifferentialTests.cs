@@ -6,6 +6,7 @@ namespace Ordo.Server.Tests.ZooKeeper.Differential;
 
 /// <summary>Sends the same random requests to Apache ZooKeeper and to Ordo, and compares the outcomes.</summary>
 [Tier(TestTier.Integration)]
+[Kind(TestKind.RealTime)]
 public sealed class DifferentialTests
 {
     private const int StepsPerSeed = 500;

@@ -26,7 +26,7 @@ internal sealed class ObservedServer(int port) : IAsyncDisposable
     public async Task<long> ConnectAsync(int client)
     {
         var request = _resumeRequests.GetValueOrDefault(client, new ConnectRequest());
-        var connection = await ZkConnectionExtensions.ConnectWithRetryAsync(port, request, ping: true);
+        var connection = await ZkConnectionExtensions.ConnectAsync(port, request, ping: true);
         _connections.Add(client, connection);
         _sessionIds.TryAdd(connection.Session.SessionId, _sessionIds.Count);
         if (client == SuperClient)

@@ -118,16 +118,18 @@ public sealed class FourLetterCommandTests
         Assert.Equal("imok", await SendAsync(1, "ruok"));
         Assert.Equal("This ZooKeeper instance is not currently serving requests\n", await SendAsync(1, "srvr"));
 
-        await cluster.StartMemberAsync(2);
+        await cluster.StartAllAsync();
         string[] expected = ["zk_server_state\tleader", "zk_server_state\tfollower", "zk_synced_followers\t1"];
-        await Eventually.TrueAsync("the leader has a follower", async () =>
-        {
-            var output = await SendAsync(1, "mntr") + await SendAsync(2, "mntr");
-            return !expected.Except(output.Split('\n')).Any();
-        });
+        await cluster.Clock.RunUntilAsync(Eventually.TrueAsync("the leader has a follower", async () =>
+            {
+                var output = await SendAsync(1, "mntr") + await SendAsync(2, "mntr");
+                return !expected.Except(output.Split('\n')).Any();
+            }));
 
         await cluster.StopMemberAsync(2);
-        await Eventually.TrueAsync("the member stops serving", async () => await SendAsync(1, "isro") == "null");
+        await cluster.Clock.SkipUntilAsync(
+            Eventually.TrueAsync("the member stops serving", async () => await SendAsync(1, "isro") == "null")
+        );
 
         Task<string> SendAsync(int id, string command) =>
             ZkConnection.SendCommandAsync(

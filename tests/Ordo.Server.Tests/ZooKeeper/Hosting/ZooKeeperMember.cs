@@ -18,6 +18,8 @@ internal sealed class ZooKeeperMember(TestCluster cluster, OrdoServer server) : 
 
     public RecordingLogger Log => (RecordingLogger)cluster.LoggerFactory;
 
+    public TestClock Clock => cluster.Clock;
+
     public OrdoServer Server => server;
 
     public TestApiClient Api { get; } = cluster.CreateApiClient(1);
@@ -30,9 +32,6 @@ internal sealed class ZooKeeperMember(TestCluster cluster, OrdoServer server) : 
             LoggerFactory = new RecordingLogger(),
         };
         var server = await cluster.StartMemberAsync(1);
-        await Eventually.TrueAsync("the member is ready", async () =>
-            await server.MemberHost.GetNotReadyReasonAsync() is null
-        );
         return new ZooKeeperMember(cluster, server);
     }
 
@@ -72,7 +71,7 @@ internal sealed class ZooKeeperMember(TestCluster cluster, OrdoServer server) : 
         bool ping = true
     )
     {
-        var connection = await ZkConnectionExtensions.ConnectWithRetryAsync(Port, request, ping, tls);
+        var connection = await ZkConnectionExtensions.ConnectAsync(Port, request, ping, tls);
         _connections.Add(connection);
         return connection;
     }

@@ -12,6 +12,7 @@ using static Ordo.ZooKeeper.TestKit.ZkRequest;
 
 namespace Ordo.Server.Tests.ZooKeeper.Hosting;
 
+[Kind(TestKind.RealTime)]
 public sealed class ZooKeeperPortTests
 {
     private static readonly X509Certificate2 Ca = CreateCa();
@@ -26,13 +27,12 @@ public sealed class ZooKeeperPortTests
             options.ZooKeeperPort = port;
             options.RequestDeadline = Eventually.DefaultTimeout;
         });
-        await using var client = await ZkConnectionExtensions.ConnectWithRetryAsync(port, request: null, ping: true);
+        await using var client = await ZkConnectionExtensions.ConnectAsync(port, request: null, ping: true);
         await client.SucceedsAsync(Create("/a"));
     }
 
     /// <summary>A renewal restarts the timeout, so this test does not have to wait for the timeout to pass.</summary>
     [Fact]
-    [Tier(TestTier.Integration)]
     public async Task Pings_alone_renew_a_session()
     {
         await using var member = await ZooKeeperMember.StartAsync();
@@ -43,8 +43,10 @@ public sealed class ZooKeeperPortTests
         {
             var previous = await member.GetLeaseAsync(pinging);
             await pinging.SucceedsAsync(Ping());
-            await Eventually.TrueAsync("the session is renewed", async () =>
-                (await member.GetLeaseAsync(pinging)).RenewalPosition > previous.RenewalPosition
+            await member.Clock.AdvanceUntilAsync(
+                "the session is renewed",
+                async () => (await member.GetLeaseAsync(pinging)).RenewalPosition > previous.RenewalPosition,
+                TestClockExtensions.LongStep
             );
         }
 

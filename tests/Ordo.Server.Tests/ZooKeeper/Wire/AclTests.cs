@@ -8,7 +8,8 @@ public abstract class AclTests(Task<int> port) : WireTest(port)
 {
     public sealed class OnOrdo(WireServers servers) : AclTests(servers.GetOrdoPortAsync());
 
-    [Tier(TestTier.Integration)]
+    [Part(TestPart.ThirdParty)]
+    [Kind(TestKind.RealTime)]
     public sealed class OnZooKeeper(WireServers servers) : AclTests(servers.GetZooKeeperPortAsync());
 
     private const string Alice = "alice:secret";

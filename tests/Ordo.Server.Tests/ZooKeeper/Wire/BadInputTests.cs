@@ -9,7 +9,8 @@ public abstract class BadInputTests(Task<int> port) : WireTest(port)
 {
     public sealed class OnOrdo(WireServers servers) : BadInputTests(servers.GetOrdoPortAsync());
 
-    [Tier(TestTier.Integration)]
+    [Part(TestPart.ThirdParty)]
+    [Kind(TestKind.RealTime)]
     public sealed class OnZooKeeper(WireServers servers) : BadInputTests(servers.GetZooKeeperPortAsync());
 
     [Fact]

@@ -6,11 +6,12 @@ using static Ordo.ZooKeeper.TestKit.ZkRequest;
 namespace Ordo.Server.Tests.ZooKeeper.Wire;
 
 /// <summary>Tests the order of requests and the survival of sessions in a cluster of three members.</summary>
-public sealed class ClusterTests(ClusterTests.Fixture fixture) : IClassFixture<ClusterTests.Fixture>, IAsyncLifetime
+[Kind(TestKind.RealTime)]
+public sealed class ClusterTests : IAsyncLifetime
 {
     private static readonly int[] MemberIds = [1, 2, 3];
 
-    private readonly TestCluster _cluster = fixture.Cluster;
+    private readonly TestCluster _cluster = new(MemberIds.Length, opensZooKeeperPorts: true);
     private readonly string _path = $"/{Guid.NewGuid():N}";
     private int _leader;
 
@@ -18,17 +19,9 @@ public sealed class ClusterTests(ClusterTests.Fixture fixture) : IClassFixture<C
 
     private int OtherFollower => (Follower % 3) + 1;
 
-    public async ValueTask InitializeAsync()
-    {
-        var api = _cluster.CreateApiClient(1);
-        await Eventually.TrueAsync("a leader", async () =>
-        {
-            _leader = (int?)(await api.GetAsync("/v1/cluster")).BodyJson["leader"] ?? 0;
-            return _leader != 0;
-        });
-    }
+    public async ValueTask InitializeAsync() => _leader = await _cluster.StartAllAsync();
 
-    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Theory]
     [InlineData(false)]
@@ -47,7 +40,7 @@ public sealed class ClusterTests(ClusterTests.Fixture fixture) : IClassFixture<C
         if (restartsLeader)
             await RestartAsync(_leader);
 
-        var replies = await Task.WhenAll(pending);
+        var replies = await _cluster.Clock.RunUntilAsync(Task.WhenAll(pending));
         var version = 0;
         foreach (var reply in replies)
         {
@@ -117,7 +110,7 @@ public sealed class ClusterTests(ClusterTests.Fixture fixture) : IClassFixture<C
         await _cluster.StopMemberAsync(Follower);
         await client.ClosesAsync();
         await writer.SucceedsAsync(SetData(_path, []));
-        await _cluster.StartMemberAsync(Follower);
+        await _cluster.StartAllAsync();
 
         await using var resumed = await ConnectAsync(Follower, client.ResumeRequest);
         await resumed.SucceedsAsync(SetWatches(client.LastZxid, data: [_path], exists: [], children: []));
@@ -130,8 +123,7 @@ public sealed class ClusterTests(ClusterTests.Fixture fixture) : IClassFixture<C
         await using var client = await ConnectAsync(_leader);
         var created = await client.SucceedsAsync(Create2(_path, new byte[100_000], CreateMode.Ephemeral));
 
-        // The limit stays in effect. The other tests send only small packets.
-        _cluster.ConfigureOptions = options => TolerateStalls(options) with { ZooKeeperMaxPacketBytes = 65_536 };
+        _cluster.ConfigureOptions = options => options with { ZooKeeperMaxPacketBytes = 65_536 };
         await RestartAsync(MemberIds);
 
         await using var resumed = await ConnectAsync(Follower, client.ResumeRequest);
@@ -148,43 +140,20 @@ public sealed class ClusterTests(ClusterTests.Fixture fixture) : IClassFixture<C
         await _cluster.StopMemberAsync(OtherFollower);
 
         var failure = await Record.ExceptionAsync(() =>
-            ZkConnection.ConnectAsync(
-                GetPort(_leader),
-                unknownSession,
-                cancellationToken: TestContext.Current.CancellationToken
-            )
+            _cluster.Clock.SkipUntilAsync(ConnectAsync(_leader, unknownSession))
         );
 
-        await Task.WhenAll(_cluster.StartMemberAsync(Follower), _cluster.StartMemberAsync(OtherFollower));
         Assert.IsType<IOException>(failure);
     }
-
-    /// <summary>A member disconnects its writers when a flush takes twice the maximum election timeout.</summary>
-    private static OrdoMemberOptions TolerateStalls(OrdoMemberOptions options) =>
-        options with
-        {
-            ElectionTimeoutMin = TimeSpan.FromSeconds(4),
-            ElectionTimeoutMax = TimeSpan.FromSeconds(8),
-        };
 
     private int GetPort(int member) => _cluster.MemberConfigEntries[member - 1].ZooKeeperPort;
 
     private Task<ZkConnection> ConnectAsync(int member, ConnectRequest? request = null) =>
-        ZkConnectionExtensions.ConnectWithRetryAsync(GetPort(member), request, ping: true);
+        ZkConnectionExtensions.ConnectAsync(GetPort(member), request, ping: true);
 
     private async Task RestartAsync(params int[] members)
     {
         await Task.WhenAll(members.Select(_cluster.StopMemberAsync));
-        await Task.WhenAll(members.Select(_cluster.StartMemberAsync));
-    }
-
-    public sealed class Fixture : IAsyncLifetime
-    {
-        internal TestCluster Cluster { get; } =
-            new(MemberIds.Length, opensZooKeeperPorts: true) { ConfigureOptions = TolerateStalls };
-
-        public async ValueTask InitializeAsync() => await Task.WhenAll(MemberIds.Select(Cluster.StartMemberAsync));
-
-        public ValueTask DisposeAsync() => Cluster.DisposeAsync();
+        await _cluster.StartAllAsync();
     }
 }

@@ -8,7 +8,8 @@ public abstract class MultiTests(Task<int> port) : WireTest(port)
 {
     public sealed class OnOrdo(WireServers servers) : MultiTests(servers.GetOrdoPortAsync());
 
-    [Tier(TestTier.Integration)]
+    [Part(TestPart.ThirdParty)]
+    [Kind(TestKind.RealTime)]
     public sealed class OnZooKeeper(WireServers servers) : MultiTests(servers.GetZooKeeperPortAsync());
 
     [Fact]

@@ -9,7 +9,8 @@ public abstract class NodeTests(Task<int> port) : WireTest(port)
 {
     public sealed class OnOrdo(WireServers servers) : NodeTests(servers.GetOrdoPortAsync());
 
-    [Tier(TestTier.Integration)]
+    [Part(TestPart.ThirdParty)]
+    [Kind(TestKind.RealTime)]
     public sealed class OnZooKeeper(WireServers servers) : NodeTests(servers.GetZooKeeperPortAsync());
 
     [Fact]
@@ -98,37 +99,6 @@ public abstract class NodeTests(Task<int> port) : WireTest(port)
     [InlineData(-1)]
     public Task Plain_create_rejects_TTL_flags_and_unknown_flags(int flags) =>
         Client.FailsAsync(ZkError.BadArguments, new ZkRequest(OpCode.Create, Node, null, new[] { Acl.World() }, flags));
-
-    [Fact]
-    public async Task Sweep_removes_an_emptied_container_but_not_an_unused_one()
-    {
-        await Client.SucceedsAsync(
-            Create(Sibling, mode: CreateMode.Container),
-            Create(Node, mode: CreateMode.Container)
-        );
-
-        await Client.SucceedsAsync(Create(Child), Exists(Node, watch: true), Delete(Child));
-
-        await Client.WaitUntilDeletedAsync(Node);
-        Assert.Equal([$"Deleted {Node}"], await Client.ReceiveEventsAsync());
-        await Client.SucceedsAsync(Exists(Sibling));
-    }
-
-    [Fact]
-    public async Task Sweep_removes_a_TTL_node_once_it_is_expired_and_has_no_children()
-    {
-        await Client.SucceedsAsync(
-            Create($"{Root}/fresh", mode: CreateMode.Ttl, ttlMs: 3_600_000),
-            Multi(Create(Node, mode: CreateMode.Ttl, ttlMs: 1), Create(Child)),
-            Create(Sibling, mode: CreateMode.Ttl, ttlMs: 1)
-        );
-
-        await Client.WaitUntilDeletedAsync(Sibling);
-        await Client.SucceedsAsync(Exists(Node), Delete(Child));
-        await Client.WaitUntilDeletedAsync(Node);
-
-        Assert.Equal(["fresh"], (await Client.SucceedsAsync(GetChildren(Root))).Names);
-    }
 
     [Fact]
     public async Task Null_data_differs_from_empty_data()

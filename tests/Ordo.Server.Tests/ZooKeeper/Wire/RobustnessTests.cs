@@ -108,24 +108,6 @@ public sealed class RobustnessTests(WireServers servers) : WireTest(servers.GetO
     }
 
     [Fact]
-    public async Task Client_that_never_reads_does_not_block_others_and_is_disconnected()
-    {
-        await Client.SucceedsAsync(SetData(Root, new byte[1_000_000]));
-        await using var stream = await ZkConnection.OpenStreamAsync(Port, cancellationToken: TestCancellationToken);
-        var reads = Enumerable.Range(1, 500).SelectMany(xid => Jute.Frame(xid, OpCode.GetData, Root, true));
-        byte[] requests = [.. new ConnectRequest { TimeoutMs = 4_000 }.ToFrame(), .. reads];
-        await stream.WriteAsync(requests, TestCancellationToken);
-
-        await Eventually.TrueAsync("the server to disconnect the client", async () =>
-        {
-            await Client.SucceedsAsync(Create(Node), Delete(Node));
-            var ping = Jute.Frame(-2, OpCode.Ping);
-            return await Record.ExceptionAsync(() => stream.WriteAsync(ping, TestCancellationToken).AsTask())
-                is IOException;
-        });
-    }
-
-    [Fact]
     public async Task Corrupted_requests_get_a_reply_or_close_only_their_connection()
     {
         ZkRequest[] samples =

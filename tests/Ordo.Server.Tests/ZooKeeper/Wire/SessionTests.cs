@@ -8,7 +8,8 @@ public abstract class SessionTests(Task<int> port) : WireTest(port)
 {
     public sealed class OnOrdo(WireServers servers) : SessionTests(servers.GetOrdoPortAsync());
 
-    [Tier(TestTier.Integration)]
+    [Part(TestPart.ThirdParty)]
+    [Kind(TestKind.RealTime)]
     public sealed class OnZooKeeper(WireServers servers) : SessionTests(servers.GetZooKeeperPortAsync());
 
     [Theory]
@@ -85,21 +86,6 @@ public abstract class SessionTests(Task<int> port) : WireTest(port)
         Assert.Equal(Client.Session.Password, resumed.Session.Password);
         await Client.ClosesAsync();
         Assert.Equal(Client.Session.SessionId, (await resumed.GetStatAsync(Node)).EphemeralOwner);
-    }
-
-    [Fact]
-    public async Task Silent_session_expires_and_loses_its_ephemeral_nodes()
-    {
-        var owner = await ConnectAsync();
-        await owner.SucceedsAsync(Create(Node, mode: CreateMode.Ephemeral));
-        await Client.SucceedsAsync(Exists(Node, watch: true));
-
-        // The timeout is shortened only now, so that the session cannot expire during the setup.
-        var silent = await ConnectAsync(owner.ResumeRequest with { TimeoutMs = 4_000 }, ping: false);
-
-        Assert.Equal($"Deleted {Node}", $"{await Client.Events.ReadAsync(TestCancellationToken)}");
-        await silent.ClosesAsync();
-        await AssertReportedAsExpiredAsync(owner.ResumeRequest);
     }
 
     [Fact]

@@ -8,7 +8,8 @@ public abstract class WatchTests(Task<int> port) : WireTest(port)
 {
     public sealed class OnOrdo(WireServers servers) : WatchTests(servers.GetOrdoPortAsync());
 
-    [Tier(TestTier.Integration)]
+    [Part(TestPart.ThirdParty)]
+    [Kind(TestKind.RealTime)]
     public sealed class OnZooKeeper(WireServers servers) : WatchTests(servers.GetZooKeeperPortAsync());
 
     [Fact]

@@ -13,6 +13,8 @@ public sealed class WireServers : IAsyncDisposable
     /// <summary>How often the servers remove empty containers and expired TTL nodes.</summary>
     public TimeSpan SweepInterval { get; init; } = TimeSpan.FromMilliseconds(100);
 
+    internal TestClock OrdoClock => _ordo!.Clock;
+
     public async Task<int> GetOrdoPortAsync()
     {
         if (_ordo is null)

@@ -43,7 +43,7 @@ public abstract class WireTest(Task<int> port) : IAsyncLifetime
 
     protected async Task<ZkConnection> ConnectAsync(ConnectRequest? request = null, bool ping = true)
     {
-        var connection = await ZkConnectionExtensions.ConnectWithRetryAsync(Port, request, ping);
+        var connection = await ZkConnectionExtensions.ConnectAsync(Port, request, ping);
         _connections.Add(connection);
         return connection;
     }

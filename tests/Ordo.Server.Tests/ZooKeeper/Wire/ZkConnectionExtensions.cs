@@ -6,37 +6,12 @@ namespace Ordo.Server.Tests.ZooKeeper.Wire;
 
 internal static class ZkConnectionExtensions
 {
-    /// <summary>Retries like a real client. A member drops a handshake that it cannot complete in time.</summary>
-    public static async Task<ZkConnection> ConnectWithRetryAsync(
+    public static Task<ZkConnection> ConnectAsync(
         int port,
         ConnectRequest? request,
         bool ping,
         SslClientAuthenticationOptions? tls = null
-    )
-    {
-        ZkConnection? connection = null;
-        var cancellationToken = TestContext.Current.CancellationToken;
-        await Eventually.TrueAsync($"a handshake on port {port}", async () =>
-        {
-            try
-            {
-                connection = await ZkConnection.ConnectAsync(
-                    port,
-                    request,
-                    ping,
-                    tls,
-                    address: null,
-                    cancellationToken
-                );
-                return true;
-            }
-            catch (IOException)
-            {
-                return false;
-            }
-        });
-        return connection!;
-    }
+    ) => ZkConnection.ConnectAsync(port, request, ping, tls, address: null, TestContext.Current.CancellationToken);
 
     /// <summary>Sends the requests in a pipeline, asserts that all succeed, and returns the last reply.</summary>
     public static async Task<ZkReply> SucceedsAsync(
@@ -76,9 +51,4 @@ internal static class ZkConnectionExtensions
     /// <summary>Waits until the server closes the connection, and asserts that it sent no unexpected reply.</summary>
     public static async Task ClosesAsync(this ZkConnection connection) =>
         Assert.IsType<IOException>(await connection.Closed.WaitAsync(Eventually.DefaultTimeout));
-
-    public static Task WaitUntilDeletedAsync(this ZkConnection connection, string path) =>
-        Eventually.TrueAsync($"the deletion of {path}", async () =>
-            (await connection.SendAsync(Exists(path))).Error == ZkError.NoNode
-        );
 }

@@ -1,0 +1,118 @@
+using Ordo.Client;
+using Ordo.Server.Embedded;
+using Ordo.Server.Tests.ClientContract;
+using Ordo.Server.Tests.Http;
+
+namespace Ordo.Server.Tests.Hosting;
+
+/// <summary>Tests the timeouts of locks, with a client and a member that share one clock.</summary>
+public sealed class LockTimingTests : IAsyncLifetime
+{
+    private static readonly LockOptions LongTtl = new() { Ttl = TimeSpan.FromHours(1) };
+
+    private readonly TestCluster _cluster = new(1);
+
+    public static TheoryData<Transport, bool> Clients { get; } =
+    [(Transport.Network, true), (Transport.Network, false), (Transport.InProcess, true)];
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync() => await _cluster.StartMemberAsync(1);
+
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+
+    [Theory]
+    [MemberData(nameof(Clients))]
+    public async Task TryAcquire_waits_for_the_whole_time_and_then_leaves_the_queue(
+        Transport transport,
+        bool useSessions
+    )
+    {
+        await using var client = CreateClient(transport, useSessions);
+        var job = client.Lock("job", LongTtl);
+        var wait = TimeSpan.FromSeconds(2);
+        await using var held = await job.TryAcquireAsync(wait, Cancellation);
+        Assert.NotNull(held);
+
+        var attempt = job.TryAcquireAsync(wait, Cancellation);
+        await _cluster.CreateApiClient(1).WaitForWaitersAsync("job", 1);
+        await AdvanceAsync(client, wait - TestClockExtensions.LongStep);
+        Assert.False(attempt.IsCompleted);
+
+        Assert.Null(await _cluster.Clock.RunUntilAsync(attempt));
+        Assert.Equal(0, (await job.GetAsync(Cancellation)).WaiterCount);
+    }
+
+    [Theory]
+    [MemberData(nameof(Clients))]
+    public async Task Lock_outlives_a_longer_lease_that_nobody_renews(Transport transport, bool useSessions)
+    {
+        await using var client = CreateClient(transport, useSessions);
+        var job = client.Lock("job", new LockOptions { Ttl = TimeSpan.FromSeconds(30) });
+        await using var held = await job.AcquireAsync(Cancellation);
+        var api = _cluster.CreateApiClient(1);
+        var abandoned = (await api.RequestLeaseAsync(36)).BodyJson["id"];
+        LockRequests.AssertGranted(await api.PostAsync($"/v1/locks/abandoned?lease={abandoned}"));
+
+        await AdvanceAsync(client, TimeSpan.FromSeconds(40));
+
+        Assert.Null((await api.GetLockAsync("abandoned"))["holder"]);
+        Assert.Equal(held.Token, Assert.Single((await job.GetAsync(Cancellation)).Holders).Token);
+        Assert.True(held.IsHeld);
+    }
+
+    /// <summary>A member allows 1,000 concurrent calls on a connection, and one poll lasts 5 seconds.</summary>
+    [Theory]
+    [MemberData(nameof(Clients))]
+    [Tier(TestTier.Integration)]
+    public async Task More_waiters_than_concurrent_calls_are_all_served_after_their_first_polls_have_ended(
+        Transport transport,
+        bool useSessions
+    )
+    {
+        const int WaiterCount = 1100;
+        await using var client = CreateClient(transport, useSessions);
+        var job = client.Lock("job", LongTtl);
+        var held = await job.AcquireAsync(Cancellation);
+        var waiters = Enumerable.Range(0, WaiterCount).Select(_ => AcquireAndReleaseAsync()).ToList();
+        await _cluster.CreateApiClient(1).WaitForWaitersAsync("job", WaiterCount);
+        await AdvanceAsync(client, TimeSpan.FromSeconds(6));
+
+        await _cluster.Clock.RunUntilAsync(held.DisposeAsync().AsTask());
+
+        Assert.Distinct(await _cluster.Clock.RunUntilAsync(Task.WhenAll(waiters)));
+        Assert.True(await job.GetAsync(Cancellation) is { HolderCount: 0, WaiterCount: 0 });
+        await _cluster.Clock.RunUntilAsync(client.DisposeAsync().AsTask());
+
+        async Task<long> AcquireAndReleaseAsync()
+        {
+            await using var acquired = await job.AcquireAsync(Cancellation);
+            return acquired.Token;
+        }
+    }
+
+    /// <summary>Makes a call after each step, so that the clock cannot outrun the client or the member.</summary>
+    private async Task AdvanceAsync(OrdoClient client, TimeSpan duration)
+    {
+        var end = _cluster.Clock.Elapsed + duration;
+        while (_cluster.Clock.Elapsed < end)
+        {
+            _cluster.Clock.Advance(TestClockExtensions.LongStep);
+            await client.Lock("job").GetAsync(Cancellation);
+            await Eventually.TrueAsync("no command is pending", () => _cluster.CountPendingCommands(1) == 0);
+        }
+    }
+
+    private OrdoClient CreateClient(Transport transport, bool useSessions)
+    {
+        if (transport == Transport.Network)
+        {
+            return _cluster.CreateClient(1, useSessions: useSessions);
+        }
+
+        var inProcess = new InProcessTransport();
+        inProcess.Attach(_cluster.GetHost(1), Eventually.DefaultTimeout);
+        var settings = InProcessTransport.CreateClientSettings(Eventually.DefaultTimeout, _cluster.Clock);
+        return new OrdoClient(settings, inProcess);
+    }
+}
