@@ -51,6 +51,12 @@ internal sealed record ClientSettings(
     /// <summary>How long disposal waits for sessions to close. Sessions that stay open expire after a day.</summary>
     public TimeSpan CloseSessionTimeout { get; init; } = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>
+    /// The interval and the timeout of HTTP/2 pings, which detect a member that has died without closing the
+    /// connection. <see cref="SocketsHttpHandler"/> always measures them with the system clock.
+    /// </summary>
+    public TimeSpan PingInterval { get; init; } = TimeSpan.FromSeconds(10);
+
     private readonly long _createdAt = Clock.GetTimestamp();
 
     /// <summary>The call timeout in the units of <see cref="TimeProvider.GetTimestamp"/>.</summary>

@@ -39,7 +39,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
     /// <exception cref="ArgumentException">An option is outside its limits.</exception>
     public OrdoClient(OrdoClientOptions? options = null, ILoggerFactory? loggerFactory = null)
         : this(
-            ClientSettings.FromOptions(options ?? new OrdoClientOptions(), TimeProvider.System, Random.Shared),
+            ClientSettings.FromOptions(options ?? new OrdoClientOptions(), ClientClock.Default, Random.Shared),
             loggerFactory
         ) { }
 

@@ -57,13 +57,14 @@ public static class OrdoClientTelemetry
     internal static async ValueTask<IdRange> MeasureNextIdCallAsync(
         string sequence,
         int count,
+        TimeProvider clock,
         Func<ValueTask<IdRange>> operation
     )
     {
         using var activity = ActivitySource.StartActivity("ordo.next", ActivityKind.Client);
         activity?.SetTag("ordo.sequence", sequence);
         activity?.SetTag("ordo.count", count);
-        var startedAt = Stopwatch.GetTimestamp();
+        var startedAt = clock.GetTimestamp();
         try
         {
             var ids = await operation().ConfigureAwait(false);
@@ -79,7 +80,7 @@ public static class OrdoClientTelemetry
         }
         finally
         {
-            NextIdDurationHistogram.Record(Stopwatch.GetElapsedTime(startedAt).TotalSeconds);
+            NextIdDurationHistogram.Record(clock.GetElapsedTime(startedAt).TotalSeconds);
         }
     }
 

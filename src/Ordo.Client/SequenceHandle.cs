@@ -16,6 +16,8 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
 
     public bool MustExist { get; } = mustExist;
 
+    public TimeProvider Clock => client.Settings.Clock;
+
     /// <summary>The condition on every write, as <c>NAME=TOKEN</c>, or null.</summary>
     public string? Fence { get; private init; }
 
@@ -91,7 +93,7 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
                 ? cached.Request
                 : CreateAndCacheIssueRequest(date, count);
         return OrdoClientTelemetry.HasNextIdCallListeners
-            ? OrdoClientTelemetry.MeasureNextIdCallAsync(Name, count, () =>
+            ? OrdoClientTelemetry.MeasureNextIdCallAsync(Name, count, Clock, () =>
                 RequestIdsAsync(issue, idempotencyKey, cancellationToken)
             )
             : RequestIdsAsync(issue, idempotencyKey, cancellationToken);
@@ -284,7 +286,7 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
         string? idempotencyKey,
         CancellationToken cancellationToken
     ) =>
-        OrdoClientTelemetry.MeasureNextIdCallAsync(Name, count, () =>
+        OrdoClientTelemetry.MeasureNextIdCallAsync(Name, count, Clock, () =>
             RequestIdsAsync(count, idempotencyKey, cancellationToken)
         );
 

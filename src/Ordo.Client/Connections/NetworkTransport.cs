@@ -22,9 +22,6 @@ internal sealed class NetworkTransport(ClientSettings settings) : IClientTranspo
 /// </remarks>
 internal sealed class NetworkConnection : ITransportConnection
 {
-    // Pings detect a member that has died without closing the connection.
-    private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(10);
-
     private readonly Lock _lock = new();
     private readonly GrpcChannel _channel;
     private Socket? _socket;
@@ -39,8 +36,8 @@ internal sealed class NetworkConnection : ITransportConnection
             AllowAutoRedirect = false,
             ConnectCallback = ConnectSocketOnceAsync,
             ConnectTimeout = settings.ConnectTimeout,
-            KeepAlivePingDelay = KeepAliveInterval,
-            KeepAlivePingTimeout = KeepAliveInterval,
+            KeepAlivePingDelay = settings.PingInterval,
+            KeepAlivePingTimeout = settings.PingInterval,
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
             PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
         };

@@ -129,7 +129,9 @@ internal sealed class UnaryCallInvoker(
     )
     {
         ThrowIfClosed();
+#pragma warning disable RS0030 // A wait with a timeout of zero reads no clock.
         if (semaphore.Wait(TimeSpan.Zero, cancellationToken))
+#pragma warning restore RS0030
         {
             return;
         }

@@ -105,7 +105,7 @@ internal sealed partial class DeclarationService(
             for (var retryCount = 0; Unconfirmed.Any(); retryCount++)
             {
                 var delay = RetryPolicy.ComputeBackoff(InitialRetryDelay, MaxRetryDelay, retryCount, Random.Shared);
-                await Task.Delay(delay, _stopping.Token).ConfigureAwait(false);
+                await Task.Delay(delay, ClientClock.Of(client), _stopping.Token).ConfigureAwait(false);
                 await ApplyUnconfirmedAsync(client).ConfigureAwait(false);
             }
         }

@@ -14,6 +14,7 @@ internal sealed partial class LeaderElection(
     ILock leaderLock,
     LeaderWork work,
     IServiceProvider services,
+    TimeProvider clock,
     ILogger<LeaderElection> logger
 ) : BackgroundService, IHostedLifecycleService
 {
@@ -49,7 +50,7 @@ internal sealed partial class LeaderElection(
             }
 
             var delay = RetryPolicy.ComputeBackoff(InitialRetryDelay, MaxRetryDelay, failureCount++, Random.Shared);
-            await Task.Delay(delay, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(delay, clock, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

@@ -14,7 +14,9 @@ internal static class LeaderServiceRunner
             await (service.ExecuteTask ?? Task.CompletedTask).WaitAsync(termEnding).ConfigureAwait(false);
 
             // The service has finished its work. Releasing the lock now would make the next process repeat that work.
+#pragma warning disable RS0030 // An infinite delay reads no clock.
             await Task.Delay(Timeout.InfiniteTimeSpan, termEnding).ConfigureAwait(false);
+#pragma warning restore RS0030
         }
         finally
         {

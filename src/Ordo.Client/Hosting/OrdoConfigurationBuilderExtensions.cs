@@ -42,6 +42,7 @@ public static class OrdoConfigurationBuilderExtensions
                 client.Tree,
                 path,
                 isOptional,
+                ClientClock.Of(client),
                 (client as OrdoClient)?.Logger ?? NullLogger.Instance
             );
     }

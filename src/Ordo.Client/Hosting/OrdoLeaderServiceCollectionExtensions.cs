@@ -124,12 +124,17 @@ public static class OrdoLeaderServiceCollectionExtensions
         ScopedHeldLock.Register(services);
 
         // AddHostedService would ignore every election after the first, because they all have the same type.
-        services.AddSingleton<IHostedService>(provider => new LeaderElection(
-            ServiceRegistrations.GetClient(provider).Lock(lockName, options),
-            provider.GetRequiredKeyedService<LeaderWork>(lockName),
-            provider,
-            provider.GetRequiredService<ILogger<LeaderElection>>()
-        ));
+        services.AddSingleton<IHostedService>(provider =>
+        {
+            var client = ServiceRegistrations.GetClient(provider);
+            return new LeaderElection(
+                client.Lock(lockName, options),
+                provider.GetRequiredKeyedService<LeaderWork>(lockName),
+                provider,
+                ClientClock.Of(client),
+                provider.GetRequiredService<ILogger<LeaderElection>>()
+            );
+        });
     }
 
     private static void AddConsumerHealthCheck(IServiceCollection services)

@@ -11,6 +11,7 @@ internal sealed partial class ReplicaHostedService<TState>(Replica<TState> repli
 {
     private static readonly TimeSpan JoinRetryInterval = TimeSpan.FromMilliseconds(250);
 
+    private readonly TimeProvider _clock = ClientClock.Of(replica.Topic);
     private readonly CancellationTokenSource _joinCancellationSource = new();
 
     /// <summary>
@@ -35,7 +36,9 @@ internal sealed partial class ReplicaHostedService<TState>(Replica<TState> repli
         );
         try
         {
-            await _joinCompletionSource.Task.WaitAsync(options.StartTimeout, cancellationToken).ConfigureAwait(false);
+            await _joinCompletionSource
+                .Task.WaitAsync(options.StartTimeout, _clock, cancellationToken)
+                .ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
@@ -74,7 +77,7 @@ internal sealed partial class ReplicaHostedService<TState>(Replica<TState> repli
                 _ = _joinCompletionSource.Task.Exception;
             }
 
-            await Task.Delay(JoinRetryInterval, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(JoinRetryInterval, _clock, cancellationToken).ConfigureAwait(false);
         }
     }
 

@@ -163,7 +163,7 @@ internal sealed partial class TopicConsumer(
         );
         _health.ReportFailure(consumer, _cursor.Offset, failure);
         LogRetrying(failure, _cursor.Offset, consumer.Topic, consumer.Name, delay.TotalSeconds);
-        return Task.Delay(delay, termEnding);
+        return Task.Delay(delay, ClientClock.Of(_client), termEnding);
     }
 
     [LoggerMessage(

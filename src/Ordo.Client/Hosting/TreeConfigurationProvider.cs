@@ -9,9 +9,13 @@ namespace Ordo.Client.Hosting;
 /// One loop replaces the settings and runs the change callbacks. The settings therefore never return to an older state,
 /// and do not change while a callback binds options.
 /// </remarks>
-internal sealed partial class TreeConfigurationProvider(ITree tree, string path, bool isOptional, ILogger logger)
-    : ConfigurationProvider,
-        IDisposable
+internal sealed partial class TreeConfigurationProvider(
+    ITree tree,
+    string path,
+    bool isOptional,
+    TimeProvider clock,
+    ILogger logger
+) : ConfigurationProvider, IDisposable
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
 
@@ -86,7 +90,7 @@ internal sealed partial class TreeConfigurationProvider(ITree tree, string path,
             catch (OrdoException failure)
             {
                 LogLoadFailed(logger, path, failure);
-                await Task.Delay(RetryDelay, stopping).ConfigureAwait(false);
+                await Task.Delay(RetryDelay, clock, stopping).ConfigureAwait(false);
             }
             catch (ObjectDisposedException)
             {

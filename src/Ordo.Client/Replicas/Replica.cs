@@ -32,10 +32,13 @@ internal sealed partial class Replica<TState>(
     /// </summary>
     private const string KeyedCommandContentTypePrefix = "application/json; key=";
 
-    /// <summary>How long one command may take before the replica counts as stuck.</summary>
-    private const long StuckApplyThresholdMs = 10_000;
+    /// <summary>The value of <see cref="_applyStartedAt"/> between commands. Zero is a valid timestamp.</summary>
+    private const long NotApplying = long.MinValue;
 
     private const int MaxCheckpointInterval = 1_000_000;
+
+    /// <summary>How long one command may take before the replica counts as stuck.</summary>
+    private static readonly TimeSpan StuckApplyThreshold = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// How long the apply loop waits after a failure. It then checks whether the cluster is reachable again, or whether
@@ -47,6 +50,7 @@ internal sealed partial class Replica<TState>(
         dispatcher.CreateResultSerializer,
         ValidateOptions(options).MaxStoredResults
     );
+    private readonly TimeProvider _clock = ClientClock.Of(topic);
     private readonly ReplicaHealthTracker? _registry = (topic as IReplicaHealthTrackerProvider)?.ReplicaHealth;
     private readonly ConcurrentDictionary<string, TaskCompletionSource<object?>> _pendingResultsByCommandId = new();
     private readonly PriorityQueue<TaskCompletionSource, long> _appliedOffsetWaiters = new();
@@ -61,7 +65,7 @@ internal sealed partial class Replica<TState>(
     // Reloading a checkpoint can move the state back in time. Reads fail until the replica reaches this offset again.
     private long _minReadableOffset;
     private long _lastCommandNumber;
-    private long _applyingSinceMs; // When the replica started to apply the current command, or 0 between commands.
+    private long _applyStartedAt = NotApplying; // When the replica started to apply the current command.
     private volatile bool _hasJoined;
     private volatile Exception? _lastTopicFailure; // Why the apply loop cannot read the topic, or null if it can.
     private volatile StallInfo? _currentStall;
@@ -207,11 +211,11 @@ internal sealed partial class Replica<TState>(
             return ($"The replica of {topic.Name} cannot read new commands from its topic: {failure.Message}", failure);
         }
 
-        var applyingSinceMs = Volatile.Read(ref _applyingSinceMs);
-        if (applyingSinceMs != 0 && Environment.TickCount64 - applyingSinceMs > StuckApplyThresholdMs)
+        var applyStartedAt = Volatile.Read(ref _applyStartedAt);
+        if (applyStartedAt != NotApplying && _clock.GetElapsedTime(applyStartedAt) > StuckApplyThreshold)
         {
             return (
-                $"The replica of {topic.Name} has spent more than {StuckApplyThresholdMs / 1000} s on one command. "
+                $"The replica of {topic.Name} has spent more than {StuckApplyThreshold.TotalSeconds} s on one command. "
                     + "Check whether the state's Apply method blocks or loops.",
                 null
             );
@@ -430,7 +434,8 @@ internal sealed partial class Replica<TState>(
                 }
             }
 
-            await Task.Delay(RetryDelay, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(RetryDelay, _clock, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -548,7 +553,7 @@ internal sealed partial class Replica<TState>(
     {
         verifiedState = null;
         object? result;
-        Volatile.Write(ref _applyingSinceMs, Environment.TickCount64);
+        Volatile.Write(ref _applyStartedAt, _clock.GetTimestamp());
         try
         {
             var command = dispatcher.DeserializeCommand(message.Data.Span);
@@ -590,7 +595,7 @@ internal sealed partial class Replica<TState>(
         }
         finally
         {
-            Volatile.Write(ref _applyingSinceMs, 0);
+            Volatile.Write(ref _applyStartedAt, NotApplying);
         }
 
         FindPendingResult(message)?.TrySetResult(result);

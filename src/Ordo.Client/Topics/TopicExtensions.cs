@@ -106,16 +106,17 @@ public static class TopicExtensions
         var moveNext = Task.FromResult(true);
         try
         {
-            var committedAt = Environment.TickCount64;
+            var clock = ClientClock.Of(topic);
+            var committedAt = clock.GetTimestamp();
             while (true)
             {
                 moveNext = messages.MoveNextAsync().AsTask();
                 if (
                     processed != committed
-                    && await WaitForMessageOrCommitDueAsync(moveNext, committedAt).ConfigureAwait(false)
+                    && await WaitForMessageOrCommitDueAsync(moveNext, committedAt, clock).ConfigureAwait(false)
                 )
                 {
-                    committedAt = Environment.TickCount64;
+                    committedAt = clock.GetTimestamp();
                     committed = await TryCommitCursorAsync(topic, consumer, processed).ConfigureAwait(false)
                         ? processed
                         : committed;
@@ -174,12 +175,12 @@ public static class TopicExtensions
     /// Waits until the next message arrives or it is time to store the consumer's offset. Returns true if the offset
     /// should be stored now.
     /// </summary>
-    private static async Task<bool> WaitForMessageOrCommitDueAsync(Task moveNext, long committedAt)
+    private static async Task<bool> WaitForMessageOrCommitDueAsync(Task moveNext, long committedAt, TimeProvider clock)
     {
-        var remaining = CursorCommitInterval - TimeSpan.FromMilliseconds(Environment.TickCount64 - committedAt);
+        var remaining = CursorCommitInterval - clock.GetElapsedTime(committedAt);
         if (remaining > TimeSpan.Zero && !moveNext.IsCompleted)
         {
-            await Task.WhenAny(moveNext, Task.Delay(remaining)).ConfigureAwait(false);
+            await moveNext.WaitAsync(remaining, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         return !moveNext.IsCompleted || remaining <= TimeSpan.Zero;

@@ -20,6 +20,8 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
 
     public ReplicaHealthTracker ReplicaHealth => client.Replicas;
 
+    public TimeProvider Clock => client.Settings.Clock;
+
     /// <summary>The condition on every write, as <c>NAME=TOKEN</c>, or null.</summary>
     public string? Fence { get; private init; }
 
