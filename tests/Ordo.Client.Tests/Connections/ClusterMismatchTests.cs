@@ -53,18 +53,11 @@ public sealed class ClusterMismatchTests
         Assert.Equal(1, await client.GetSequence("orders").NextAsync());
         await member.StopAsync();
         await using var foreignMember = await FakeMember.StartAsync(otherCluster, port: member.Port);
-        var failure = await Assert.ThrowsAnyAsync<OrdoException>(async () =>
-            await client.GetSequence("orders").NextAsync()
+        await Wait.UntilTrueAsync(() => client.ConnectionManager.CurrentConnection is null);
+        var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+            client.SkipBackoffsAsync(client.GetSequence("orders").NextAsync())
         );
-        if (failure is OrdoOutcomeUnknownException)
-        {
-            // The client sent the request before it noticed the closed connection. The next request reconnects.
-            failure = await Assert.ThrowsAnyAsync<OrdoException>(async () =>
-                await client.GetSequence("orders").NextAsync()
-            );
-        }
-
-        Assert.Equal(OrdoErrorCode.ClusterMismatch, Assert.IsType<OrdoRejectedException>(failure).ErrorCode);
+        Assert.Equal(OrdoErrorCode.ClusterMismatch, rejected.ErrorCode);
         Assert.Equal(0, otherCluster.GetIssuedIdCount("orders"));
     }
 
@@ -91,8 +84,8 @@ public sealed class ClusterMismatchTests
         Assert.Null(await client.GetSequence("orders").GetAsync());
         await member.StopAsync();
         await using var foreignMember = await FakeMember.StartAsync(otherCluster, port: member.Port);
-        var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
-            await client.GetSequence("orders").NextAsync()
+        var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+            client.SkipBackoffsAsync(client.GetSequence("orders").NextAsync())
         );
         Assert.Equal(OrdoErrorCode.ClusterMismatch, rejected.ErrorCode);
         rejected = await Assert.ThrowsAsync<OrdoRejectedException>(() => client.GetSequence("orders").GetAsync());
@@ -113,9 +106,9 @@ public sealed class ClusterMismatchTests
         await received.Task;
         await member.StopAsync();
         await using var foreignMember = await FakeMember.StartAsync(otherCluster, port: member.Port);
-        var exception = await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => call);
-        // This message proves that the call failed early and did not wait for its timeout.
-        Assert.Contains("can no longer ask any member", exception.Message, StringComparison.Ordinal);
+        var exception = await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => client.SkipBackoffsAsync(call));
+        var cause = Assert.IsType<OrdoRejectedException>(exception.InnerException);
+        Assert.Equal(OrdoErrorCode.ClusterMismatch, cause.ErrorCode);
         Assert.Equal((1, 0), (cluster.GetIssuedIdCount("orders"), otherCluster.GetIssuedIdCount("orders")));
     }
 
@@ -127,7 +120,7 @@ public sealed class ClusterMismatchTests
         await using var client = ClientHarness.CreateClient(ClientHarness.CreateClientOptions(members: member));
         Assert.Null((await client.DescribeClusterAsync(TestContext.Current.CancellationToken)).Id);
         cluster.IsBootstrapped = true;
-        Assert.Equal(1, await client.GetSequence("orders").NextAsync());
+        Assert.Equal(1, await client.SkipBackoffsAsync(client.GetSequence("orders").NextAsync()));
         Assert.Equal(cluster.ClusterId, (await client.DescribeClusterAsync(TestContext.Current.CancellationToken)).Id);
     }
 
@@ -137,18 +130,20 @@ public sealed class ClusterMismatchTests
         await using var member = await FakeMember.StartAsync(new FakeCluster());
         await using var unresponsive = await FakeMember.StartAsync(new FakeCluster());
         unresponsive.BeforeUnaryCallHook = _ => new TaskCompletionSource().Task;
-        var settings = ClientSettings.FromOptions(
-            ClientHarness.CreateClientOptions(members: [member, unresponsive]),
-            TimeProvider.System,
-            new AlwaysPickFirstMemberRandom()
-        );
-        await using var client = new OrdoClient(settings with { ConnectTimeout = ClientHarness.LongTimeout });
-        Assert.Equal(1, await client.GetSequence("orders").NextAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30)));
+        var clock = new TestClock();
+        var checkTimeout = TimeSpan.FromMilliseconds(250);
+        var options = ClientHarness.CreateClientOptions(member, unresponsive);
+        var settings = ClientHarness.CreateSettings(options, new AlwaysPickFirstMemberRandom(), clock);
+        await using var client = new OrdoClient(settings with { ClusterIdCheckTimeout = checkTimeout });
+
+        var call = client.GetSequence("orders").NextAsync().AsTask();
+        await clock.AdvanceToTimerAsync(checkTimeout);
+        Assert.Equal(1, await call);
     }
 
     private static OrdoClientOptions CreateOptionsWithClusterId(Guid clusterId, params ReadOnlySpan<FakeMember> members)
     {
-        var options = ClientHarness.CreateClientOptions(timeout: null, members);
+        var options = ClientHarness.CreateClientOptions(members);
         options.ClusterId = clusterId;
         return options;
     }

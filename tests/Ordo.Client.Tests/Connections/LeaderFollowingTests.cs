@@ -5,6 +5,8 @@ namespace Ordo.Client.Tests.Connections;
 
 public sealed class LeaderFollowingTests
 {
+    private static readonly TimeSpan LongestLeaderCheckInterval = TimeSpan.FromSeconds(10);
+
     [Fact]
     public async Task Busy_client_follows_each_new_leader_without_resending_or_leaking_connections()
     {
@@ -66,6 +68,8 @@ public sealed class LeaderFollowingTests
         await using var foreign = await FakeMember.StartAsync(new FakeCluster(), port: harness.FakeMembers[0].Port);
         harness.Cluster.LeaderId = 1;
 
+        // A second connection shows that the client has rejected the first.
+        await WriteUntilAsync(harness, () => foreign is { TotalAcceptedConnectionCount: > 0, OpenConnectionCount: 0 });
         await WriteUntilAsync(harness, () => foreign.TotalAcceptedConnectionCount >= 2);
         Assert.Empty(foreign.RequestCountsPerReceivedFrame);
     }
@@ -94,17 +98,16 @@ public sealed class LeaderFollowingTests
 
     private static async Task WriteUntilAsync(ClientHarness harness, Func<bool> isDone)
     {
-        using var timeout = new CancellationTokenSource(Wait.DefaultTimeout);
-        await Task.WhenAll(
-            Enumerable
-                .Range(0, 4)
-                .Select(async _ =>
-                {
-                    while (!isDone())
-                    {
-                        await harness.Client.GetSequence("orders").NextAsync(timeout.Token);
-                    }
-                })
-        );
+        harness.Clock.Advance(LongestLeaderCheckInterval);
+        var writers = Enumerable.Range(0, 4).Select(_ => WriteAsync());
+        await harness.Client.SkipBackoffsAsync(Task.WhenAll(writers));
+
+        async Task WriteAsync()
+        {
+            while (!isDone())
+            {
+                await harness.Client.GetSequence("orders").NextAsync();
+            }
+        }
     }
 }

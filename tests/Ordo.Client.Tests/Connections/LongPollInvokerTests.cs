@@ -9,9 +9,7 @@ public sealed class LongPollInvokerTests
     public async Task Waiter_at_the_front_of_a_long_queue_gets_a_slot_even_if_requests_overtake_each_other()
     {
         const int waiterCount = 1100;
-        await using var client = new OrdoClient(
-            new OrdoClientOptions { Endpoints = { "127.0.0.1:1" }, Timeout = Wait.DefaultTimeout }
-        );
+        await using var client = ClientHarness.CreateClient(ClientHarness.CreateClientOptions());
         var requestsInFlight = new ConcurrentStack<TaskCompletionSource<int>>();
         using var requestSent = new SemaphoreSlim(0);
         var joins = Enumerable
@@ -22,14 +20,14 @@ public sealed class LongPollInvokerTests
         // The request that was sent last always arrives first. Its reply is its position in the queue.
         for (var position = 0; position < waiterCount; position++)
         {
-            Assert.True(await requestSent.WaitAsync(Wait.DefaultTimeout));
+            Assert.True(await requestSent.WaitAsync(Eventually.DefaultTimeout));
             Assert.True(requestsInFlight.TryPop(out var request));
             request.SetResult(position);
         }
 
         foreach (var (_, slot) in (await Task.WhenAll(joins)).OrderBy(waiter => waiter.Reply))
         {
-            await slot.Granted.WaitAsync(Wait.DefaultTimeout);
+            await slot.Granted.WaitAsync(Eventually.DefaultTimeout);
             slot.Dispose();
         }
 

@@ -113,12 +113,14 @@ public sealed class MemberConnectionTests
     [Fact]
     public async Task Call_timeout_does_not_close_the_shared_connection()
     {
-        await using var harness = await ClientHarness.StartAsync(timeout: TimeSpan.FromMinutes(2));
+        await using var harness = await ClientHarness.StartAsync();
         var member = harness.FakeMembers[0];
         var orders = harness.Client.GetSequence("orders");
         Assert.Equal(1, await orders.NextAsync());
         member.BeforeUnaryCallHook = method => method == "Get" ? new TaskCompletionSource().Task : Task.CompletedTask;
         var read = orders.GetAsync();
+        await Wait.UntilTrueAsync(() => member.ActiveUnaryCallCount == 1);
+        await harness.Clock.AdvanceToTimerAsync(ClientHarness.LongTimeout);
         await Assert.ThrowsAsync<OrdoUnavailableException>(() => read);
         Assert.Equal(2, await orders.NextAsync());
         Assert.Equal(1, member.TotalAcceptedConnectionCount);
@@ -142,14 +144,22 @@ public sealed class MemberConnectionTests
                     : Task.CompletedTask;
         }
 
-        Assert.Equal(1, (await orders.GetAsync())!.LastId);
+        var read = orders.GetAsync();
+        await Wait.UntilTrueAsync(() => Volatile.Read(ref getCalls) == 1);
+        await harness.Clock.AdvanceToTimerAsync(ClientHarness.ShortStallTimeout);
+        Assert.Equal(1, (await harness.Client.SkipBackoffsAsync(read))!.LastId);
         Assert.NotSame(first, harness.Client.ConnectionManager.CurrentConnection);
     }
 
     [Fact]
     public async Task Backs_off_from_members_that_only_respond_to_Describe()
     {
-        await using var harness = await ClientHarness.StartAsync(members: 2, timeout: ClientHarness.ShortTimeout);
+        var timeout = TimeSpan.FromSeconds(40);
+        await using var harness = await ClientHarness.StartAsync(members: 2, options =>
+        {
+            options.Timeout = timeout;
+            options.MaxBackoff = TimeSpan.FromSeconds(2);
+        });
         foreach (var member in harness.FakeMembers)
         {
             member.UnaryCallErrorSelector = method =>
@@ -157,9 +167,15 @@ public sealed class MemberConnectionTests
         }
 
         var call = harness.Client.GetSequence("orders").NextAsync().AsTask();
-        await Assert.ThrowsAnyAsync<OrdoException>(() => call);
+        while (harness.Clock.Elapsed < timeout)
+        {
+            await harness.Client.WaitForReconnectBackoffAsync();
+            harness.Clock.Advance(ClientHarness.TickInterval);
+        }
+
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() => call);
         // The backoff for each member grows to between 1 and 2 seconds, which limits the number of connections.
-        Assert.InRange(harness.FakeMembers.Sum(member => member.TotalAcceptedConnectionCount), 0, 100);
+        Assert.InRange(harness.FakeMembers.Sum(member => member.TotalAcceptedConnectionCount), 40, 100);
     }
 
     private static readonly Uri UnreachableAddress = new("http://127.0.0.1:1");
@@ -168,11 +184,7 @@ public sealed class MemberConnectionTests
 
     private static MemberChannel CreateChannel(Uri address)
     {
-        var settings = ClientSettings.FromOptions(
-            new OrdoClientOptions(),
-            TimeProvider.System,
-            new ThreadSafeRandom(TestSeed.Get())
-        );
+        var settings = ClientHarness.CreateSettings(new OrdoClientOptions());
         return new MemberChannel(new NetworkTransport(settings).Connect(address), settings.Clock);
     }
 

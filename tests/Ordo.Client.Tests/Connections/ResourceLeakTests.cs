@@ -6,23 +6,20 @@ namespace Ordo.Client.Tests.Connections;
 public sealed class ResourceLeakTests
 {
     [Fact]
+    [Kind(TestKind.Exclusive)] // Other tests would also grow the heap.
     public async Task Repeated_failures_leak_no_streams_sessions_or_memory()
     {
         await using var harness = await ClientHarness.StartAsync(members: 2);
         var orders = harness.Client.GetSequence("orders");
         await RunCallsWithInjectedFailuresAsync(harness, orders, rounds: 20);
-        var growthBytes = long.MaxValue;
-        for (var attempt = 0; attempt < 5 && growthBytes >= 1_000_000; attempt++)
-        {
-            // Concurrent tests can also grow the heap, so measure up to five times. Only a leak grows it every time.
-            var before = CollectGarbageAndMeasureHeap();
-            await RunCallsWithInjectedFailuresAsync(harness, orders, rounds: 50);
-            growthBytes = CollectGarbageAndMeasureHeap() - before;
-        }
+        var before = CollectGarbageAndMeasureHeap();
+        await RunCallsWithInjectedFailuresAsync(harness, orders, rounds: 50);
+        var growthBytes = CollectGarbageAndMeasureHeap() - before;
 
+        await harness.Client.SkipBackoffsAsync(orders.NextAsync());
         await Wait.UntilTrueAsync(() => harness.FakeMembers.Sum(member => member.OpenStreamCount) == 1);
         Assert.Equal(1, harness.Cluster.OpenSessionCount);
-        // Each attempt makes 1,000 calls, so a leak of 1 KB per call reaches this limit.
+        // The measured rounds make 1,000 calls, so a leak of 1 KB per call reaches this limit.
         Assert.True(growthBytes < 1_000_000, $"The heap grew by {growthBytes} bytes.");
     }
 
@@ -84,8 +81,8 @@ public sealed class ResourceLeakTests
     [Fact]
     public async Task Calls_to_a_stopped_cluster_leave_no_pending_requests()
     {
-        await using var harness = await ClientHarness.StartAsync(members: 2, timeout: ClientHarness.ShortTimeout);
-        Array.ForEach([.. harness.FakeMembers], member => member.StopAsync().GetAwaiter().GetResult());
+        await using var harness = await ClientHarness.StartAsync(members: 2);
+        await Task.WhenAll(harness.FakeMembers.Select(member => member.StopAsync()));
         var orders = harness.Client.GetSequence("orders");
         Task[] calls =
         [
@@ -94,12 +91,17 @@ public sealed class ResourceLeakTests
             orders.CreateAsync(),
             harness.Client.DescribeClusterAsync(TestContext.Current.CancellationToken),
         ];
+        await harness.Client.WaitForReconnectBackoffAsync();
         foreach (var call in calls)
         {
-            await Assert.ThrowsAsync<OrdoUnavailableException>(() => call);
+            await Assert.ThrowsAsync<OrdoUnavailableException>(() =>
+                harness.Clock.AdvanceUntilAsync(call, ClientHarness.LongTimeout)
+            );
         }
 
-        await Wait.UntilTrueAsync(() => HasNoStreamsOrPendingRequests(harness.Client));
+        await harness.Client.SkipBackoffsAsync(
+            Wait.UntilTrueAsync(() => HasNoStreamsOrPendingRequests(harness.Client))
+        );
     }
 
     [Fact]
@@ -150,7 +152,9 @@ public sealed class ResourceLeakTests
                 .Select(i => orders.NextAsync(i % 3 == 0 ? cancellationSource.Token : CancellationToken.None).AsTask())
                 .ToList();
             await cancellationSource.CancelAsync();
-            await Task.WhenAll(calls).ContinueWith(static task => _ = task.Exception, TaskScheduler.Default);
+            await harness
+                .Client.SkipBackoffsAsync(Task.WhenAll(calls))
+                .ContinueWith(static task => _ = task.Exception, TaskScheduler.Default);
         }
     }
 

@@ -27,7 +27,7 @@ public sealed class SessionlessWriteTests
     public async Task Request_with_an_idempotency_key_is_retried_after_an_unknown_outcome()
     {
         await using var harness = await StartAsync(Unknown, TransportFailure, Unavailable);
-        Assert.Equal(1, await harness.Client.GetSequence("a").NextAsync("key"));
+        Assert.Equal(1, await harness.Client.SkipBackoffsAsync(harness.Client.GetSequence("a").NextAsync("key")));
         await harness.Client.DisposeAsync();
         Assert.Equal(["Next", "Next", "Next", "Next"], _writes);
     }
@@ -41,7 +41,9 @@ public sealed class SessionlessWriteTests
         await using var harness = await StartAsync(failure, failure);
         var sequence = harness.Client.GetSequence("a");
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(async () => await sequence.NextAsync());
-        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => sequence.RemoveAsync());
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() =>
+            harness.Client.SkipBackoffsAsync(sequence.RemoveAsync())
+        );
         Assert.Equal(["Next", "Remove"], _writes);
     }
 
@@ -51,7 +53,7 @@ public sealed class SessionlessWriteTests
         await using var harness = await StartAsync(TransportFailure);
         var sequence = harness.Client.GetSequence("a");
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(async () => await sequence.NextAsync());
-        Assert.Equal(1, await sequence.NextAsync("key"));
+        Assert.Equal(1, await harness.Client.SkipBackoffsAsync(sequence.NextAsync("key")));
         Assert.Equal(2, harness.FakeMembers.Sum(member => member.TotalAcceptedConnectionCount));
     }
 
@@ -59,7 +61,9 @@ public sealed class SessionlessWriteTests
     public async Task Write_that_had_no_effect_is_retried()
     {
         await using var harness = await StartAsync(Unavailable, Rejected);
-        await Assert.ThrowsAsync<OrdoRejectedException>(() => harness.Client.GetSequence("a").RemoveAsync());
+        await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+            harness.Client.SkipBackoffsAsync(harness.Client.GetSequence("a").RemoveAsync())
+        );
         Assert.Equal(["Remove", "Remove"], _writes);
     }
 
@@ -67,8 +71,8 @@ public sealed class SessionlessWriteTests
     public async Task Rejection_after_an_unknown_outcome_is_reported_as_unknown()
     {
         await using var harness = await StartAsync(Unknown, Rejected);
-        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(async () =>
-            await harness.Client.GetSequence("a").NextAsync("key")
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() =>
+            harness.Client.SkipBackoffsAsync(harness.Client.GetSequence("a").NextAsync("key"))
         );
         Assert.Equal(["Next", "Next"], _writes);
     }
@@ -89,7 +93,9 @@ public sealed class SessionlessWriteTests
     public async Task Membership_change_is_retried_only_if_it_had_no_effect()
     {
         await using var harness = await StartAsync(Unavailable, Unknown);
-        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => harness.Client.Admin.RemoveMemberAsync(2));
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() =>
+            harness.Client.SkipBackoffsAsync(harness.Client.Admin.RemoveMemberAsync(2))
+        );
         Assert.Equal(["ChangeMembers", "ChangeMembers"], _writes);
     }
 

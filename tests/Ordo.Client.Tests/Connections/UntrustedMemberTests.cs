@@ -1,3 +1,4 @@
+using Ordo.Client.Connections;
 using Ordo.Client.Tests.Fakes;
 
 namespace Ordo.Client.Tests.Connections;
@@ -14,27 +15,16 @@ public sealed class UntrustedMemberTests
         await using var first = await FakeMember.StartAsync(new FakeCluster());
         await using var second = await FakeMember.StartAsync(new FakeCluster());
         await using var client = ClientHarness.CreateClient(CreateOptionsWithHttpsEndpoints(first, second));
-        Assert.StartsWith(
-            "TLS failed with every member. ",
-            (
-                await Assert.ThrowsAsync<OrdoUnavailableException>(async () =>
-                    await client.GetSequence("orders").NextAsync()
-                )
-            ).Message,
-            StringComparison.Ordinal
-        );
-        Assert.StartsWith(
-            "TLS failed with every member. ",
-            (await Assert.ThrowsAsync<OrdoUnavailableException>(() => client.GetSequence("orders").GetAsync())).Message,
-            StringComparison.Ordinal
-        );
-        Assert.StartsWith(
-            "TLS failed with every member. ",
-            (
-                await Assert.ThrowsAsync<OrdoUnavailableException>(() => client.GetSequence("orders").RemoveAsync())
-            ).Message,
-            StringComparison.Ordinal
-        );
+        var orders = client.GetSequence("orders");
+        await AssertExplainsTlsFailureAsync(orders.NextAsync().AsTask());
+        await AssertExplainsTlsFailureAsync(orders.GetAsync());
+        await AssertExplainsTlsFailureAsync(orders.RemoveAsync());
+
+        async Task AssertExplainsTlsFailureAsync(Task call)
+        {
+            var failure = await Assert.ThrowsAsync<OrdoUnavailableException>(() => client.SkipBackoffsAsync(call));
+            Assert.Contains(MemberCallException.TlsAdvice, failure.Message, StringComparison.Ordinal);
+        }
     }
 
     [Fact]
@@ -47,7 +37,7 @@ public sealed class UntrustedMemberTests
         await using var client = ClientHarness.CreateClient(options);
         for (var call = 1; call <= 10; call++)
         {
-            Assert.Equal(call, await client.GetSequence("orders").NextAsync());
+            Assert.Equal(call, await client.SkipBackoffsAsync(client.GetSequence("orders").NextAsync()));
             second.AbortConnections();
         }
     }

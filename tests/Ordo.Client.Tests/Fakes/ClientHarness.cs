@@ -1,6 +1,6 @@
 namespace Ordo.Client.Tests.Fakes;
 
-/// <summary>Runs fake members and a client with an accelerated clock and seeded random numbers.</summary>
+/// <summary>Runs fake members and a client with seeded random numbers and a clock that stands still.</summary>
 internal sealed class ClientHarness : IAsyncDisposable
 {
     private ClientHarness(FakeCluster cluster, IReadOnlyList<FakeMember> members, OrdoClientOptions options)
@@ -14,30 +14,20 @@ internal sealed class ClientHarness : IAsyncDisposable
 
     public IReadOnlyList<FakeMember> FakeMembers { get; }
 
-    public AcceleratedClock Clock { get; } = new();
+    public TestClock Clock { get; } = new();
 
     public OrdoClient Client { get; }
 
-    /// <summary>A timeout that expires only if a call gets no response. It lasts 30 seconds of real time.</summary>
+    /// <summary>The default for all timeouts. It expires only if a test advances the clock that far.</summary>
     public static readonly TimeSpan LongTimeout = TimeSpan.FromMinutes(10);
 
-    /// <summary>
-    /// A timeout that a test expects to expire. It lasts 2 seconds of real time, which leaves time for the steps that
-    /// must happen first.
-    /// </summary>
-    public static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(40);
+    /// <summary>A stall timeout that lets the client leave a silent member before the call times out.</summary>
+    public static readonly TimeSpan ShortStallTimeout = TimeSpan.FromMinutes(1);
 
-    /// <summary>
-    /// How long the client waits for a silent member before it fails over. Only tests with silent members use this
-    /// value. Other tests use <see cref="LongTimeout"/>, so that a slow machine does not cause a failover.
-    /// </summary>
-    public static readonly TimeSpan ShortStallTimeout = TimeSpan.FromSeconds(5);
+    /// <summary>How often the client checks the requests on its streams for timeouts, stalls and retries.</summary>
+    public static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(20);
 
-    public static async Task<ClientHarness> StartAsync(
-        int members = 1,
-        Action<OrdoClientOptions>? configure = null,
-        TimeSpan? timeout = null
-    )
+    public static async Task<ClientHarness> StartAsync(int members = 1, Action<OrdoClientOptions>? configure = null)
     {
         var cluster = new FakeCluster();
         var started = new List<FakeMember>();
@@ -46,19 +36,21 @@ internal sealed class ClientHarness : IAsyncDisposable
             started.Add(await FakeMember.StartAsync(cluster, id));
         }
 
-        var options = CreateClientOptions(timeout);
+        var options = CreateClientOptions();
         started.ForEach(member => options.Endpoints.Add(member.Address));
         configure?.Invoke(options);
         return new ClientHarness(cluster, started, options);
     }
 
-    /// <summary>Creates options whose default timeouts do not expire on a slow machine.</summary>
-    public static OrdoClientOptions CreateClientOptions(
-        TimeSpan? timeout = null,
-        params ReadOnlySpan<FakeMember> members
-    )
+    /// <summary>Creates options with long timeouts and short backoffs.</summary>
+    public static OrdoClientOptions CreateClientOptions(params ReadOnlySpan<FakeMember> members)
     {
-        var options = new OrdoClientOptions { Timeout = timeout ?? LongTimeout, StallTimeout = LongTimeout };
+        var options = new OrdoClientOptions
+        {
+            Timeout = LongTimeout,
+            StallTimeout = LongTimeout,
+            MaxBackoff = TickInterval,
+        };
         foreach (var member in members)
         {
             options.Endpoints.Add(member.Address);
@@ -67,23 +59,24 @@ internal sealed class ClientHarness : IAsyncDisposable
         return options;
     }
 
-    public static OrdoClient CreateClient(OrdoClientOptions options, Random? random = null, TimeProvider? clock = null)
+    public static OrdoClient CreateClient(OrdoClientOptions options, Random? random = null, TestClock? clock = null) =>
+        new(CreateSettings(options, random, clock));
+
+    public static ClientSettings CreateSettings(
+        OrdoClientOptions options,
+        Random? random = null,
+        TestClock? clock = null
+    )
     {
-        var seed = TestSeed.Get();
-        var settings = ClientSettings.FromOptions(
-            options,
-            clock ?? new AcceleratedClock(),
-            random ?? new ThreadSafeRandom(seed)
-        );
-        return new OrdoClient(
-            settings with
-            {
-                ConnectTimeout = LongTimeout,
-                ConnectionAttemptDelay = LongTimeout,
-                ClusterIdCheckTimeout = LongTimeout,
-                CloseSessionTimeout = LongTimeout,
-            }
-        );
+        random ??= new ThreadSafeRandom(TestSeed.Get());
+        return ClientSettings.FromOptions(options, clock ?? new TestClock(), random) with
+        {
+            ConnectTimeout = LongTimeout,
+            ConnectionAttemptDelay = LongTimeout,
+            ClusterIdCheckTimeout = LongTimeout,
+            CloseSessionTimeout = LongTimeout,
+            PingInterval = Timeout.InfiniteTimeSpan,
+        };
     }
 
     public async ValueTask DisposeAsync()

@@ -6,7 +6,6 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Tests.Fakes;
@@ -114,8 +113,8 @@ internal sealed class FakeMember : IAsyncDisposable
     /// <summary>Starts or restarts the server on <see cref="Port"/>.</summary>
     public async Task StartGrpcServerAsync()
     {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => DisableTimeouts(kestrel.Limits));
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, Port, listen =>
             {
                 listen.Protocols = HttpProtocols.Http2;
@@ -173,6 +172,14 @@ internal sealed class FakeMember : IAsyncDisposable
     }
 
     public async ValueTask DisposeAsync() => await StopAsync();
+
+    /// <summary>Kestrel measures these limits with the system clock.</summary>
+    private static void DisableTimeouts(KestrelServerLimits limits)
+    {
+        limits.MinRequestBodyDataRate = null;
+        limits.MinResponseDataRate = null;
+        limits.RequestHeadersTimeout = Timeout.InfiniteTimeSpan;
+    }
 
     private async Task<T> HandleUnaryCallAsync<T>(ServerCallContext call, Func<T> createReply)
     {
@@ -237,7 +244,11 @@ internal sealed class FakeMember : IAsyncDisposable
                     }
                 }
 
-                await replies.WriteAsync(replyFrame);
+                // Even an empty frame would restart the client's stall timeout.
+                if (replyFrame.Items.Count > 0)
+                {
+                    await replies.WriteAsync(replyFrame);
+                }
             }
         }
         finally
@@ -252,12 +263,12 @@ internal sealed class FakeMember : IAsyncDisposable
         var reply = behavior is NextIdRequestHandling.Drop or NextIdRequestHandling.ReplyUnavailable
             ? null
             : _cluster.ApplyNextIdRequest(frame.SessionId, frame.LowestPending, item);
+        OnNextIdRequestReceived(item);
         if (behavior == NextIdRequestHandling.ApplyAndDisconnect)
         {
             call.GetHttpContext().Abort();
         }
 
-        OnNextIdRequestReceived(item);
         return NextIdReplyOverride(item)
             ?? behavior switch
             {

@@ -13,6 +13,7 @@ namespace Ordo.Client.Tests.Hosting;
 public sealed class DependencyInjectionTests
 {
     [Fact]
+    [Kind(TestKind.RealTime)] // The registered client uses the system clock.
     public async Task AddOrdoClient_binds_the_Ordo_configuration_section()
     {
         await using var harness = await ClientHarness.StartAsync();
@@ -32,6 +33,7 @@ public sealed class DependencyInjectionTests
     }
 
     [Fact]
+    [Kind(TestKind.RealTime)] // The registered client uses the system clock.
     public async Task Keyed_clients_connect_to_separate_clusters()
     {
         await using var eu = await ClientHarness.StartAsync();
@@ -81,31 +83,21 @@ public sealed class DependencyInjectionTests
     [Fact]
     public async Task Health_check_reports_the_leader_or_the_error()
     {
-        await using var harness = await ClientHarness.StartAsync();
-        using var host = BuildHost(
-            services =>
-            {
-                services.AddOrdoClient(options => options.Timeout = options.ConnectTimeout = TimeSpan.FromMinutes(1));
-                services.AddHealthChecks().AddOrdo();
-            },
-            ("Ordo:Endpoints:0", harness.FakeMembers[0].Address)
+        await using var harness = await ClientHarness.StartAsync(configure: options =>
+            options.MaxBackoff = TimeSpan.FromSeconds(2)
         );
-        var healthy = await host
-            .Services.GetRequiredService<HealthCheckService>()
-            .CheckHealthAsync(TestContext.Current.CancellationToken);
+        using var host = BuildHost(services =>
+            services.AddSingleton<IOrdoClient>(harness.Client).AddHealthChecks().AddOrdo()
+        );
+        var health = host.Services.GetRequiredService<HealthCheckService>();
+        var healthy = await health.CheckHealthAsync();
         Assert.Equal(HealthStatus.Healthy, healthy.Status);
         Assert.Equal("Connected to member 1. The leader is member 1.", healthy.Entries["ordo"].Description);
         await harness.FakeMembers[0].StopAsync();
-        var unhealthy = await host
-            .Services.GetRequiredService<HealthCheckService>()
-            .CheckHealthAsync(TestContext.Current.CancellationToken);
+        var unhealthy = await harness.Client.SkipBackoffsAsync(health.CheckHealthAsync());
         Assert.Equal(HealthStatus.Unhealthy, unhealthy.Status);
-        // This description proves that the health check failed early and did not wait for its timeout.
-        Assert.StartsWith(
-            "No member is available. Last error: ",
-            unhealthy.Entries["ordo"].Description,
-            StringComparison.Ordinal
-        );
+        Assert.IsType<OrdoUnavailableException>(unhealthy.Entries["ordo"].Exception);
+        Assert.True(harness.Clock.Elapsed < ClientHarness.LongTimeout);
     }
 
     [Fact]

@@ -1,5 +1,4 @@
 using System.Threading.Channels;
-using Microsoft.Extensions.Time.Testing;
 using Ordo.Client.Tests.Fakes;
 
 namespace Ordo.Client.Tests.Locks;
@@ -11,7 +10,7 @@ public sealed class LockLeaseTests : IAsyncLifetime
     private static readonly LockOptions Options = new() { Ttl = TimeSpan.FromSeconds(100) };
 
     private readonly FakeCluster _cluster = new();
-    private readonly FakeTimeProvider _clock = new();
+    private readonly TestClock _clock = new();
     private readonly Channel<TaskCompletionSource> _pausedCalls = Channel.CreateUnbounded<TaskCompletionSource>();
     private FakeMember _member = null!;
 
@@ -22,20 +21,20 @@ public sealed class LockLeaseTests : IAsyncLifetime
     [Fact]
     public async Task First_deadline_counts_from_sending_the_request_for_the_lease()
     {
-        await using var client = CreateClient(_clock);
+        await using var client = CreateClient();
         PauseCalls("Grant", "KeepAlive");
         var acquisition = AcquireAsync(client);
         var grant = await WaitForPausedCallAsync();
         AdvanceTo(seconds: 20);
         grant.SetResult();
 
-        await AssertLostAtAsync(seconds: 90, await acquisition);
+        AssertLostAt(seconds: 90, await acquisition);
     }
 
     [Fact]
     public async Task Deadline_counts_from_sending_the_last_acknowledged_keep_alive()
     {
-        await using var client = CreateClient(_clock);
+        await using var client = CreateClient();
         PauseCalls("KeepAlive");
         var held = await AcquireAsync(client);
         AdvanceTo(seconds: 45);
@@ -45,7 +44,7 @@ public sealed class LockLeaseTests : IAsyncLifetime
 
         // The next keep-alive shows that the client has processed the reply. It never gets a reply itself.
         await WaitForPausedCallAsync();
-        await AssertLostAtAsync(seconds: 45 + 90, held);
+        AssertLostAt(seconds: 45 + 90, held);
     }
 
     [Fact]
@@ -59,13 +58,12 @@ public sealed class LockLeaseTests : IAsyncLifetime
     [Fact]
     public async Task IsHeld_is_false_at_the_deadline_even_if_no_timer_fires()
     {
-        var clockWithoutTimers = new ManualTimeProvider();
-        await using var client = CreateClient(clockWithoutTimers);
+        await using var client = CreateClient();
         var held = await AcquireAsync(client);
-        clockWithoutTimers.Advance(TimeSpan.FromSeconds(89));
+        _clock.AdvanceWithoutFiringTimers(TimeSpan.FromSeconds(89));
         Assert.True(held.IsHeld);
 
-        clockWithoutTimers.Advance(TimeSpan.FromSeconds(1));
+        _clock.AdvanceWithoutFiringTimers(TimeSpan.FromSeconds(1));
         Assert.False(held.IsHeld);
         Assert.False(held.Lost.IsCancellationRequested);
     }
@@ -73,7 +71,7 @@ public sealed class LockLeaseTests : IAsyncLifetime
     [Fact]
     public async Task Lock_is_lost_before_the_deadline_if_a_keep_alive_finds_no_lease()
     {
-        await using var client = CreateClient(_clock);
+        await using var client = CreateClient();
         var held = await AcquireAsync(client);
         _cluster.LeaseTtlsMs.Clear();
         AdvanceTo(seconds: 25);
@@ -85,10 +83,9 @@ public sealed class LockLeaseTests : IAsyncLifetime
     [Fact]
     public async Task Grant_that_arrives_after_the_deadline_is_replaced()
     {
-        var clockWithoutTimers = new ManualTimeProvider();
-        await using var client = CreateClient(clockWithoutTimers);
+        await using var client = CreateClient();
         _member.OnNextIdRequestReceived = item =>
-            clockWithoutTimers.Advance(item.Acquire.Lease == 1 ? Options.Ttl : TimeSpan.Zero);
+            _clock.AdvanceWithoutFiringTimers(item.Acquire.Lease == 1 ? Options.Ttl : TimeSpan.Zero);
 
         var held = await AcquireAsync(client);
         Assert.True(held.IsHeld);
@@ -99,21 +96,25 @@ public sealed class LockLeaseTests : IAsyncLifetime
     [Fact]
     public async Task Acquisition_whose_reply_is_lost_takes_effect_once()
     {
-        await using var client = CreateClient(TimeProvider.System);
+        await using var client = CreateClient();
         var attempts = 0;
         _member.NextIdHandlingSelector = _ =>
             Interlocked.Increment(ref attempts) == 1
                 ? NextIdRequestHandling.ApplyAndDisconnect
                 : NextIdRequestHandling.Apply;
 
-        var held = await AcquireAsync(client);
+        var acquisition = AcquireAsync(client);
+        await client.WaitForReconnectBackoffAsync();
+        AdvanceTo(seconds: 1);
+
+        var held = await acquisition;
         Assert.Equal((2, 1, 1), (attempts, held.LeaseId, held.Token));
     }
 
     [Fact]
     public async Task Canceling_an_acquisition_whose_reply_is_lost_closes_its_lease()
     {
-        await using var client = CreateClient(_clock);
+        await using var client = CreateClient();
         using var cancellation = new CancellationTokenSource();
         _member.NextIdHandlingSelector = _ => NextIdRequestHandling.ApplyWithoutReply;
         _member.OnNextIdRequestReceived = _ => cancellation.Cancel();
@@ -127,7 +128,7 @@ public sealed class LockLeaseTests : IAsyncLifetime
     [Fact]
     public async Task Idle_lease_is_closed_without_notifying_its_former_holder()
     {
-        await using var client = CreateClient(_clock);
+        await using var client = CreateClient();
         var held = await AcquireAsync(client);
         await held.DisposeAsync();
         Assert.Single(_cluster.LeaseTtlsMs);
@@ -140,7 +141,7 @@ public sealed class LockLeaseTests : IAsyncLifetime
     [Fact]
     public async Task Lease_whose_grant_was_slow_is_renewed_at_once()
     {
-        await using var client = CreateClient(_clock);
+        await using var client = CreateClient();
         PauseCalls("Grant", "KeepAlive");
         var acquisition = AcquireAsync(client);
         var grant = await WaitForPausedCallAsync();
@@ -152,14 +153,14 @@ public sealed class LockLeaseTests : IAsyncLifetime
     }
 
     private static Task<IHeldLock> AcquireAsync(OrdoClient client) =>
-        client.Lock("job", Options).AcquireAsync().WaitAsync(Wait.DefaultTimeout);
+        client.Lock("job", Options).AcquireAsync().WaitAsync(Eventually.DefaultTimeout);
 
-    private OrdoClient CreateClient(TimeProvider clock) =>
-        ClientHarness.CreateClient(ClientHarness.CreateClientOptions(timeout: null, _member), clock: clock);
+    private OrdoClient CreateClient() =>
+        ClientHarness.CreateClient(ClientHarness.CreateClientOptions(_member), clock: _clock);
 
     private void AdvanceTo(double seconds) => _clock.SetUtcNow(_clock.Start.AddSeconds(seconds));
 
-    private async Task AssertLostAtAsync(double seconds, IHeldLock held)
+    private void AssertLostAt(double seconds, IHeldLock held)
     {
         AdvanceTo(seconds - 0.5);
         Assert.True(held.IsHeld);
@@ -167,13 +168,7 @@ public sealed class LockLeaseTests : IAsyncLifetime
 
         AdvanceTo(seconds);
         Assert.False(held.IsHeld);
-
-        // The fake clock skips its due timers while another thread creates a timer. Advancing by zero runs them.
-        await Wait.UntilTrueAsync(() =>
-        {
-            _clock.Advance(TimeSpan.Zero);
-            return held.Lost.IsCancellationRequested;
-        });
+        Assert.True(held.Lost.IsCancellationRequested);
     }
 
     private void PauseCalls(params string[] methods) =>
@@ -188,5 +183,5 @@ public sealed class LockLeaseTests : IAsyncLifetime
         };
 
     private Task<TaskCompletionSource> WaitForPausedCallAsync() =>
-        _pausedCalls.Reader.ReadAsync().AsTask().WaitAsync(Wait.DefaultTimeout);
+        _pausedCalls.Reader.ReadAsync().AsTask().WaitAsync(Eventually.DefaultTimeout);
 }

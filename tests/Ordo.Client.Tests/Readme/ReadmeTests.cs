@@ -6,9 +6,6 @@ namespace Ordo.Client.Tests.Readme;
 /// <summary>Checks that the samples, options and exceptions in the package's README match the code.</summary>
 public sealed partial class ReadmeTests
 {
-    /// <summary>A timeout that stops only a runaway match, even on a busy machine.</summary>
-    private const int RegexTimeoutMs = 60_000;
-
     private static readonly string ReadmeText = File.ReadAllText(
         Path.Combine(Repository.Root, "src", "Ordo.Client", "README.md")
     );
@@ -94,21 +91,21 @@ public sealed partial class ReadmeTests
     [GeneratedRegex(
         @"^ *#region [^\n]*\n(?<code>.*?)^ *#endregion$",
         RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture,
-        RegexTimeoutMs
+        RegexDefaults.TimeoutMs
     )]
     private static partial Regex CSharpRegionRegex();
 
     [GeneratedRegex(
         @"^```csharp\n(?<code>.*?)^```$",
         RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture,
-        RegexTimeoutMs
+        RegexDefaults.TimeoutMs
     )]
     private static partial Regex CodeBlockRegex();
 
     [GeneratedRegex(
         @"^\| `Ordo:(?<name>\w+)` \| (?<value>[^|]+) \|",
         RegexOptions.Multiline | RegexOptions.ExplicitCapture,
-        RegexTimeoutMs
+        RegexDefaults.TimeoutMs
     )]
     private static partial Regex OptionsTableRowRegex();
 }

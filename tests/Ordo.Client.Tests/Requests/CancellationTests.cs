@@ -33,15 +33,16 @@ public sealed class CancellationTests
         using var cancellationSource = new CancellationTokenSource();
         var orders = harness.Client.GetSequence("orders");
         var call = orders.NextAsync(3, cancellationSource.Token).AsTask();
-        await received.Task.WaitAsync(Wait.DefaultTimeout);
+        await received.Task.WaitAsync(Eventually.DefaultTimeout);
         await cancellationSource.CancelAsync();
         var canceled = await Assert.ThrowsAsync<OrdoCanceledException>(() => call);
         Assert.Equal(cancellationSource.Token, canceled.CancellationToken);
         Assert.False(canceled.Outcome.IsCompleted);
         harness.FakeMembers[0].NextIdHandlingSelector = _ => NextIdRequestHandling.Apply;
-        var outcome = await canceled.Outcome;
+        harness.Clock.Advance(ClientHarness.ShortStallTimeout + ClientHarness.TickInterval);
+        var outcome = await harness.Client.SkipBackoffsAsync(canceled.Outcome);
         Assert.Equal((1, 3), (outcome.First, outcome.Last));
-        Assert.Equal(4, await orders.NextAsync().AsTask());
+        Assert.Equal(4, await harness.Client.SkipBackoffsAsync(orders.NextAsync()));
     }
 
     [Fact]
@@ -53,7 +54,7 @@ public sealed class CancellationTests
         harness.FakeMembers[0].OnNextIdRequestReceived = _ => received.TrySetResult();
         using var cancellationSource = new CancellationTokenSource();
         var call = harness.Client.GetSequence("orders").NextAsync(cancellationSource.Token).AsTask();
-        await received.Task.WaitAsync(Wait.DefaultTimeout);
+        await received.Task.WaitAsync(Eventually.DefaultTimeout);
         await cancellationSource.CancelAsync();
         var canceled = await Assert.ThrowsAsync<OrdoCanceledException>(() => call);
         harness.Clock.Advance(ClientHarness.LongTimeout);
@@ -81,7 +82,7 @@ public sealed class CancellationTests
                 {
                     member.OnNextIdRequestReceived = _ =>
                     {
-                        allStarted.Task.Wait(Wait.DefaultTimeout);
+                        allStarted.Task.Wait(Eventually.DefaultTimeout);
                         cancellationSource.Cancel();
                     };
                 }
@@ -92,13 +93,9 @@ public sealed class CancellationTests
                 .Select(i => orders.NextAsync(i % 2 == 0 ? cancellationSource.Token : CancellationToken.None).AsTask())
                 .ToList();
             allStarted.SetResult();
-            for (var spin = round == 1 ? 0 : random.Next(2000); spin > 0; spin--)
-            {
-                Thread.Yield();
-            }
-
             if (round != 1)
             {
+                Thread.SpinWait(random.Next(20_000));
                 await cancellationSource.CancelAsync();
             }
 

@@ -8,8 +8,6 @@ namespace Ordo.Client.Tests.Requests;
 /// </summary>
 public sealed class ClientDisposalTests
 {
-    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
-
     [Fact]
     public async Task Calls_after_disposal_return_faulted_tasks()
     {
@@ -31,7 +29,7 @@ public sealed class ClientDisposalTests
         ];
         foreach (var call in calls)
         {
-            await Assert.ThrowsAsync<ObjectDisposedException>(() => call.WaitAsync(WaitTimeout));
+            await Assert.ThrowsAsync<ObjectDisposedException>(() => call.WaitAsync(Eventually.DefaultTimeout));
         }
     }
 
@@ -66,10 +64,10 @@ public sealed class ClientDisposalTests
         var write = orders.CreateAsync();
         var queuedWrite = orders.RemoveAsync(); // This call is queued behind the previous write.
         await bothReceived.Task;
-        await harness.Client.DisposeAsync().AsTask().WaitAsync(WaitTimeout);
-        await Assert.ThrowsAsync<OrdoUnavailableException>(() => read.WaitAsync(WaitTimeout));
-        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => write.WaitAsync(WaitTimeout));
-        await Assert.ThrowsAsync<OrdoUnavailableException>(() => queuedWrite.WaitAsync(WaitTimeout));
+        await harness.Client.DisposeAsync().AsTask().WaitAsync(Eventually.DefaultTimeout);
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() => read.WaitAsync(Eventually.DefaultTimeout));
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => write.WaitAsync(Eventually.DefaultTimeout));
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() => queuedWrite.WaitAsync(Eventually.DefaultTimeout));
         gate.SetResult();
         await Wait.UntilTrueAsync(() => member.OpenConnectionCount == 0);
     }
@@ -86,14 +84,10 @@ public sealed class ClientDisposalTests
             var client = ClientHarness.CreateClient(ClientHarness.CreateClientOptions(members: member));
             var call = client.GetSequence("orders").NextAsync().AsTask();
             await received.Task;
-            for (var spin = random.Next(1000); spin > 0; spin--)
-            {
-                Thread.Yield();
-            }
-
+            Thread.SpinWait(random.Next(10_000));
             client.Dispose();
             await ((Task)call)
-                .WaitAsync(WaitTimeout)
+                .WaitAsync(Eventually.DefaultTimeout)
                 .ConfigureAwait(
                     ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
                 );
@@ -112,16 +106,11 @@ public sealed class ClientDisposalTests
         var gate = new TaskCompletionSource();
         member.BeforeUnaryCallHook = _ => gate.Task;
         var options = ClientHarness.CreateClientOptions(members: member);
-        var client = new OrdoClient(
-            ClientSettings.FromOptions(options, TimeProvider.System, new ThreadSafeRandom(TestSeed.Get())) with
-            {
-                ConnectTimeout = ClientHarness.LongTimeout,
-            }
-        );
+        var client = ClientHarness.CreateClient(options);
         var call = client.GetSequence("orders").NextAsync().AsTask();
         var read = client.GetSequence("orders").GetAsync();
         await received.Task;
-        await client.DisposeAsync().AsTask().WaitAsync(WaitTimeout);
+        await client.DisposeAsync().AsTask().WaitAsync(Eventually.DefaultTimeout);
         await Assert.ThrowsAsync<OrdoUnavailableException>(() => call);
         await Assert.ThrowsAsync<OrdoUnavailableException>(() => read);
         gate.SetResult();
@@ -129,6 +118,7 @@ public sealed class ClientDisposalTests
     }
 
     [Fact]
+    [Kind(TestKind.RealTime)] // The registered client uses the system clock.
     public async Task Synchronous_container_disposal_disposes_the_client()
     {
         await using var harness = await ClientHarness.StartAsync();

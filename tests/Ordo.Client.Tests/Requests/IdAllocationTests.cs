@@ -25,7 +25,15 @@ public sealed class IdAllocationTests
         var orders = harness.Client.GetSequence("orders");
 
         // The calls queue up while the client connects, so the client can send them in batches.
-        var ids = await Task.WhenAll(Enumerable.Range(0, 500).Select(_ => orders.NextAsync().AsTask()).ToList());
+        var mayConnect = new TaskCompletionSource();
+        foreach (var member in harness.FakeMembers)
+        {
+            member.BeforeUnaryCallHook = _ => mayConnect.Task;
+        }
+
+        var calls = Enumerable.Range(0, 500).Select(_ => orders.NextAsync().AsTask()).ToList();
+        mayConnect.SetResult();
+        var ids = await Task.WhenAll(calls);
         Assert.Equal(Enumerable.Range(1, 500).Select(id => (long)id), ids.Order());
         Assert.Equal(1, harness.FakeMembers.Sum(member => member.TotalAcceptedConnectionCount));
         Assert.True(harness.FakeMembers.Sum(member => member.RequestCountsPerReceivedFrame.Count) < 500);
@@ -53,7 +61,10 @@ public sealed class IdAllocationTests
         Assert.Equal(3, harness.Cluster.OpenSessionCount);
         member.NextIdHandlingSelector = _ => NextIdRequestHandling.Apply;
         member.AbortConnections();
-        Assert.Equal(Enumerable.Range(1, 3000).Select(id => (long)id), (await Task.WhenAll(calls)).Order());
+        Assert.Equal(
+            Enumerable.Range(1, 3000).Select(id => (long)id),
+            (await harness.Client.SkipBackoffsAsync(Task.WhenAll(calls))).Order()
+        );
         Assert.Equal(3000, harness.Cluster.GetIssuedIdCount("orders"));
     }
 

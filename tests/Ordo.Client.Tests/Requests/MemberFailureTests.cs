@@ -31,7 +31,16 @@ public sealed class MemberFailureTests
 
         var orders = harness.Client.GetSequence("orders");
         var calls = Enumerable.Range(0, 300).Select(i => orders.NextAsync(idempotencyKey: $"k{i}").AsTask()).ToList();
-        Assert.Equal(Enumerable.Range(1, 300).Select(id => (long)id), (await Task.WhenAll(calls)).Order());
+        if (behavior is NextIdRequestHandling.ApplyWithoutReply or NextIdRequestHandling.Drop)
+        {
+            await Wait.UntilTrueAsync(() => harness.Client.StreamPool.PendingRequestCount == 10);
+            harness.Clock.Advance(ClientHarness.ShortStallTimeout + ClientHarness.TickInterval);
+        }
+
+        Assert.Equal(
+            Enumerable.Range(1, 300).Select(id => (long)id),
+            (await harness.Client.SkipBackoffsAsync(Task.WhenAll(calls))).Order()
+        );
         Assert.Equal(300, harness.Cluster.GetIssuedIdCount("orders"));
     }
 
@@ -49,7 +58,10 @@ public sealed class MemberFailureTests
         }
 
         using var backup = new MemoryStream();
-        await harness.Client.Admin.BackupAsync(backup, cancellationToken: TestContext.Current.CancellationToken);
+        var call = harness.Client.Admin.BackupAsync(backup, cancellationToken: TestContext.Current.CancellationToken);
+        await Wait.UntilTrueAsync(() => Volatile.Read(ref attempts) == 1);
+        await harness.Clock.AdvanceToTimerAsync(ClientHarness.ShortStallTimeout);
+        await harness.Client.SkipBackoffsAsync(call);
         Assert.Equal("backup"u8.ToArray(), backup.ToArray());
     }
 
@@ -61,20 +73,24 @@ public sealed class MemberFailureTests
         Assert.Equal(1, await orders.NextAsync());
         await harness.FakeMembers[0].StopAsync();
         await harness.FakeMembers[1].StopAsync();
-        Assert.Equal(2, await orders.NextAsync().AsTask());
+        Assert.Equal(2, await harness.Client.SkipBackoffsAsync(orders.NextAsync()));
         Assert.Equal(1, harness.FakeMembers[2].TotalAcceptedConnectionCount);
     }
 
     [Fact]
     public async Task Calls_fail_as_unavailable_when_no_member_is_reachable()
     {
-        await using var harness = await ClientHarness.StartAsync(timeout: ClientHarness.ShortTimeout);
+        await using var harness = await ClientHarness.StartAsync();
         await harness.FakeMembers[0].StopAsync();
         var call = harness.Client.GetSequence("orders").NextAsync().AsTask();
+        await harness.Client.WaitForReconnectBackoffAsync();
+        harness.Clock.Advance(ClientHarness.LongTimeout);
         var failure = await Assert.ThrowsAsync<OrdoUnavailableException>(() => call);
         Assert.Contains(harness.FakeMembers[0].Address, failure.Message, StringComparison.Ordinal);
         var read = harness.Client.DescribeClusterAsync(TestContext.Current.CancellationToken);
-        await Assert.ThrowsAsync<OrdoUnavailableException>(() => read);
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() =>
+            harness.Clock.AdvanceUntilAsync(read, ClientHarness.LongTimeout)
+        );
     }
 
     [Fact]
@@ -92,7 +108,7 @@ public sealed class MemberFailureTests
     [Fact]
     public async Task Request_fails_as_unavailable_if_every_attempt_was_unavailable()
     {
-        var (random, clock, rejections) = (new ThreadSafeRandom(1), new AcceleratedClock(), 0);
+        var (random, clock, rejections) = (new ThreadSafeRandom(1), new TestClock(), 0);
         await using var member = await FakeMember.StartAsync(new FakeCluster());
         await using var client = ClientHarness.CreateClient(
             ClientHarness.CreateClientOptions(members: member),
@@ -104,8 +120,12 @@ public sealed class MemberFailureTests
         // The client calls NextDouble to choose its backoff delay after a rejection. Advancing the clock in this
         // callback makes the deadline pass while no attempt is in flight.
         random.OnNextDouble = () =>
-            clock.Advance(Interlocked.Increment(ref rejections) == 2 ? ClientHarness.LongTimeout : TimeSpan.Zero);
-        await Assert.ThrowsAsync<OrdoUnavailableException>(async () => await client.GetSequence("orders").NextAsync());
+            clock.AdvanceWithoutFiringTimers(
+                Interlocked.Increment(ref rejections) == 2 ? ClientHarness.LongTimeout : TimeSpan.Zero
+            );
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() =>
+            client.SkipBackoffsAsync(client.GetSequence("orders").NextAsync())
+        );
         Assert.Equal(0, member.Cluster.GetIssuedIdCount("orders"));
     }
 
@@ -157,7 +177,7 @@ public sealed class MemberFailureTests
         }
 
         var call = orders.NextAsync().AsTask();
-        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => call);
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => harness.Client.SkipBackoffsAsync(call));
         Assert.Equal(3, await orders.NextAsync().AsTask());
     }
 
@@ -176,14 +196,15 @@ public sealed class MemberFailureTests
                     : null;
         }
 
-        var created = await orders.CreateAsync(start: 10, step: 5);
+        var created = await harness.Client.SkipBackoffsAsync(orders.CreateAsync(start: 10, step: 5));
         Assert.Equal((10, 5, 5), (created.Start, created.Step, created.LastId));
         Assert.Equal(new IdRange(10, 15, 5), await orders.NextAsync(2));
-        Assert.Equal(15, (await orders.GetAsync())!.LastId);
-        Assert.Equal(TimeSpan.FromDays(30), (await orders.SetKeyRetentionAsync(TimeSpan.FromDays(30))).KeyRetention);
-        Assert.True(await orders.RemoveAsync());
-        Assert.False(await orders.RemoveAsync());
-        Assert.Null(await orders.GetAsync());
+        Assert.Equal(15, (await harness.Client.SkipBackoffsAsync(orders.GetAsync()))!.LastId);
+        var updated = await harness.Client.SkipBackoffsAsync(orders.SetKeyRetentionAsync(TimeSpan.FromDays(30)));
+        Assert.Equal(TimeSpan.FromDays(30), updated.KeyRetention);
+        Assert.True(await harness.Client.SkipBackoffsAsync(orders.RemoveAsync()));
+        Assert.False(await harness.Client.SkipBackoffsAsync(orders.RemoveAsync()));
+        Assert.Null(await harness.Client.SkipBackoffsAsync(orders.GetAsync()));
     }
 
     [Fact]
@@ -196,9 +217,9 @@ public sealed class MemberFailureTests
         member.UnaryCallErrorSelector = method =>
             method == "Describe" ? null : FakeCluster.CreateRpcException(StatusCode.Unavailable, "unavailable");
         member.NextIdHandlingSelector = _ => NextIdRequestHandling.ReplyUnavailable;
-        Assert.Equal(1, (await orders.GetAsync())!.LastId);
-        Assert.Equal(2, await orders.NextAsync());
-        await orders.RemoveAsync();
+        Assert.Equal(1, (await harness.Client.SkipBackoffsAsync(orders.GetAsync()))!.LastId);
+        Assert.Equal(2, await harness.Client.SkipBackoffsAsync(orders.NextAsync()));
+        await harness.Client.SkipBackoffsAsync(orders.RemoveAsync());
     }
 
     [Fact]
@@ -209,7 +230,7 @@ public sealed class MemberFailureTests
         Assert.Equal(1, await orders.NextAsync());
         harness.FakeMembers.Single(candidate => candidate.OpenStreamCount == 1).NextIdHandlingSelector = _ =>
             NextIdRequestHandling.ReplyUnavailable;
-        Assert.Equal(2, await orders.NextAsync());
+        Assert.Equal(2, await harness.Client.SkipBackoffsAsync(orders.NextAsync()));
     }
 
     [Fact]

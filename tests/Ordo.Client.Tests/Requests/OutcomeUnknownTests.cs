@@ -27,7 +27,7 @@ public sealed class OutcomeUnknownTests
             Volatile.Read(ref attempts) == 2
                 ? FakeCluster.CreateErrorReply(item, StatusCode.ResourceExhausted, reason)
                 : null;
-        var id = await harness.Client.GetSequence("orders").NextAsync();
+        var id = await harness.Client.SkipBackoffsAsync(harness.Client.GetSequence("orders").NextAsync());
         Assert.Equal((1, 1), (id, harness.Cluster.GetIssuedIdCount("orders")));
     }
 
@@ -103,9 +103,9 @@ public sealed class OutcomeUnknownTests
                 }
                 : null;
         var orders = harness.Client.GetSequence("orders");
-        Assert.Equal(9, (await orders.CreateAsync(start: 10)).LastId);
-        Assert.Equal(10, await orders.NextAsync());
-        Assert.Equal(10, (await orders.GetAsync())!.LastId);
+        Assert.Equal(9, (await harness.Client.SkipBackoffsAsync(orders.CreateAsync(start: 10))).LastId);
+        Assert.Equal(10, await harness.Client.SkipBackoffsAsync(orders.NextAsync()));
+        Assert.Equal(10, (await harness.Client.SkipBackoffsAsync(orders.GetAsync()))!.LastId);
     }
 
     [Theory]
@@ -122,7 +122,7 @@ public sealed class OutcomeUnknownTests
                 ? new RpcException(new Status(StatusCode.Unavailable, "Broken by the test."))
             : FakeCluster.CreateRpcException(code, reason);
         var call = harness.Client.GetSequence("orders").CreateAsync();
-        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => call);
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => harness.Client.SkipBackoffsAsync(call));
     }
 
     [Fact]
@@ -138,7 +138,7 @@ public sealed class OutcomeUnknownTests
         var call = harness.Client.GetSequence("orders").CreateAsync();
         Assert.Equal(
             OrdoErrorCode.ConfigurationMismatch,
-            (await Assert.ThrowsAsync<OrdoRejectedException>(() => call)).ErrorCode
+            (await Assert.ThrowsAsync<OrdoRejectedException>(() => harness.Client.SkipBackoffsAsync(call))).ErrorCode
         );
     }
 
@@ -159,17 +159,16 @@ public sealed class OutcomeUnknownTests
         member.BeforeUnaryCallHook = method =>
             method == "Create" ? new TaskCompletionSource().Task : Task.CompletedTask;
         var call = client.GetSequence("orders").CreateAsync();
-        await received.Task.WaitAsync(Wait.DefaultTimeout);
+        await received.Task.WaitAsync(Eventually.DefaultTimeout);
         await member.StopAsync();
         await using var foreignMember = await FakeMember.StartAsync(otherCluster, port: member.Port);
-        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => call);
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => client.SkipBackoffsAsync(call));
     }
 
     [Fact]
     public async Task Timeout_of_a_write_includes_its_time_in_the_queue()
     {
-        // The timeout is long enough for the first write to be sent, even on a busy machine.
-        await using var harness = await ClientHarness.StartAsync(timeout: 3 * ClientHarness.ShortTimeout);
+        await using var harness = await ClientHarness.StartAsync();
         var creates = 0;
         harness.FakeMembers[0].OnUnaryCallReceived = method => Interlocked.Add(ref creates, method == "Create" ? 1 : 0);
         harness.FakeMembers[0].BeforeUnaryCallHook = method =>
@@ -178,16 +177,15 @@ public sealed class OutcomeUnknownTests
             .Range(0, 12)
             .Select(i => harness.Client.GetSequence($"orders-{i}").CreateAsync())
             .ToList();
-        await ((Task)Task.WhenAll(calls)).ConfigureAwait(
-            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
-        );
-        Assert.All(calls, call => Assert.IsAssignableFrom<OrdoException>(call.Exception!.InnerException));
-        Assert.NotEqual(0, Volatile.Read(ref creates));
+        await Wait.UntilTrueAsync(() => Volatile.Read(ref creates) == 1);
+        harness.Clock.Advance(ClientHarness.LongTimeout);
 
-        // At least one write must time out before it is sent. This shows that the timeout starts when the call is made,
-        // and not when the write leaves the queue. The exact count is not compared with the number of writes that the
-        // member received. A write may be sent twice, or be sent too late to arrive.
-        var outcomeUnknownCount = calls.Count(call => call.Exception!.InnerException is OrdoOutcomeUnknownException);
-        Assert.InRange(outcomeUnknownCount, 1, calls.Count - 1);
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => calls[0]);
+        foreach (var queued in calls.Skip(1))
+        {
+            await Assert.ThrowsAsync<OrdoUnavailableException>(() => queued);
+        }
+
+        Assert.Equal(1, Volatile.Read(ref creates));
     }
 }

@@ -119,7 +119,10 @@ public sealed class RequestLoopTests
         var calls = await StartCallsBatchedInOneFrameAsync(member, () =>
             [.. Enumerable.Range(0, RetriedCount).Select(i => orders.NextAsync(idempotencyKey: $"k{i}").AsTask())]
         );
-        Assert.Equal(Enumerable.Range(1, RetriedCount).Select(id => (long)id), (await Task.WhenAll(calls)).Order());
+        Assert.Equal(
+            Enumerable.Range(1, RetriedCount).Select(id => (long)id),
+            (await harness.Client.SkipBackoffsAsync(Task.WhenAll(calls))).Order()
+        );
         Assert.Equal(RetriedCount + 1, await orders.NextAsync());
         Assert.Equal(1, Volatile.Read(ref thrown));
     }
@@ -130,8 +133,7 @@ public sealed class RequestLoopTests
         await using var harness = await ClientHarness.StartAsync();
         var orders = harness.Client.GetSequence("orders");
         Assert.Equal(1, await orders.NextAsync());
-        var clock = new AcceleratedClock();
-        var now = clock.GetTimestamp();
+        var now = harness.Clock.GetTimestamp();
         var invalidRequest = new PendingRequest(new RequestPool());
         var call = new ValueTask<long>(invalidRequest, invalidRequest.ValueTaskVersion).AsTask();
         // The null name makes the send loop throw.
@@ -144,12 +146,14 @@ public sealed class RequestLoopTests
             fence: null,
             mustExist: false,
             now,
-            now + (10 * clock.TimestampFrequency),
+            now + harness.Client.Settings.CallTimeoutInTimestampTicks,
             CancellationToken.None
         );
         harness.Client.StreamPool.SubmitRequest(invalidRequest);
+        await harness.Client.WaitForReconnectBackoffAsync();
+        harness.Clock.Advance(ClientHarness.LongTimeout);
         await Assert.ThrowsAnyAsync<OrdoException>(() => call);
-        Assert.Equal(2, await orders.NextAsync());
+        Assert.Equal(2, await harness.Client.SkipBackoffsAsync(orders.NextAsync()));
         Assert.True(harness.FakeMembers[0].TotalAcceptedConnectionCount > 1);
     }
 
@@ -169,7 +173,7 @@ public sealed class RequestLoopTests
         CallerAsyncLocalValue.Value = "the first caller";
         var call = client.GetSequence("orders").NextAsync();
         CallerAsyncLocalValue.Value = null;
-        Assert.Equal(1, await call);
+        Assert.Equal(1, await client.SkipBackoffsAsync(call));
         Assert.NotEmpty(observedContexts);
         Assert.All(observedContexts, Assert.Null);
     }
@@ -209,8 +213,11 @@ public sealed class RequestLoopTests
 
         var calls = Enumerable.Range(0, 3000).Select(_ => orders.NextAsync().AsTask()).ToList();
         var reads = Enumerable.Range(0, 50).Select(_ => orders.GetAsync()).ToList();
-        Assert.Equal(Enumerable.Range(1, 3000).Select(id => (long)id), (await Task.WhenAll(calls)).Order());
-        await Task.WhenAll(reads);
+        Assert.Equal(
+            Enumerable.Range(1, 3000).Select(id => (long)id),
+            (await harness.Client.SkipBackoffsAsync(Task.WhenAll(calls))).Order()
+        );
+        await harness.Client.SkipBackoffsAsync(Task.WhenAll(reads));
     }
 
     [Fact]
@@ -236,8 +243,8 @@ public sealed class RequestLoopTests
         var other = orders.NextAsync().AsTask();
         harness.FakeMembers[0].NextIdHandlingSelector = _ => NextIdRequestHandling.Apply;
         harness.FakeMembers[0].AbortConnections();
-        Assert.Equal(1, await early);
-        Assert.Equal(2, await other);
+        Assert.Equal(1, await harness.Client.SkipBackoffsAsync(early));
+        Assert.Equal(2, await harness.Client.SkipBackoffsAsync(other));
     }
 
     /// <summary>

@@ -70,7 +70,7 @@ public sealed class RequestMergingTests : IAsyncLifetime
         var calls = StartCalls(3);
         _mayConnect.SetResult();
 
-        Assert.Equal([1, 2, 3], (await Task.WhenAll(calls)).Order());
+        Assert.Equal([1, 2, 3], (await _harness.Client.SkipBackoffsAsync(Task.WhenAll(calls))).Order());
         Assert.Equal(3, _harness.Cluster.GetIssuedIdCount("orders"));
     }
 
@@ -89,12 +89,13 @@ public sealed class RequestMergingTests : IAsyncLifetime
         await Wait.UntilTrueAsync(() => !_receivedItems.IsEmpty);
 
         requests[expiredIndex].Deadline = 0;
+        _harness.Clock.Advance(ClientHarness.TickInterval);
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => calls[expiredIndex]);
         Member.AbortConnections();
 
         foreach (var index in Enumerable.Range(0, calls.Count).Except([expiredIndex]))
         {
-            Assert.Equal(index + 1, await calls[index]);
+            Assert.Equal(index + 1, await _harness.Client.SkipBackoffsAsync(calls[index]));
         }
 
         Assert.Equal([(3UL, 3U), (3UL, 3U)], _receivedItems);
@@ -126,12 +127,13 @@ public sealed class RequestMergingTests : IAsyncLifetime
         _mayConnect.SetResult();
 
         var ids = new long[1000];
-        await Parallel.ForAsync(
+        var calls = Parallel.ForAsync(
             0,
             ids.Length,
             new ParallelOptions { MaxDegreeOfParallelism = 20 },
             async (index, token) => ids[index] = await Orders.NextAsync(token)
         );
+        await _harness.Client.SkipBackoffsAsync(calls);
 
         Assert.Equal(Enumerable.Range(1, ids.Length).Select(id => (long)id), ids.Order());
         Assert.Equal(ids.Length, _harness.Cluster.GetIssuedIdCount("orders"));
@@ -144,7 +146,9 @@ public sealed class RequestMergingTests : IAsyncLifetime
         var calls = StartCalls(5);
         _mayConnect.SetResult();
 
-        var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(() => Task.WhenAll(calls));
+        var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+            _harness.Client.SkipBackoffsAsync(Task.WhenAll(calls))
+        );
         Assert.Equal(OrdoErrorCode.SequenceExhausted, rejection.ErrorCode);
         var ids = await Task.WhenAll(calls.Where(call => call.IsCompletedSuccessfully));
         Assert.Equal([long.MaxValue - 1, long.MaxValue], ids.Order());
