@@ -10,10 +10,6 @@ internal static class TestUsers
     /// Creates a user who has <paramref name="permission"/> on every sequence and topic. Returns the user's
     /// authorization header.
     /// </summary>
-    /// <remarks>
-    /// This method retries, because a new cluster cannot create users until all its members have connected to each
-    /// other.
-    /// </remarks>
     public static async Task<(string, string)> CreateUserAndGetAuthHeaderAsync(
         TestApiClient api,
         string user,

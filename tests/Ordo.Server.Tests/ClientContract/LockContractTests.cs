@@ -213,17 +213,6 @@ public abstract class LockContractTests(ClientContractFixture clients, OrdoClien
         Assert.Equal(held.Token, Assert.Single((await RivalLock.GetAsync(TestCancellationToken)).Holders).Token);
     }
 
-    [Fact]
-    [Tier(TestTier.Integration)]
-    public async Task Holder_of_a_revoked_lease_loses_the_lock_before_a_rival_gets_it()
-    {
-        await using var held = await AcquireAsync(client.Lock(_name));
-
-        await client.Admin.RevokeLeaseAsync(held.LeaseId, TestCancellationToken);
-        await using var rival = await AcquireAsync(RivalLock);
-        Assert.False(held.IsHeld);
-        await Eventually.TrueAsync("the holder is notified", () => held.Lost.IsCancellationRequested);
-    }
 
     private static Task<IHeldLock> AcquireAsync(ILock target) =>
         target.AcquireAsync(TestCancellationToken).WaitAsync(Eventually.DefaultTimeout, TestCancellationToken);

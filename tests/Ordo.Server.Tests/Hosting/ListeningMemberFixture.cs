@@ -5,6 +5,10 @@ public sealed class ListeningMemberFixture : IAsyncLifetime
 {
     private readonly TestCluster _cluster = new(1);
 
+    internal int ApiPort => _cluster.MemberConfigEntries[0].ApiPort;
+
+    internal int PeerPort => _cluster.MemberConfigEntries[0].PeerPort;
+
     internal TestClock Clock => _cluster.Clock;
 
     internal TestApiClient Api { get; private set; } = null!;

@@ -48,17 +48,32 @@ public sealed class LockTimingTests : IAsyncLifetime
     public async Task Lock_outlives_a_longer_lease_that_nobody_renews(Transport transport, bool useSessions)
     {
         await using var client = CreateClient(transport, useSessions);
-        var job = client.Lock("job", new LockOptions { Ttl = TimeSpan.FromSeconds(30) });
+        var job = client.Lock("job", new LockOptions { Ttl = TimeSpan.FromSeconds(10) });
         await using var held = await job.AcquireAsync(Cancellation);
         var api = _cluster.CreateApiClient(1);
-        var abandoned = (await api.RequestLeaseAsync(36)).BodyJson["id"];
+        var abandoned = (await api.RequestLeaseAsync(12)).BodyJson["id"];
         LockRequests.AssertGranted(await api.PostAsync($"/v1/locks/abandoned?lease={abandoned}"));
 
-        await AdvanceAsync(client, TimeSpan.FromSeconds(40));
+        await AdvanceAsync(client, TimeSpan.FromSeconds(14));
 
         Assert.Null((await api.GetLockAsync("abandoned"))["holder"]);
         Assert.Equal(held.Token, Assert.Single((await job.GetAsync(Cancellation)).Holders).Token);
         Assert.True(held.IsHeld);
+    }
+
+    [Theory]
+    [MemberData(nameof(Clients))]
+    public async Task Holder_of_a_revoked_lease_loses_the_lock_before_a_rival_gets_it(Transport transport, bool useSessions)
+    {
+        await using var client = CreateClient(transport, useSessions);
+        await using var held = await client.Lock("job").AcquireAsync(Cancellation);
+        var rival = await _cluster.CreateApiClient(1).JoinQueueAsync("job");
+        await client.Admin.RevokeLeaseAsync(held.LeaseId, Cancellation);
+
+        LockRequests.AssertGranted(await _cluster.Clock.SkipUntilAsync(rival.Response));
+
+        Assert.False(held.IsHeld);
+        await Eventually.TrueAsync("the holder is notified", () => held.Lost.IsCancellationRequested);
     }
 
     /// <summary>A member allows 1,000 concurrent calls on a connection, and one poll lasts 5 seconds.</summary>

@@ -6,7 +6,7 @@ using Ordo.Server.Options;
 namespace Ordo.Server.Tests.Hosting;
 
 /// <summary>Malformed and unusual requests get a response and do not affect other connections.</summary>
-public sealed class RawHttpTests
+public sealed class RawHttpTests(ListeningMemberFixture member) : IClassFixture<ListeningMemberFixture>
 {
     [Theory]
     [InlineData("garbage\0\u0001\u0002\r\n\r\n")]
@@ -20,13 +20,12 @@ public sealed class RawHttpTests
     )]
     public async Task Malformed_request_gets_400(string request)
     {
-        await using var cluster = await StartSingleMemberClusterAsync();
         Assert.StartsWith(
             "HTTP/1.1 400 ",
-            await SendRawAndReadUntilClosedAsync(cluster.MemberConfigEntries[0].ApiPort, request),
+            await SendRawAndReadUntilClosedAsync(member.ApiPort, request),
             StringComparison.Ordinal
         );
-        Assert.Equal(HttpStatusCode.OK, (await cluster.CreateApiClient(1).PostAsync("/v1/sequences/a/next")).Status);
+        Assert.Equal(HttpStatusCode.OK, (await member.Api.PostAsync("/v1/sequences/a/next")).Status);
     }
 
     [Theory]
@@ -38,12 +37,11 @@ public sealed class RawHttpTests
         int lineBytes
     )
     {
-        await using var cluster = await StartSingleMemberClusterAsync();
         var request =
             $"GET /{new string('a', lineBytes)} HTTP/1.1\r\nHost: localhost\r\nX-Long: {new string('b', headerBytes)}\r\n\r\n";
         Assert.StartsWith(
             expectedStatusLine,
-            await SendRawAndReadUntilClosedAsync(cluster.MemberConfigEntries[0].ApiPort, request),
+            await SendRawAndReadUntilClosedAsync(member.ApiPort, request),
             StringComparison.Ordinal
         );
     }
@@ -51,12 +49,11 @@ public sealed class RawHttpTests
     [Fact]
     public async Task Accepts_an_empty_chunked_body()
     {
-        await using var cluster = await StartSingleMemberClusterAsync();
         const string Request =
-            "POST /v1/sequences/a/next HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nTransfer-Encoding: chunked\r\nContent-Type: text/plain\r\n\r\n0\r\n\r\n";
+            "POST /v1/sequences/chunked/next HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nTransfer-Encoding: chunked\r\nContent-Type: text/plain\r\n\r\n0\r\n\r\n";
         Assert.EndsWith(
-            """{"name":"a","first":1,"last":1}""",
-            await SendRawAndReadUntilClosedAsync(cluster.MemberConfigEntries[0].ApiPort, Request),
+            """{"name":"chunked","first":1,"last":1}""",
+            await SendRawAndReadUntilClosedAsync(member.ApiPort, Request),
             StringComparison.Ordinal
         );
     }
@@ -64,11 +61,10 @@ public sealed class RawHttpTests
     [Fact]
     public async Task Rejects_a_chunked_body_over_the_size_limit()
     {
-        await using var cluster = await StartSingleMemberClusterAsync();
         var request =
             "PUT /v1/sequences/a HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nTransfer-Encoding: chunked\r\nContent-Type: application/json\r\n\r\n"
             + $"10001\r\n{new string(' ', 0x10001)}\r\n0\r\n\r\n";
-        var response = await SendRawAndReadUntilClosedAsync(cluster.MemberConfigEntries[0].ApiPort, request);
+        var response = await SendRawAndReadUntilClosedAsync(member.ApiPort, request);
         Assert.StartsWith("HTTP/1.1 413 ", response, StringComparison.Ordinal);
         Assert.Contains("The request body must be at most 65536 bytes.", response, StringComparison.Ordinal);
     }
@@ -87,17 +83,16 @@ public sealed class RawHttpTests
     [InlineData("/v1/sequences/a/keys/k")]
     public async Task HEAD_returns_the_same_headers_as_GET_and_no_body(string path)
     {
-        await using var cluster = await StartSingleMemberClusterAsync();
-        await cluster.CreateApiClient(1).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k"));
+        await member.Api.PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k"));
         var (headers, body) = SplitHeadersAndBody(
             await SendRawAndReadUntilClosedAsync(
-                cluster.MemberConfigEntries[0].ApiPort,
+                member.ApiPort,
                 $"HEAD {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
             )
         );
         var (getHeaders, getBody) = SplitHeadersAndBody(
             await SendRawAndReadUntilClosedAsync(
-                cluster.MemberConfigEntries[0].ApiPort,
+                member.ApiPort,
                 $"GET {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
             )
         );
@@ -112,8 +107,7 @@ public sealed class RawHttpTests
     [InlineData("OPTIONS * HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")]
     public async Task A_health_check_may_use_OPTIONS(string request)
     {
-        await using var cluster = await StartSingleMemberClusterAsync();
-        var response = await SendRawAndReadUntilClosedAsync(cluster.MemberConfigEntries[0].ApiPort, request);
+        var response = await SendRawAndReadUntilClosedAsync(member.ApiPort, request);
         Assert.StartsWith("HTTP/1.1 200 ", response, StringComparison.Ordinal);
     }
 
@@ -138,10 +132,9 @@ public sealed class RawHttpTests
     )]
     public async Task Request_without_a_path_gets_a_descriptive_error(string request, string detail)
     {
-        await using var cluster = await StartSingleMemberClusterAsync();
         Assert.Contains(
             $"\"{detail}\"",
-            await SendRawAndReadUntilClosedAsync(cluster.MemberConfigEntries[0].ApiPort, request),
+            await SendRawAndReadUntilClosedAsync(member.ApiPort, request),
             StringComparison.Ordinal
         );
     }
@@ -149,14 +142,13 @@ public sealed class RawHttpTests
     [Fact]
     public async Task Garbage_on_the_peer_port_gets_a_response_and_a_closed_connection()
     {
-        await using var cluster = await StartSingleMemberClusterAsync();
         Assert.NotEmpty(
             await SendRawAndReadUntilClosedAsync(
-                cluster.MemberConfigEntries[0].PeerPort,
+                member.PeerPort,
                 "GET / HTTP/1.1\r\n\r\n" + new string('x', 100)
             )
         );
-        Assert.Equal(HttpStatusCode.OK, (await cluster.CreateApiClient(1).PostAsync("/v1/sequences/a/next")).Status);
+        Assert.Equal(HttpStatusCode.OK, (await member.Api.PostAsync("/v1/sequences/a/next")).Status);
     }
 
     [Fact]
@@ -177,12 +169,6 @@ public sealed class RawHttpTests
         await AssertGetSucceedsAsync(second, "/metrics", "\nordo_connections_rejected_total 1\n");
     }
 
-    private static async Task<TestCluster> StartSingleMemberClusterAsync()
-    {
-        var cluster = new TestCluster(1);
-        await cluster.StartMemberAsync(1);
-        return cluster;
-    }
 
     private static (string Head, string Body) SplitHeadersAndBody(string response) =>
         response.Split("\r\n\r\n", 2) is [var headers, var body] ? (headers, body) : (response, "");

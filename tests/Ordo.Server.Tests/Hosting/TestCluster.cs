@@ -14,6 +14,8 @@ namespace Ordo.Server.Tests.Hosting;
 /// </remarks>
 internal sealed class TestCluster : IAsyncDisposable
 {
+    private static readonly TimeSpan ElectionStep = TimeSpan.FromMilliseconds(50);
+
     private readonly TemporaryFolder _temporaryDataFolder = new();
     private readonly Dictionary<int, OrdoServer> _runningServers = [];
     private readonly List<HttpClient> _createdHttpClients = [];
@@ -87,10 +89,15 @@ internal sealed class TestCluster : IAsyncDisposable
         var server = BuildUnstartedMember(id);
         _runningServers.Add(id, server);
         await server.StartAsync();
-        await server.MemberStartedTask;
         if (IsSingleMember)
         {
+            await server.MemberStartedTask;
             await WaitUntilReadyAsync(server);
+        }
+        else
+        {
+            // A starting member waits for the handshakes of its peers, but no longer than an election timeout.
+            await Clock.AdvanceUntilAsync(server.MemberStartedTask, ElectionStep);
         }
 
         return server;
@@ -105,7 +112,7 @@ internal sealed class TestCluster : IAsyncDisposable
     public async Task<int> StartAllAsync()
     {
         var stopped = MemberConfigEntries.Select(member => member.Id).Except(_runningServers.Keys).ToList();
-        await Clock.RunUntilAsync(Task.WhenAll(stopped.Select(StartMemberAsync)));
+        await Task.WhenAll(stopped.Select(StartMemberAsync));
         await WaitForLeaderAsync();
         await Clock.RunUntilAsync(Task.WhenAll(_runningServers.Values.Select(WaitUntilReadyAsync)));
         return await WaitForLeaderAsync();
@@ -118,7 +125,7 @@ internal sealed class TestCluster : IAsyncDisposable
         await Clock.AdvanceUntilAsync(
             "a leader",
             async () => (leader = await FindAgreedLeaderAsync()) is not null,
-            step: TimeSpan.FromMilliseconds(50)
+            ElectionStep
         );
         return leader!.Value;
     }

@@ -10,7 +10,7 @@ namespace Ordo.Server.Tests.Http;
 /// <summary>Tests randomly corrupted request bodies and HTTP requests.</summary>
 public sealed class HttpFuzzTests
 {
-    private const int BodyIterations = 20_000;
+    private static readonly int BodyIterations = TestRun.ChooseCount(usual: 2_000, exhaustive: 20_000);
     private const int RequestIterations = 500;
 
     private static readonly string[] ValidBodies =

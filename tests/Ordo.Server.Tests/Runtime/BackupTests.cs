@@ -51,7 +51,7 @@ public sealed class BackupTests
         Assert.Throws<MemberInvariantException>(() => RestoreToDisk(disk, configuration, backup));
 
         using var directory = DataDirectories.Open(disk, "there", new MemberId(1));
-        using var storage = directory.OpenStorage(new WalOptions());
+        using var storage = directory.OpenStorage(TestStorage.SmallLog);
         var state = storage.RecoveredState.StateMachineState;
         Assert.True(state.Sequences.TryGet("a", out var sequence));
         Assert.Equal(41, sequence.LastId);
@@ -113,7 +113,7 @@ public sealed class BackupTests
                 }
 
                 using var directory = DataDirectories.Open(disk, "there", FirstMemberId);
-                using var storage = directory.OpenStorage(new WalOptions());
+                using var storage = directory.OpenStorage(TestStorage.SmallLog);
                 Assert.Equal(state.Hash, storage.RecoveredState.StateMachineState.Hash);
             }
         }
@@ -162,7 +162,7 @@ public sealed class BackupTests
 
     private static void FinishRestore(PendingRestore restore, ClusterConfiguration configuration, OrdoState state)
     {
-        restore.WriteMemberFiles(FirstMemberId, configuration, state);
+        restore.WriteMemberFiles(FirstMemberId, configuration, state, walOptions: TestStorage.SmallLog);
         restore.Complete();
     }
 

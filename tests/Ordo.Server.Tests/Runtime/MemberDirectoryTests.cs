@@ -24,8 +24,8 @@ public sealed class MemberDirectoryTests
                     directory.Identity.DirectoryId
                 )[0]
             );
-            directory.OpenStorage(new WalOptions()).Dispose();
-            directory.OpenStorage(new WalOptions()).Dispose();
+            directory.OpenStorage(TestStorage.SmallLog).Dispose();
+            directory.OpenStorage(TestStorage.SmallLog).Dispose();
             directory.UpdateIdentity(directory.Identity with { HasEverStarted = true });
         }
 
@@ -35,7 +35,7 @@ public sealed class MemberDirectoryTests
         }
 
         using var reopened = DataDirectories.Open(disk, "data", LocalMemberId);
-        var exception = Assert.Throws<MemberInvariantException>(() => reopened.OpenStorage(new WalOptions()));
+        var exception = Assert.Throws<MemberInvariantException>(() => reopened.OpenStorage(TestStorage.SmallLog));
         Assert.Contains("its log is missing", exception.Message, StringComparison.Ordinal);
         Assert.DoesNotContain(disk.ListFiles(), name => name.StartsWith("wal-", StringComparison.Ordinal));
     }
@@ -55,7 +55,7 @@ public sealed class MemberDirectoryTests
                         oldDirectoryId
                     )[0]
                 );
-                directory.OpenStorage(new WalOptions()).Dispose();
+                directory.OpenStorage(TestStorage.SmallLog).Dispose();
                 directory.UpdateIdentity(directory.Identity with { HasEverStarted = true });
                 disk.InjectFailureUntilRestart(operations);
                 _ = Record.Exception(directory.QuarantineAndReset);
@@ -67,7 +67,7 @@ public sealed class MemberDirectoryTests
             {
                 // The disk failed before QuarantineAndReset took effect. The member can run it again.
                 Assert.InRange(operations, 0, 4);
-                reopened.OpenStorage(new WalOptions()).Dispose();
+                reopened.OpenStorage(TestStorage.SmallLog).Dispose();
                 continue;
             }
 
@@ -79,7 +79,7 @@ public sealed class MemberDirectoryTests
                     reopened.Identity.DirectoryId
                 )[0]
             );
-            Assert.Equal(1UL, reopened.OpenStorage(new WalOptions()).RecoveredState.IncarnationRecord.RecordNumber);
+            Assert.Equal(1UL, reopened.OpenStorage(TestStorage.SmallLog).RecoveredState.IncarnationRecord.RecordNumber);
         }
     }
 

@@ -23,7 +23,7 @@ public sealed class MemberHostTests : IDisposable
     {
         var cancellation = TestContext.Current.CancellationToken;
         var disk = new ObservableDisk(_disk);
-        var host = InitializeDirectoryAndStartHost(members: 3, disk);
+        var host = await InitializeDirectoryAndStartHostAsync(members: 3, disk);
         var pending = host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline);
         var rollback = CreatePeerHandshake(host, new IncarnationRecord(ulong.MaxValue, RecordNumber: 1));
         var (flushStarted, resumeFlush) = (CreateCompletionSource(), CreateCompletionSource());
@@ -55,7 +55,7 @@ public sealed class MemberHostTests : IDisposable
     [Fact]
     public async Task Stopping_fails_requests_that_wait_for_a_leader()
     {
-        await using var host = InitializeDirectoryAndStartHost(members: 3);
+        await using var host = await InitializeDirectoryAndStartHostAsync(members: 3);
         var command = host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline);
         var read = host.ReadAsync(_ => true, local: false, LongRequestDeadline);
         // After this read, the event loop has received both earlier requests.
@@ -81,7 +81,7 @@ public sealed class MemberHostTests : IDisposable
     public async Task Disk_failure_fails_in_flight_and_queued_commands()
     {
         var observableDisk = new ObservableDisk(_disk);
-        await using var host = InitializeDirectoryAndStartHost(members: 1, observableDisk);
+        await using var host = await InitializeDirectoryAndStartHostAsync(members: 1, observableDisk);
         Assert.Equal(
             1,
             (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline))
@@ -153,7 +153,7 @@ public sealed class MemberHostTests : IDisposable
     [Fact]
     public async Task Invalid_command_throws_without_stopping_the_member()
     {
-        await using var host = InitializeDirectoryAndStartHost(members: 1);
+        await using var host = await InitializeDirectoryAndStartHostAsync(members: 1);
         await Assert.ThrowsAsync<ArgumentException>(() =>
             host.SubmitAsync(Principal.System, new NextIdsCommand("a", Count: -1), session: null, LongRequestDeadline)
         );
@@ -168,7 +168,7 @@ public sealed class MemberHostTests : IDisposable
     [Fact]
     public async Task Peer_of_another_cluster_is_rejected_and_logged_once_a_minute()
     {
-        await using var host = InitializeDirectoryAndStartHost(members: 3);
+        await using var host = await InitializeDirectoryAndStartHostAsync(members: 3);
         var foreignIdentity = CreateDirectoryIdentities(3)[1];
         var handshake = new Handshake(
             new MemberId(2),
@@ -207,7 +207,7 @@ public sealed class MemberHostTests : IDisposable
     [Fact]
     public async Task Rejects_a_peer_below_the_cluster_feature_level()
     {
-        await using var host = InitializeDirectoryAndStartHost(members: 1);
+        await using var host = await InitializeDirectoryAndStartHostAsync(members: 1);
         var handshake = new Handshake(
             new MemberId(2),
             new MemberId(1),
@@ -229,12 +229,12 @@ public sealed class MemberHostTests : IDisposable
     {
         MemoryDisk copy;
         IncarnationRecord acknowledged;
-        await using (var host = InitializeDirectoryAndStartHost(members: 3))
+        await using (var host = await InitializeDirectoryAndStartHostAsync(members: 3))
         {
             copy = _disk.Copy();
         }
 
-        await using (var host = StartHostOnExistingDirectory(members: 3))
+        await using (var host = await StartHostOnExistingDirectoryAsync(members: 3))
         {
             acknowledged = Assert.IsType<IncarnationRecord>(
                 DataDirectories.Open(_disk.Copy(), "data", new MemberId(1)).Identity.Incarnations[^1]
@@ -242,7 +242,7 @@ public sealed class MemberHostTests : IDisposable
         }
 
         copy.SimulateProcessKill();
-        await using (var host = StartHostOnExistingDirectory(members: 3, copy))
+        await using (var host = await StartHostOnExistingDirectoryAsync(members: 3, copy))
         {
             var pendingCommand = host.SubmitAsync(
                 Principal.System,
@@ -278,16 +278,16 @@ public sealed class MemberHostTests : IDisposable
             );
         }
 
-        await using var upToDateHost = StartHostOnExistingDirectory(members: 3);
+        await using var upToDateHost = await StartHostOnExistingDirectoryAsync(members: 3);
         Assert.Null(upToDateHost.Peers.HandleHandshake(CreatePeerHandshake(upToDateHost, acknowledged)));
     }
 
     [Fact]
     public async Task Corrupt_directory_is_reset_only_when_a_new_generation_is_expected()
     {
-        await InitializeDirectoryAndStartHost(members: 3).DisposeAsync();
+        await (await InitializeDirectoryAndStartHostAsync(members: 3)).DisposeAsync();
         _disk.FlipBits("wal-0000000000000001.log", 100, 1);
-        await using var host = StartHostOnExistingDirectory(members: 3);
+        await using var host = await StartHostOnExistingDirectoryAsync(members: 3);
         var corruptHandshake = host.Peers.CreateOutgoingHandshake(new MemberId(2));
         Assert.True(corruptHandshake.IsSenderDirectoryCorrupt);
         Assert.NotNull(host.Peers.HandleHandshake(CreatePeerHandshake(host, default)));
@@ -337,7 +337,7 @@ public sealed class MemberHostTests : IDisposable
     [Fact]
     public async Task Corrupt_directory_needed_for_quorum_stops_the_member_and_is_preserved()
     {
-        await InitializeDirectoryAndStartHost(members: 1).DisposeAsync();
+        await (await InitializeDirectoryAndStartHostAsync(members: 1)).DisposeAsync();
         _disk.FlipBits("wal-0000000000000001.log", 100, 1);
         await using var host = new MemberHost(CreateHostOptions(1), _logger, _disk);
         host.Start();
@@ -356,7 +356,7 @@ public sealed class MemberHostTests : IDisposable
     public async Task Stops_despite_a_hung_disk_and_unlocks_the_directory_when_it_recovers()
     {
         var observableDisk = new ObservableDisk(_disk);
-        var host = InitializeDirectoryAndStartHost(members: 1, observableDisk);
+        var host = await InitializeDirectoryAndStartHostAsync(members: 1, observableDisk);
         Assert.Equal(
             1,
             (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline))
@@ -402,7 +402,7 @@ public sealed class MemberHostTests : IDisposable
     [Fact]
     public async Task Failed_step_notifies_every_caller_exactly_once()
     {
-        await using var host = InitializeDirectoryAndStartHost(members: 3);
+        await using var host = await InitializeDirectoryAndStartHostAsync(members: 3);
         var (stepStarted, resumeStep) = (CreateCompletionSource(), new ManualResetEventSlim());
         var blockingRead = host.ReadAsync(
             _ =>
@@ -446,7 +446,7 @@ public sealed class MemberHostTests : IDisposable
     [Fact]
     public async Task Startup_on_a_full_disk_resumes_when_space_is_freed()
     {
-        await InitializeDirectoryAndStartHost(members: 1).DisposeAsync();
+        await (await InitializeDirectoryAndStartHostAsync(members: 1)).DisposeAsync();
         _disk.CapacityBytes = 0;
         await using var host = new MemberHost(CreateHostOptions(1), _logger, _disk);
         host.Start();
@@ -470,7 +470,7 @@ public sealed class MemberHostTests : IDisposable
     [Fact]
     public async Task Unreachable_peer_logs_one_warning()
     {
-        await using var host = InitializeDirectoryAndStartHost(members: 2);
+        await using var host = await InitializeDirectoryAndStartHostAsync(members: 2);
         await _logger.WaitForMessageAsync(LogLevel.Debug, "Not connected to member 2");
         Assert.Empty(_logger.GetMessages(LogLevel.Warning));
         for (var attempt = 0; attempt < 3; attempt++)
@@ -517,21 +517,21 @@ public sealed class MemberHostTests : IDisposable
 
     public void Dispose() => _logger.Dispose();
 
-    private MemberHost InitializeDirectoryAndStartHost(int members, IDisk? disk = null)
+    private async Task<MemberHost> InitializeDirectoryAndStartHostAsync(int members, IDisk? disk = null)
     {
         using (var directory = DataDirectories.Open(_disk, "data", new MemberId(1)))
         {
             directory.UpdateIdentity(CreateDirectoryIdentities(members)[0]);
         }
 
-        return StartHostOnExistingDirectory(members, disk);
+        return await StartHostOnExistingDirectoryAsync(members, disk);
     }
 
-    private MemberHost StartHostOnExistingDirectory(int members, IDisk? disk = null)
+    private async Task<MemberHost> StartHostOnExistingDirectoryAsync(int members, IDisk? disk = null)
     {
         var host = new MemberHost(CreateHostOptions(members), _logger, disk ?? _disk);
         host.Start();
-        host.StartupFinishedTask.WaitAsync(MemberInputRecorder.DefaultWaitTimeout).GetAwaiter().GetResult();
+        await (members == 1 ? host.StartupFinishedTask : _clock.SkipUntilAsync(host.StartupFinishedTask));
         return host;
     }
 

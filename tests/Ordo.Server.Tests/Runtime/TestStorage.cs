@@ -18,16 +18,18 @@ internal static class TestStorage
         new MemberId(1)
     );
 
-    public static MemberStorage OpenMemberStorage(IDisk disk) =>
-        MemberStorage.Open(
-            disk,
-            SampleStorageIdentity,
-            new WalOptions
+    public static WalOptions SmallLog { get; } = new()
             {
                 SegmentBytes = LogSegmentSizeInBytes,
                 MaxPayloadBytes = 1024,
                 DiskFullReserveBytes = 256,
-            },
+            };
+
+    public static MemberStorage OpenMemberStorage(IDisk disk) =>
+        MemberStorage.Open(
+            disk,
+            SampleStorageIdentity,
+            SmallLog,
             random: 0
         );
 

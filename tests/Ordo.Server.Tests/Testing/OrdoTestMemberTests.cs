@@ -41,7 +41,7 @@ public sealed class OrdoTestMemberTests : IAsyncLifetime
     public async Task Repeated_starts_leave_no_files()
     {
         var before = Directory.GetFileSystemEntries(AppContext.BaseDirectory).Length;
-        for (var start = 0; start < 100; start++)
+        for (var start = 0; start < TestRun.ChooseCount(usual: 10, exhaustive: 100); start++)
         {
             await using var fresh = await OrdoTestMember.StartAsync();
             Assert.Equal(1, await fresh.Client.GetSequence("orders").NextAsync(TestCancellationToken));
