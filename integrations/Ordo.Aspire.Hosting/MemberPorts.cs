@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
@@ -80,14 +79,14 @@ internal sealed class MemberPorts
     /// <c>ordo up</c> checks all of its ports too, but that is too late for these. If another Ordo cluster has them,
     /// the health checks would pass in the meantime, and the application would get its numbers from that cluster.
     /// </remarks>
-    public async Task WaitUntilFreeAsync(CancellationToken cancellationToken)
+    public async Task WaitUntilFreeAsync(TimeProvider clock, CancellationToken cancellationToken)
     {
-        var waiting = Stopwatch.StartNew();
+        var startedAt = clock.GetTimestamp();
         foreach (var port in ApiPorts)
         {
             while (IsInUse(port))
             {
-                if (waiting.Elapsed > ReleaseTimeout)
+                if (clock.GetElapsedTime(startedAt) >= ReleaseTimeout)
                 {
                     throw new DistributedApplicationException(
                         $"The Ordo cluster '{_clusterName}' cannot start, because port {port} is in use. Stop the "
@@ -96,7 +95,7 @@ internal sealed class MemberPorts
                     );
                 }
 
-                await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(PollInterval, clock, cancellationToken).ConfigureAwait(false);
             }
         }
     }

@@ -1,4 +1,5 @@
 using Aspire.Hosting.ApplicationModel;
+using Microsoft.Extensions.DependencyInjection;
 using Ordo.Aspire.Hosting;
 
 namespace Aspire.Hosting;
@@ -58,10 +59,11 @@ public static class OrdoResourceBuilderExtensions
             .WithArgs(program.Arguments)
             .WithArgs("up", "--members", $"{members}", "--base-port", $"{ports.BasePort}", "--data", data)
             .OnBeforeResourceStarted(
-                async (_, _, cancellationToken) =>
+                async (_, starting, cancellationToken) =>
                 {
                     program.EnsureFound();
-                    await ports.WaitUntilFreeAsync(cancellationToken).ConfigureAwait(false);
+                    var clock = starting.Services.GetService<TimeProvider>() ?? TimeProvider.System;
+                    await ports.WaitUntilFreeAsync(clock, cancellationToken).ConfigureAwait(false);
                 }
             );
         AddMemberEndpoints(cluster, ports);

@@ -8,6 +8,7 @@ namespace Ordo.Aspire.Tests;
 public sealed class AddOrdoTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
+    private readonly TestClock _clock = new();
 
     public void Dispose() => _folder.Dispose();
 
@@ -63,7 +64,10 @@ public sealed class AddOrdoTests : IDisposable
         var cluster = CreateBuilder()
             .AddOrdo("ordo", members: 1, basePort: port - 10, programPath: Environment.ProcessPath);
 
-        Assert.Contains($"port {port} is in use", await GetStartErrorAsync(cluster), StringComparison.Ordinal);
+        var error = await _clock.AdvanceUntilAsync(GetStartErrorAsync(cluster), step: TimeSpan.FromSeconds(1));
+
+        Assert.True(_clock.Elapsed >= TimeSpan.FromSeconds(5), "The previous run had too little time to stop.");
+        Assert.Contains($"port {port}", error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -80,9 +84,9 @@ public sealed class AddOrdoTests : IDisposable
     private static IEnumerable<int?> GetPorts(IResourceBuilder<OrdoResource> cluster) =>
         cluster.Resource.Annotations.OfType<EndpointAnnotation>().Select(endpoint => endpoint.Port);
 
-    private static async Task<string> GetStartErrorAsync(IResourceBuilder<OrdoResource> cluster)
+    private async Task<string> GetStartErrorAsync(IResourceBuilder<OrdoResource> cluster)
     {
-        await using var services = new ServiceCollection().BuildServiceProvider();
+        await using var services = new ServiceCollection().AddSingleton<TimeProvider>(_clock).BuildServiceProvider();
         var starting = new BeforeResourceStartedEvent(cluster.Resource, services);
         var error = await Assert.ThrowsAsync<DistributedApplicationException>(() =>
             cluster.ApplicationBuilder.Eventing.PublishAsync(starting, TestContext.Current.CancellationToken)

@@ -8,6 +8,7 @@ namespace Ordo.Aspire.Tests;
 
 /// <summary>Runs <c>samples/Shop.AppHost</c> with real processes.</summary>
 [Part(TestPart.ThirdParty)]
+[Kind(TestKind.Exclusive)]
 public sealed class ShopAppHostTests : IDisposable
 {
     private readonly TemporaryFolder _data = new();
@@ -46,7 +47,7 @@ public sealed class ShopAppHostTests : IDisposable
             await WaitUntilHealthyAsync(app, "audit");
 
             var register = new Uri(app.GetEndpoint("ordo", "member-1"), "/v1/sequences/invoices/register");
-            var entries = await SendUntilAvailableAsync(() => _http.GetAsync(register, _timeout.Token));
+            var entries = await ReadSuccessfulResponseAsync(_http.GetAsync(register, _timeout.Token));
             Assert.Contains(number, entries, StringComparison.Ordinal);
             await StopAsync(app, "ordo", "audit");
         }
@@ -72,9 +73,6 @@ public sealed class ShopAppHostTests : IDisposable
             $"--BasePort={_basePort}",
             $"--ShopPort={_shopPort}",
             "--DcpPublisher:RandomizePorts=false",
-            // Aspire's default timeouts for starting its orchestrator are too short for a busy machine.
-            "--DcpPublisher:DependencyCheckTimeout=300",
-            "--DcpPublisher:KubernetesConfigReadRetryCount=3000",
         ];
         var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.Shop_AppHost>(
             arguments,
@@ -128,7 +126,7 @@ public sealed class ShopAppHostTests : IDisposable
             customer = "Ada",
             cents = 1250,
         };
-        var invoice = await SendUntilAvailableAsync(() =>
+        var invoice = await ReadSuccessfulResponseAsync(
             _http.PostAsJsonAsync($"http://localhost:{_shopPort}/orders", order, _timeout.Token)
         );
         var number = JsonElement.Parse(invoice).GetProperty("number").GetString()!;
@@ -136,19 +134,11 @@ public sealed class ShopAppHostTests : IDisposable
         return number;
     }
 
-    /// <summary>Repeats an idempotent request, because a busy machine can cause an election at any time.</summary>
-    private async Task<string> SendUntilAvailableAsync(Func<Task<HttpResponseMessage>> send)
+    private async Task<string> ReadSuccessfulResponseAsync(Task<HttpResponseMessage> request)
     {
-        var body = "";
-        await Eventually.TrueAsync(
-            () => $"the request succeeds; the last response was: {body}",
-            async () =>
-            {
-                using var response = await send();
-                body = await response.Content.ReadAsStringAsync(_timeout.Token);
-                return response.IsSuccessStatusCode;
-            }
-        );
+        using var response = await request;
+        var body = await response.Content.ReadAsStringAsync(_timeout.Token);
+        Assert.True(response.IsSuccessStatusCode, $"The request failed with {response.StatusCode}: {body}");
         return body;
     }
 }

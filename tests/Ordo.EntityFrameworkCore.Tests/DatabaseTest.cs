@@ -1,5 +1,4 @@
 using Microsoft.EntityFrameworkCore.Diagnostics;
-using Microsoft.Extensions.Time.Testing;
 using Ordo.Testing;
 
 namespace Ordo.EntityFrameworkCore.Tests;
@@ -13,8 +12,8 @@ public abstract class DatabaseTest(PostgresFixture? postgres) : IAsyncLifetime
 
     private readonly TemporaryFolder _folder = new();
 
-    /// <summary>The member's clock. It starts at the system time, which the reconciler uses.</summary>
-    protected FakeTimeProvider Clock { get; } = new(DateTimeOffset.UtcNow);
+    /// <summary>The time of day for the member and its client.</summary>
+    protected TestClock Clock { get; } = new();
 
     protected OrdoTestMember Member { get; private set; } = null!;
 

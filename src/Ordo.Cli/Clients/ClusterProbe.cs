@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Ordo.Client;
 
 namespace Ordo.Cli.Clients;
@@ -31,7 +30,11 @@ internal static class ClusterProbe
                     return await client.DescribeClusterAsync();
                 })
         );
-        return await FetchMostCompleteStatusAsync([.. members], timeout ?? connection.Timeout ?? LeaderWaitTimeout);
+        return await FetchMostCompleteStatusAsync(
+            [.. members],
+            timeout ?? connection.Timeout ?? LeaderWaitTimeout,
+            TimeProvider.System
+        );
     }
 
     /// <summary>
@@ -54,19 +57,20 @@ internal static class ClusterProbe
     /// <exception cref="OrdoUnavailableException">No member answered.</exception>
     internal static async Task<ClusterInfo> FetchMostCompleteStatusAsync(
         IReadOnlyList<Func<Task<ClusterInfo>>> members,
-        TimeSpan timeout
+        TimeSpan timeout,
+        TimeProvider clock
     )
     {
-        var startedAt = Stopwatch.GetTimestamp();
+        var startedAt = clock.GetTimestamp();
         while (true)
         {
-            var best = await AskInTurnAsync(members);
-            if (ReachesQuorum(best) || Stopwatch.GetElapsedTime(startedAt) >= timeout)
+            var best = await AskInTurnAsync(members, clock);
+            if (ReachesQuorum(best) || clock.GetElapsedTime(startedAt) >= timeout)
             {
                 return best;
             }
 
-            await Task.Delay(LeaderPollInterval);
+            await Task.Delay(LeaderPollInterval, clock);
         }
     }
 
@@ -74,13 +78,16 @@ internal static class ClusterProbe
     /// A member that has just started or has just lost its leader may report healthy members as unreachable. This
     /// method therefore continues until a status shows a quorum and no unreachable or joining member.
     /// </remarks>
-    private static async Task<ClusterInfo> AskInTurnAsync(IReadOnlyList<Func<Task<ClusterInfo>>> members)
+    private static async Task<ClusterInfo> AskInTurnAsync(
+        IReadOnlyList<Func<Task<ClusterInfo>>> members,
+        TimeProvider clock
+    )
     {
         var requests = new List<Task<ClusterInfo>>();
         foreach (var describe in members)
         {
             requests.Add(describe());
-            await Task.WhenAny(requests[^1], Task.Delay(NextMemberDelay));
+            await Task.WhenAny(requests[^1], Task.Delay(NextMemberDelay, clock));
             if (await GetBestAsync() is { } status && CountUnknowns(status) == 0)
             {
                 return status;

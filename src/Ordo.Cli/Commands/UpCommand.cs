@@ -182,7 +182,8 @@ internal static class UpCommand
         var monitor = new ClusterStartupMonitor(
             folder.ClusterFile.Members,
             MemberReadiness.WaitUntilReadyAsync,
-            reporter
+            reporter,
+            TimeProvider.System
         );
         await new LocalCluster(folder.ClusterFile.Members, start, commandLine, reporter, monitor, restart).RunAsync(
             stop.ShutdownToken

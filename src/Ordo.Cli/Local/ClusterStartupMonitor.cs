@@ -15,7 +15,8 @@ namespace Ordo.Cli.Local;
 internal sealed class ClusterStartupMonitor(
     IReadOnlyList<ClusterFileMember> members,
     Func<ClusterFileMember, CancellationToken, Task> waitUntilReady,
-    IClusterEventReporter reporter
+    IClusterEventReporter reporter,
+    TimeProvider clock
 )
 {
     /// <summary>
@@ -64,7 +65,7 @@ internal sealed class ClusterStartupMonitor(
     /// </summary>
     private async Task WaitForQuorumAsync(Dictionary<ClusterFileMember, Task> readyTasks, CancellationToken stop)
     {
-        var gracePeriod = Task.Delay(ExpectedStartupTime, stop);
+        var gracePeriod = Task.Delay(ExpectedStartupTime, clock, stop);
         await Task.WhenAll(
             readyTasks.Select(entry =>
                 Task.WhenAny(entry.Value, _exitSignalsByMemberId[entry.Key.Id].Task, gracePeriod)

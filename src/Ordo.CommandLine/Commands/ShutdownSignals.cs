@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.InteropServices;
 
 namespace Ordo.CommandLine;
@@ -40,6 +39,8 @@ public sealed class ShutdownSignals : IDisposable
 
     public CancellationToken ShutdownToken => _shutdownSource.Token;
 
+    internal TimeProvider Clock { get; init; } = TimeProvider.System;
+
     public void Dispose()
     {
         foreach (var registration in _signalRegistrations)
@@ -62,11 +63,11 @@ public sealed class ShutdownSignals : IDisposable
             if (!_isDisposed && !_shutdownSource.IsCancellationRequested)
             {
                 signal.Cancel = true;
-                _firstSignalAt = Stopwatch.GetTimestamp();
+                _firstSignalAt = Clock.GetTimestamp();
                 _onFirstSignal?.Invoke();
                 _shutdownSource.Cancel();
             }
-            else if (_firstSignalAt > 0 && Stopwatch.GetElapsedTime(_firstSignalAt) < DuplicateSignalWindow)
+            else if (_firstSignalAt > 0 && Clock.GetElapsedTime(_firstSignalAt) < DuplicateSignalWindow)
             {
                 signal.Cancel = true;
             }

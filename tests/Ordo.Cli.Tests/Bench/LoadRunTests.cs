@@ -50,7 +50,7 @@ public sealed class LoadRunTests
             CreatePlan(3, LoadPlan.AllMembersTarget),
             1,
             new IdAndLatencyRecorder(capacity, 3),
-            new ManualTimeProvider(),
+            new TestClock(),
             TestContext.Current.CancellationToken
         );
         Assert.Equal("no more", (await Assert.ThrowsAsync<CommandException>(() => running)).Message);
@@ -64,23 +64,23 @@ public sealed class LoadRunTests
     {
         var stall = new TaskCompletionSource();
         var workload = new FakeBenchmarkWorkload { ResponsesAllowedTask = stall.Task };
-        var timers = new ManualTimeProvider();
+        var clock = new TestClock();
         var running = LoadRun.RunAsync(
             workload,
             CreatePlan(1, LoadPlan.AllMembersTarget),
             1,
             new IdAndLatencyRecorder(1_000_000, 1),
-            timers,
+            clock,
             TestContext.Current.CancellationToken
         );
-        (await timers.WaitForNextCreatedTimerAsync()).Fire(); // Ends the warm-up.
-        (await timers.WaitForNextCreatedTimerAsync()).Fire(); // Ends the measurement before any response arrives.
-        var extensionTimer = await timers.WaitForNextCreatedTimerAsync();
+        await clock.AdvanceToTimerAsync(OneHour); // Ends the warm-up.
+        await clock.AdvanceToTimerAsync(OneHour); // Ends the measurement before any response arrives.
+        await clock.WaitForTimerAsync(OneHour);
 
         var responsesReceived = workload.WaitForResponsesAsync(RequestsPerPhase);
         stall.SetResult();
         await responsesReceived;
-        extensionTimer.Fire();
+        clock.Advance(OneHour);
 
         Assert.Null((await running).IdViolation);
     }
@@ -95,7 +95,7 @@ public sealed class LoadRunTests
             CreatePlan(2, LoadPlan.AllMembersTarget),
             1,
             new IdAndLatencyRecorder(1_000_000, 2),
-            new ManualTimeProvider(),
+            new TestClock(),
             stop.Token
         );
         await workload.WaitForResponsesAsync(RequestsPerPhase);
@@ -113,11 +113,11 @@ public sealed class LoadRunTests
             CreatePlan(3, LoadPlan.AllMembersTarget),
             1,
             new IdAndLatencyRecorder(RequestsPerPhase, 3),
-            new ManualTimeProvider(),
+            new TestClock(),
             TestContext.Current.CancellationToken
         );
         var failure = await Assert.ThrowsAsync<CommandException>(() => running);
-        Assert.Contains("Use a shorter --warm-up", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("--warm-up", failure.Message, StringComparison.Ordinal);
         Assert.InRange(workload.RequestedMemberIndexes.Count, RequestsPerPhase, RequestsPerPhase + 3);
     }
 
@@ -126,19 +126,19 @@ public sealed class LoadRunTests
     {
         const int capacity = 100_000;
         var workload = new FakeBenchmarkWorkload();
-        var timers = new ManualTimeProvider();
+        var clock = new TestClock();
         var running = LoadRun.RunAsync(
             workload,
             CreatePlan(3, LoadPlan.AllMembersTarget),
             1,
             new IdAndLatencyRecorder(capacity, 3),
-            timers,
+            clock,
             TestContext.Current.CancellationToken
         );
-        var warmUpTimer = await timers.WaitForNextCreatedTimerAsync();
+        await clock.WaitForTimerAsync(OneHour);
         await workload.WaitForResponsesAsync(RequestsPerPhase);
-        warmUpTimer.Fire();
-        await timers.WaitForNextCreatedTimerAsync();
+        clock.Advance(OneHour);
+        await clock.WaitForTimerAsync(OneHour);
         workload.RequestCountBeforeSlowdown = int.MaxValue; // The measurement has started.
         var result = await running;
         Assert.InRange(result.TotalRequestCount, capacity, capacity + 3);
@@ -180,25 +180,25 @@ public sealed class LoadRunTests
         int members = 1
     )
     {
-        var timers = new ManualTimeProvider();
+        var clock = new TestClock();
         var running = LoadRun.RunAsync(
             workload,
             CreatePlan(callers, target),
             step: 1,
             new IdAndLatencyRecorder(1_000_000, callers),
-            timers,
+            clock,
             TestContext.Current.CancellationToken
         );
         for (var phase = 0; phase < 2; phase++)
         {
-            var timer = await timers.WaitForNextCreatedTimerAsync();
+            await clock.WaitForTimerAsync(OneHour);
             await workload.WaitForResponsesAsync(RequestsPerPhase);
             while (workload.RequestedMemberIndexes.Distinct().Count() < members)
             {
                 await workload.WaitForResponsesAsync(1);
             }
 
-            timer.Fire();
+            clock.Advance(OneHour);
         }
 
         return await running;

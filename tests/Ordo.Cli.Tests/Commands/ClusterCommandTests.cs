@@ -10,6 +10,10 @@ public sealed class ClusterCommandTests
     private static readonly ClusterInfo NoLeader = CreateStatus(leader: null, term: 0, "unreachable");
     private static readonly ClusterInfo UnreachableLeader = CreateStatus(leader: 2, term: 2, "unreachable");
     private static readonly ClusterInfo Healthy = CreateStatus(leader: 2, term: 3, "leader");
+    private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly TestClock _clock = new();
 
     [Theory]
     [InlineData(true, "unreachable")]
@@ -30,12 +34,22 @@ public sealed class ClusterCommandTests
         Assert.Same(UnreachableLeader, await FetchAsync(Member(NoLeader), Member(UnreachableLeader)));
 
     [Fact]
-    public async Task Status_waits_for_an_election() =>
-        Assert.Same(Healthy, await FetchAsync(Member(NoLeader, NoLeader, Healthy)));
+    public async Task Status_waits_for_an_election()
+    {
+        var status = FetchAsync(Member(NoLeader, NoLeader, Healthy));
+        await _clock.AdvanceToTimerAsync(PollInterval);
+        await _clock.AdvanceToTimerAsync(PollInterval);
+        Assert.Same(Healthy, await status);
+    }
 
     [Fact]
-    public async Task Status_reports_no_leader_after_the_timeout() =>
-        Assert.Same(NoLeader, await ClusterProbe.FetchMostCompleteStatusAsync([Member(NoLeader)], TimeSpan.Zero));
+    public async Task Status_reports_no_leader_after_the_timeout()
+    {
+        var status = FetchAsync(Member(NoLeader, NoLeader));
+        await _clock.WaitForTimerAsync(PollInterval);
+        _clock.Advance(LeaderTimeout);
+        Assert.Same(NoLeader, await status);
+    }
 
     [Fact]
     public async Task Status_fails_only_if_no_member_answers()
@@ -48,14 +62,15 @@ public sealed class ClusterCommandTests
     }
 
     [Fact]
-    public async Task Status_does_not_wait_for_a_frozen_member() =>
-        Assert.Same(
-            UnreachableLeader,
-            await FetchAsync(() => new TaskCompletionSource<ClusterInfo>().Task, Member(UnreachableLeader))
-        );
+    public async Task Status_does_not_wait_for_a_frozen_member()
+    {
+        var status = FetchAsync(() => new TaskCompletionSource<ClusterInfo>().Task, Member(UnreachableLeader));
+        await _clock.AdvanceToTimerAsync(TimeSpan.FromMilliseconds(250));
+        Assert.Same(UnreachableLeader, await status);
+    }
 
-    private static Task<ClusterInfo> FetchAsync(params Func<Task<ClusterInfo>>[] members) =>
-        ClusterProbe.FetchMostCompleteStatusAsync(members, TimeSpan.FromMinutes(1)).WaitAsync(TimeSpan.FromMinutes(2));
+    private Task<ClusterInfo> FetchAsync(params Func<Task<ClusterInfo>>[] members) =>
+        ClusterProbe.FetchMostCompleteStatusAsync(members, LeaderTimeout, _clock);
 
     /// <summary>Creates a member that returns the given responses in order and throws on any further call.</summary>
     private static Func<Task<ClusterInfo>> Member(params ClusterInfo[] answers)

@@ -8,7 +8,7 @@ namespace Ordo.Cli.Tests.Demo;
 /// <summary>Tests the loops that request IDs in <c>ordo demo</c>, and the statistics that they collect.</summary>
 public sealed class DemoCallersTests : IDisposable
 {
-    private const int RecorderCapacity = 1000;
+    private const int RecorderCapacity = 30;
 
     private readonly CancellationTokenSource _stopCallersTokenSource = new();
     private readonly DemoStatistics _statistics = new(
@@ -21,14 +21,22 @@ public sealed class DemoCallersTests : IDisposable
     public async Task Failing_caller_stops_the_other_callers()
     {
         var running = new DemoCallers(_statistics, _stopCallersTokenSource).RunAsync([
-            IssueNextFakeIdAsync,
-            IssueNextFakeIdAsync,
+            IssueAfterStopAsync,
+            IssueAfterStopAsync,
             () => Task.FromException<long>(new CommandException("none")),
         ]);
         Assert.Equal("none", (await Assert.ThrowsAsync<CommandException>(() => running)).Message);
         Assert.True(_stopCallersTokenSource.IsCancellationRequested);
         // A full recorder would also stop the callers, so rule out that cause.
         Assert.False(_statistics.IsRecorderFull);
+
+        async Task<long> IssueAfterStopAsync()
+        {
+            await Eventually.TrueAsync("the callers are stopped", () =>
+                _stopCallersTokenSource.IsCancellationRequested
+            );
+            return await IssueNextFakeIdAsync();
+        }
     }
 
     [Fact]

@@ -24,6 +24,21 @@ public sealed class ClusterStartupMonitorTests
     }
 
     [Fact]
+    public async Task Stops_waiting_for_a_silent_member_after_five_seconds()
+    {
+        var harness = new StartupMonitorHarness();
+        harness.SetMemberReady(1);
+        harness.SetMemberReady(2);
+        var running = harness.Monitor.RunAsync(TestContext.Current.CancellationToken);
+        Assert.True(harness.HasNoReports);
+
+        await harness.Clock.AdvanceToTimerAsync(TimeSpan.FromSeconds(5));
+        Assert.Equal("ready 1 2 late 3", await harness.ReadNextReportedEventAsync());
+        harness.SetMemberReady(3);
+        await running;
+    }
+
+    [Fact]
     public async Task One_ready_member_proves_a_quorum()
     {
         var harness = new StartupMonitorHarness();
@@ -62,8 +77,11 @@ public sealed class ClusterStartupMonitorTests
             Monitor = new ClusterStartupMonitor(
                 Members,
                 (member, stop) => _readySignalsByMemberId[member.Id].Task.WaitAsync(stop),
-                this
+                this,
+                Clock
             );
+
+        public TestClock Clock { get; } = new();
 
         public ClusterStartupMonitor Monitor { get; }
 

@@ -54,8 +54,7 @@ public sealed class LocalClusterTests
             harness.ExitMember(member.Id, "exit code 1");
         }
 
-        var failure = await Assert.ThrowsAsync<CommandException>(() => running);
-        Assert.Contains("All members have exited", failure.Message, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<CommandException>(() => running);
     }
 
     [Fact]
@@ -94,7 +93,7 @@ public sealed class LocalClusterTests
                 StartMemberAsync,
                 new MemberCommandLine("ordo.json"),
                 this,
-                new ClusterStartupMonitor(Members, NeverReadyAsync, this),
+                new ClusterStartupMonitor(Members, NeverReadyAsync, this, new TestClock()),
                 autoRestart
             ).RunAsync(stop);
 

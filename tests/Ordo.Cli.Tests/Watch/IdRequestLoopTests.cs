@@ -10,7 +10,7 @@ namespace Ordo.Cli.Tests.Watch;
 /// </summary>
 public sealed class IdRequestLoopTests : IDisposable
 {
-    private readonly ManualTimeProvider _timeProvider = new();
+    private readonly TestClock _clock = new();
     private readonly ConnectionMonitor _connectionMonitor = new();
     private readonly CancellationTokenSource _stopWatchLoopTokenSource = new();
     private readonly TaskCompletionSource<IdRange> _canceledRequestOutcomeSource = new();
@@ -18,9 +18,9 @@ public sealed class IdRequestLoopTests : IDisposable
     [Fact]
     public async Task Response_after_cancellation_is_counted_with_its_latency()
     {
-        var statistics = new IdRequestStatistics(TimeProvider.System);
+        var statistics = new IdRequestStatistics(_clock);
         var watchTask = await StartAndCancelWatchAsync(statistics);
-        _timeProvider.Advance(TimeSpan.FromMilliseconds(5));
+        _clock.Advance(TimeSpan.FromMilliseconds(5));
         _canceledRequestOutcomeSource.SetResult(new IdRange(8, 8));
         await watchTask;
         Assert.Equal(
@@ -33,9 +33,9 @@ public sealed class IdRequestLoopTests : IDisposable
     [Fact]
     public async Task Missing_response_after_cancellation_counts_as_outcome_unknown()
     {
-        var statistics = new IdRequestStatistics(TimeProvider.System);
+        var statistics = new IdRequestStatistics(_clock);
         var watchTask = await StartAndCancelWatchAsync(statistics);
-        (await _timeProvider.WaitForNextCreatedTimerAsync()).Fire();
+        await _clock.AdvanceToTimerAsync(TimeSpan.FromSeconds(1));
         await watchTask;
         Assert.Equal((1, 0, 1), (statistics.IdCount, statistics.FailureCount, statistics.UnknownOutcomeCount));
     }
@@ -45,7 +45,7 @@ public sealed class IdRequestLoopTests : IDisposable
     [InlineData(false)]
     public async Task Error_after_cancellation_counts_as_failure_or_outcome_unknown(bool isOutcomeUnknown)
     {
-        var statistics = new IdRequestStatistics(TimeProvider.System);
+        var statistics = new IdRequestStatistics(_clock);
         var watchTask = await StartAndCancelWatchAsync(statistics);
         _canceledRequestOutcomeSource.SetException(
             isOutcomeUnknown ? new OrdoOutcomeUnknownException("?") : new OrdoUnavailableException("no")
@@ -73,7 +73,7 @@ public sealed class IdRequestLoopTests : IDisposable
             _connectionMonitor,
             statistics,
             TextWriter.Null,
-            _timeProvider
+            _clock
         ).RunAsync(_stopWatchLoopTokenSource.Token);
         await secondRequestSent.Task;
         await _stopWatchLoopTokenSource.CancelAsync();

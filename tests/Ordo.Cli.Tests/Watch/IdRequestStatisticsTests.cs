@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Time.Testing;
 using Ordo.Cli.Watch;
 using Ordo.Client;
 
@@ -9,7 +8,7 @@ namespace Ordo.Cli.Tests.Watch;
 /// </summary>
 public sealed class IdRequestStatisticsTests
 {
-    private readonly FakeTimeProvider _clock = new();
+    private readonly TestClock _clock = new();
 
     [Fact]
     public void Tracks_ids_latency_stalls_and_failures()

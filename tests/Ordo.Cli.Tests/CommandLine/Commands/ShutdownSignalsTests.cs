@@ -10,17 +10,20 @@ namespace Ordo.CommandLine.Tests.Commands;
 public sealed class ShutdownSignalsTests
 {
     [Fact]
-    public async Task First_signal_cancels_the_token_and_a_later_one_terminates()
+    public void First_signal_cancels_the_token_and_a_later_one_terminates()
     {
         var notifications = 0;
-        using var signals = new ShutdownSignals(() => notifications++);
+        var clock = new TestClock();
+        using var signals = new ShutdownSignals(() => notifications++) { Clock = clock };
 
         Assert.False(SendSignalAndCheckIfItTerminates(signals));
         Assert.True(signals.ShutdownToken.IsCancellationRequested);
 
-        await Eventually.TrueAsync("a later signal is left to the operating system", () =>
-            SendSignalAndCheckIfItTerminates(signals)
-        );
+        clock.Advance(TimeSpan.FromMilliseconds(499));
+        Assert.False(SendSignalAndCheckIfItTerminates(signals));
+
+        clock.Advance(TimeSpan.FromMilliseconds(1));
+        Assert.True(SendSignalAndCheckIfItTerminates(signals));
         Assert.Equal(1, notifications);
     }
 
