@@ -9,7 +9,7 @@ public sealed class SnapshotReader : IDisposable
 {
     private readonly IDiskFile _file;
     private readonly StorageIdentity _identity;
-    private readonly byte[] _blockBuffer = new byte[SnapshotHeader.BlockWithChecksumBytes];
+    private readonly byte[] _blockBuffer;
     private long _loadedBlockIndex = -1;
 
     internal SnapshotReader(IDiskFile file, StorageIdentity identity, SnapshotInfo info)
@@ -17,6 +17,8 @@ public sealed class SnapshotReader : IDisposable
         _file = file;
         _identity = identity;
         Info = info;
+        var largestBlockBytes = Math.Min(info.StateSizeBytes, SnapshotHeader.BlockPayloadBytes);
+        _blockBuffer = new byte[largestBlockBytes + SnapshotHeader.ChecksumBytes];
     }
 
     public SnapshotInfo Info { get; }

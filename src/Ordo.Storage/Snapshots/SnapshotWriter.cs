@@ -19,7 +19,7 @@ public sealed class SnapshotWriter : IDisposable
     private readonly StorageIdentity _identity;
     private readonly string _temporaryFileName;
     private readonly IDiskFile _file;
-    private readonly byte[] _blockBuffer = new byte[SnapshotHeader.BlockWithChecksumBytes];
+    private byte[] _blockBuffer = [];
     private long _blocksWritten;
     private int _bufferedBytes;
     private bool _isClosed;
@@ -50,6 +50,7 @@ public sealed class SnapshotWriter : IDisposable
         while (!state.IsEmpty)
         {
             var count = Math.Min(state.Length, SnapshotHeader.BlockPayloadBytes - _bufferedBytes);
+            EnsureBufferCapacity(_bufferedBytes + count + SnapshotHeader.ChecksumBytes);
             state[..count].CopyTo(_blockBuffer.AsSpan(_bufferedBytes));
             state = state[count..];
             _bufferedBytes += count;
@@ -114,6 +115,15 @@ public sealed class SnapshotWriter : IDisposable
         {
             // Ignore the failed cleanup, so that it does not hide the failure that the caller is reporting. The next
             // startup deletes the temporary file.
+        }
+    }
+
+    /// <summary>The buffer grows on demand, so that a small snapshot stays off the large object heap.</summary>
+    private void EnsureBufferCapacity(int bytes)
+    {
+        if (_blockBuffer.Length < bytes)
+        {
+            Array.Resize(ref _blockBuffer, Math.Min(2 * bytes, SnapshotHeader.BlockWithChecksumBytes));
         }
     }
 
