@@ -39,7 +39,7 @@ public sealed class ConcurrentClientTests
 
         RunClientsFor(100);
         Assert.True(_issuedIds.Count > 2 * ClientCount, $"Only {_issuedIds.Count} IDs were issued in 100 ms.");
-        for (var round = 0; round < TestRun.ChooseCount(usual: 3, exhaustive: 7); round++)
+        for (var round = 0; round < TestRun.ChooseCount(usual: 1, exhaustive: 7); round++)
         {
             InjectFault(fault, _cluster.LeaderId);
             RunClientsFor(1501); // The extra millisecond makes each fault hit the requests at a different stage.

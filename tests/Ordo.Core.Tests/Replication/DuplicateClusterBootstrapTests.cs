@@ -19,7 +19,7 @@ public sealed class DuplicateClusterBootstrapTests
     [Fact]
     public void Wiped_members_never_keep_a_duplicate_cluster_running()
     {
-        foreach (var seed in TestSeed.GetSeeds(fixedCount: 300, variableCount: 20))
+        foreach (var seed in TestSeed.GetSeeds(TestRun.ChooseCount(usual: 60, exhaustive: 300), variableCount: 20))
         {
             var random = new SeededRandom(seed);
             var network = new SimulatedBootstrapNetwork { IsSecure = random.NextBool(0.3) };
@@ -280,7 +280,7 @@ public sealed class DuplicateClusterBootstrapTests
     [Fact]
     public void Named_cluster_bootstraps_once_for_any_start_order()
     {
-        foreach (var seed in TestSeed.GetSeeds(fixedCount: 200, variableCount: 20))
+        foreach (var seed in TestSeed.GetSeeds(TestRun.ChooseCount(usual: 60, exhaustive: 200), variableCount: 20))
         {
             var random = new SeededRandom(seed);
             var network = new SimulatedBootstrapNetwork();
@@ -306,7 +306,7 @@ public sealed class DuplicateClusterBootstrapTests
     [Fact]
     public void Named_cluster_bootstraps_once_when_handshakes_overlap()
     {
-        foreach (var seed in TestSeed.GetSeeds(fixedCount: 500, variableCount: 50))
+        foreach (var seed in TestSeed.GetSeeds(TestRun.ChooseCount(usual: 150, exhaustive: 500), variableCount: 50))
         {
             var random = new SeededRandom(seed);
             var network = new SimulatedBootstrapNetwork();

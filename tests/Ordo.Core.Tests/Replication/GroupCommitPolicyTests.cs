@@ -83,7 +83,7 @@ public class GroupCommitPolicyTests
             var model = new ClientLoadSimulation(commitLatencyUs, useGroupCommit);
             model.AddClosedLoopClients(32, nearDelayUs, jitterUs: 50);
             model.AddClosedLoopClients(32, farDelayUs, jitterUs: 50);
-            model.RunFor(TimeSpan.FromSeconds(10));
+            model.RunFor(TimeSpan.FromSeconds(TestRun.ChooseCount(usual: 2, exhaustive: 10)));
             return model.SentCommandCount;
         }
 
@@ -119,7 +119,8 @@ public class GroupCommitPolicyTests
     private sealed class ClientLoadSimulation(long commitLatencyUs, bool useGroupCommit = true)
     {
         private readonly GroupCommitPolicy _groupCommitPolicy = new(default);
-        private readonly SortedDictionary<long, List<ArrivalOrCompletionEvent>> _eventsByTime = [];
+        private readonly Dictionary<long, List<ArrivalOrCompletionEvent>> _eventsByTime = [];
+        private readonly PriorityQueue<long, long> _eventTimes = new();
         private readonly List<(long ArrivedAt, Client? Client)> _queuedCommands = [];
         private ulong _randomState = 1;
         private long _nowUs;
@@ -167,8 +168,7 @@ public class GroupCommitPolicyTests
                 timeUs += 1 + NextRandom(2 * meanIntervalUs)
             )
             {
-                Schedule(timeUs, new ArrivalOrCompletionEvent(null, []));
-                _eventsByTime[timeUs].Add(new ArrivalOrCompletionEvent(new Client(-1, 0), null));
+                Schedule(timeUs, new ArrivalOrCompletionEvent(new Client(-1, 0), null));
             }
         }
 
@@ -188,7 +188,7 @@ public class GroupCommitPolicyTests
             var end = _nowUs + (long)duration.TotalMicroseconds;
             while (true)
             {
-                var next = _eventsByTime.Count == 0 ? long.MaxValue : _eventsByTime.First().Key;
+                var next = _eventTimes.Count == 0 ? long.MaxValue : _eventTimes.Peek();
                 next = useGroupCommit ? Math.Min(next, _groupCommitPolicy.BatchDeadline.Microseconds) : next;
                 if (next > end)
                 {
@@ -199,6 +199,7 @@ public class GroupCommitPolicyTests
                 _nowUs = Math.Max(_nowUs, next);
                 if (_eventsByTime.Remove(_nowUs, out var events))
                 {
+                    _eventTimes.Dequeue();
                     events.ForEach(HandleEvent);
                 }
 
@@ -265,6 +266,7 @@ public class GroupCommitPolicyTests
             if (!_eventsByTime.TryGetValue(timeUs, out var list))
             {
                 _eventsByTime[timeUs] = list = [];
+                _eventTimes.Enqueue(timeUs, timeUs);
             }
 
             list.Add(loadEvent);

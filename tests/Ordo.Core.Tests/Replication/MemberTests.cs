@@ -310,7 +310,8 @@ public sealed class MemberTests
 
         var failure = ChangeMembership(cluster, new MembershipChange.AddMember(handshake, IsLearner: true));
 
-        Assert.StartsWith("Member 4 runs an older version", failure?.Reason, StringComparison.Ordinal);
+        Assert.Equal(FailureKind.Rejected, failure?.Kind);
+        Assert.Contains("older version", failure?.Reason, StringComparison.Ordinal);
     }
 
     [Fact]

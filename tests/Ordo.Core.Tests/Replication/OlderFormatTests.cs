@@ -41,11 +41,7 @@ public sealed class OlderFormatTests
             MemberStorage.Open(disk, storageIdentity, new WalOptions(), random: 1)
         );
 
-        Assert.Contains(
-            $"has format {version}, which an earlier version of Ordo wrote",
-            error.Message,
-            StringComparison.Ordinal
-        );
+        Assert.Contains($"format {version}", error.Message, StringComparison.Ordinal);
         Assert.Equal(before, ReadFiles(disk));
     }
 

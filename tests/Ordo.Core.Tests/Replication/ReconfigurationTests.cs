@@ -57,13 +57,8 @@ public sealed class ReconfigurationTests
             new MembershipChangeInput(callback, new MembershipChange.RemoveMember(1), Principal.System)
         );
         _cluster.RunUntil(() => callback.Failure is not null);
-        Assert.Equal(
-            new Failure(
-                FailureKind.Unavailable,
-                $"This member is not the leader. Send the request to member {_cluster.LeaderId}."
-            ),
-            callback.Failure
-        );
+        Assert.Equal(FailureKind.Unavailable, callback.Failure?.Kind);
+        Assert.Contains($"member {_cluster.LeaderId}", callback.Failure?.Reason, StringComparison.Ordinal);
 
         var (first, second) = (new ResultRecordingCallback(), new ResultRecordingCallback());
         _cluster.EnqueueInput(

@@ -42,6 +42,13 @@ internal sealed class ThreeMemberCluster
 
     private static readonly MemberId[] MemberIds = [new(1), new(2), new(3)];
 
+    /// <summary>Preallocating segments of the default size would take longer than most tests.</summary>
+    private static readonly WalOptions SmallSegments = new()
+    {
+        SegmentBytes = 2 * 1024 * 1024,
+        MaxPayloadBytes = 1536 * 1024,
+    };
+
     private readonly Guid _clusterId;
     private readonly IReadOnlyDictionary<MemberId, MemoryDisk> _disks;
     private readonly Dictionary<
@@ -128,7 +135,7 @@ internal sealed class ThreeMemberCluster
         var storage = MemberStorage.Open(
             _disks[id],
             new StorageIdentity(_clusterId, id),
-            new WalOptions(),
+            SmallSegments,
             random: 0,
             modules: CounterModule.Modules
         );

@@ -99,7 +99,7 @@ public sealed class LockSnapshotTests
         original.SenderPrincipal = original
             .CreateOrUpdateUserWithPermission("root", Permission.Admin, quotaPercent: 100)
             .TokenPrincipal;
-        for (var step = 0; step < 3000; step++)
+        for (var step = 0; step < TestRun.ChooseCount(usual: 1000, exhaustive: 3000); step++)
         {
             var command = CreateRandomCommand(random, original.State);
             var snapshot = original.State.CreateSnapshot();

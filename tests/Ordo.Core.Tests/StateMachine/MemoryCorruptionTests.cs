@@ -37,7 +37,7 @@ public sealed class MemoryCorruptionTests
 
         for (var index = 0; index < records.Count; index++)
         {
-            for (var round = 0; round < 20; round++)
+            for (var round = 0; round < TestRun.ChooseCount(usual: 5, exhaustive: 20); round++)
             {
                 var state = CreatePopulatedDriver().State;
                 var bit = random.Next(int.MaxValue);

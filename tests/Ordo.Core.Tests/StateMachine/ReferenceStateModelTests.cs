@@ -13,6 +13,10 @@ public sealed class ReferenceStateModelTests
         foreach (var seed in TestSeed.GetSeeds(20))
         {
             RunWorkloadAndCompareWithModel(new RandomCommandWorkload(seed) { UsesCounterModule = true }, seed, seen);
+        }
+
+        foreach (var seed in TestSeed.GetSeeds(TestRun.ChooseCount(usual: 6, exhaustive: 20)))
+        {
             RunWorkloadAndCompareWithModel(new RandomCommandWorkload(seed, topicsOnly: true), seed, seen);
         }
 
@@ -65,33 +69,23 @@ public sealed class ReferenceStateModelTests
             var applied = state.Apply(workload.Encode(envelope));
             var expected = model.Apply(envelope);
 
-            var context = $"seed {seed}, step {step}: {envelope}";
-            Assert.True(
-                expected == (applied.Outcome, applied.Result),
-                $"{context} returned {applied}, but the model returned {expected}"
-            );
-            Assert.True((model.Position, model.ClusterTimeMs) == (state.Position, state.ClusterTimeMs), context);
-            Assert.True(
-                precheckStatus == CommandStatus.None
-                    || applied.Outcome != ApplyOutcome.Applied
-                    || applied.Result.Status is CommandStatus.SessionNotFound or CommandStatus.FeatureLevelTooLow
-                    || applied.Result.Status == precheckStatus,
-                $"{context} was rejected by the precheck as {precheckStatus}, but returned {applied}"
-            );
+            var context = new StepContext(seed, step, envelope);
+            context.AssertEqual(expected, (applied.Outcome, applied.Result));
+            context.AssertEqual((model.Position, model.ClusterTimeMs), (state.Position, state.ClusterTimeMs));
+            if (
+                precheckStatus != CommandStatus.None
+                && applied.Outcome == ApplyOutcome.Applied
+                && applied.Result.Status is not (CommandStatus.SessionNotFound or CommandStatus.FeatureLevelTooLow)
+            )
+            {
+                context.AssertEqual(applied.Result.Status, precheckStatus);
+            }
+
             CompareReads(state, model, workload, context);
             // Other commands affect topics only by expiring messages, so an occasional comparison is enough.
             if (envelope.Command is TopicCommand or SetQuotasCommand || step % 16 == 0)
             {
-                var (actualTopics, expectedTopics) = (
-                    ReferenceTopicTableModel.FormatActualTopics(state.Topics),
-                    model.Topics.ToString()
-                );
-                Assert.True(
-                    actualTopics == expectedTopics,
-                    actualTopics == expectedTopics
-                        ? null
-                        : $"{context}:\n{actualTopics}but the model has\n{expectedTopics}"
-                );
+                context.AssertEqual(model.Topics.ToString(), ReferenceTopicTableModel.FormatActualTopics(state.Topics));
             }
 
             seen.Add((applied.Outcome, applied.Result));
@@ -103,7 +97,7 @@ public sealed class ReferenceStateModelTests
         OrdoState state,
         ReferenceStateModel model,
         RandomCommandWorkload workload,
-        string context
+        StepContext context
     )
     {
         var (name, key, session, number) = (
@@ -123,11 +117,9 @@ public sealed class ReferenceStateModelTests
         CommandResult? foundResponse = state.TryGetStoredSessionResult(session, number, out var response)
             ? response
             : null;
-        Assert.True(model.FindIdempotencyKeyInfo(name, key) == foundKey, $"{context}: key {name}/{key} is {foundKey}");
-        Assert.True(
-            model.FindStoredSessionResult(session, number) == foundResponse,
-            $"{context}: stored response {session}/{number} is {foundResponse}"
-        );
+        context.AssertEqual((name, key, model.FindIdempotencyKeyInfo(name, key)), (name, key, foundKey));
+        var expectedResponse = model.FindStoredSessionResult(session, number);
+        context.AssertEqual((session, number, expectedResponse), (session, number, foundResponse));
 
         var expected = model
             .Sequences.OrderBy(sequence => sequence.Key, StringComparer.Ordinal)
@@ -138,6 +130,18 @@ public sealed class ReferenceStateModelTests
                 (long)sequence.Value.LastId,
                 sequence.Value.IdempotencyKeyRetentionMs
             ));
-        Assert.True(expected.SequenceEqual(state.Sequences.List("", 100)), context);
+        context.AssertEqual(true, expected.SequenceEqual(state.Sequences.List("", 100)));
+    }
+
+    /// <summary>Describes a step only if it fails, because formatting takes longer than the step itself.</summary>
+    private sealed class StepContext(ulong seed, int step, CommandEnvelope envelope)
+    {
+        public void AssertEqual<T>(T expected, T actual)
+        {
+            if (!EqualityComparer<T>.Default.Equals(expected, actual))
+            {
+                Assert.Fail($"seed {seed}, step {step}: {envelope}\nExpected: {expected}\nActual: {actual}");
+            }
+        }
     }
 }

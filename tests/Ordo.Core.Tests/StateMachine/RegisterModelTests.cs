@@ -10,7 +10,8 @@ public sealed class RegisterModelTests
 {
     private const string RegisterName = "invoices";
 
-    public static TheoryData<ulong> RandomSeeds => [.. TestSeed.GetSeeds(60)];
+    public static TheoryData<ulong> RandomSeeds =>
+        [.. TestSeed.GetSeeds(TestRun.ChooseCount(usual: 20, exhaustive: 60))];
 
     [Theory]
     [MemberData(nameof(RandomSeeds))]

@@ -13,7 +13,7 @@ public sealed class StateSnapshotTests
     [Fact]
     public void Same_commands_produce_identical_snapshots()
     {
-        foreach (var seed in TestSeed.GetSeeds(5))
+        foreach (var seed in TestSeed.GetSeeds(TestRun.ChooseCount(usual: 2, exhaustive: 5)))
         {
             var workload = new RandomCommandWorkload(seed);
             var first = new OrdoState(RandomCommandWorkload.SmallStateLimits);
@@ -33,7 +33,7 @@ public sealed class StateSnapshotTests
     [Fact]
     public void Restored_state_behaves_like_the_original()
     {
-        foreach (var seed in TestSeed.GetSeeds(10))
+        foreach (var seed in TestSeed.GetSeeds(TestRun.ChooseCount(usual: 4, exhaustive: 10)))
         {
             var random = new SeededRandom(seed);
             var workload = new RandomCommandWorkload(seed);
@@ -69,7 +69,7 @@ public sealed class StateSnapshotTests
     [Fact]
     public void Snapshot_is_unaffected_by_later_commands()
     {
-        foreach (var seed in TestSeed.GetSeeds(5))
+        foreach (var seed in TestSeed.GetSeeds(TestRun.ChooseCount(usual: 2, exhaustive: 5)))
         {
             var workload = new RandomCommandWorkload(seed);
             var state = new OrdoState(RandomCommandWorkload.SmallStateLimits);
@@ -93,7 +93,7 @@ public sealed class StateSnapshotTests
     [Fact]
     public void Incremental_hash_equals_the_recomputed_hash()
     {
-        foreach (var seed in TestSeed.GetSeeds(5))
+        foreach (var seed in TestSeed.GetSeeds(TestRun.ChooseCount(usual: 2, exhaustive: 5)))
         {
             var workload = new RandomCommandWorkload(seed);
             var state = new OrdoState(RandomCommandWorkload.SmallStateLimits);

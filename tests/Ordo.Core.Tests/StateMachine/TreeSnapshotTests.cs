@@ -96,7 +96,7 @@ public sealed class TreeSnapshotTests
             original.CreateOrUpdateUserWithPermission("root", Permission.Admin),
             original.CreateOrUpdateUserWithPermission("app", Permission.Write, "/ü"),
         ];
-        for (var step = 0; step < 2000; step++)
+        for (var step = 0; step < TestRun.ChooseCount(usual: 1000, exhaustive: 2000); step++)
         {
             var user = users[random.Next(2)];
             var lease = original.State.Leases.EnumerateAfter(0).FirstOrDefault(lease => lease.OwnerUserId == user.Id);

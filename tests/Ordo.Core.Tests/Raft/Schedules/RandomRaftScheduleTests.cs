@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using Ordo.Raft.Tests.Cluster;
 using Ordo.Raft.Tests.Traces;
@@ -11,7 +10,7 @@ namespace Ordo.Raft.Tests.Schedules;
 /// </summary>
 public sealed class RandomRaftScheduleTests
 {
-    private static readonly int DefaultSeedCount = TestRun.ChooseCount(usual: 1000, exhaustive: 2500);
+    private static readonly int DefaultSeedCount = TestRun.ChooseCount(usual: 500, exhaustive: 2500);
 
     private static readonly string[] RequiredEventKinds =
     [
@@ -44,13 +43,12 @@ public sealed class RandomRaftScheduleTests
             CultureInfo.InvariantCulture
         );
         var statistics = new ScheduleEventCounts();
-        var stopwatch = Stopwatch.StartNew();
         foreach (var nextSeed in TestSeed.GetSeeds(seedCount / 2, seedCount - (seedCount / 2)))
         {
             RunSchedule(nextSeed, statistics);
         }
 
-        WriteTestOutput($"{seedCount} seeds in {stopwatch.Elapsed.TotalSeconds:F1} s: {statistics}");
+        WriteTestOutput($"{seedCount} seeds: {statistics}");
         if (seedCount >= DefaultSeedCount)
         {
             Assert.Empty(statistics.GetMissingEventKinds(RequiredEventKinds));

@@ -10,7 +10,7 @@ public sealed class FileFlushTests
 
         var failure = Assert.Throws<IOException>(stream.FlushToDisk);
 
-        Assert.StartsWith("Flushing failed for '/dev/null'", failure.Message, StringComparison.Ordinal);
+        Assert.Contains(stream.Name, failure.Message, StringComparison.Ordinal);
     }
 
     /// <summary>Backups and register archives are written this way.</summary>

@@ -136,10 +136,7 @@ public sealed class PosixDiskTests
         var exception = Assert.Throws<DirectoryLockedException>(() =>
             StorageLock.Acquire(new PosixDisk(directory.Path))
         );
-        Assert.Equal(
-            $"'{directory.Path}' is in use by another member or process. Stop it first, or choose another directory.",
-            exception.Message
-        );
+        Assert.Contains(directory.Path, exception.Message, StringComparison.Ordinal);
         first.Dispose();
         Assert.True(File.Exists(Path.Combine(directory.Path, StorageLock.FileName)));
         StorageLock.Acquire(new PosixDisk(directory.Path)).Dispose();

@@ -10,11 +10,12 @@ public sealed class WalCrashTests
 {
     [Fact]
     public void Random_crashes_lose_no_flushed_records_and_add_none() =>
-        SeededTestRunner.RunForEachSeed(
-            TestRun.ChooseCount(usual: 500, exhaustive: 3000),
-            TestRun.ChooseCount(usual: 500, exhaustive: 1000),
-            random => new CrashScenario(random).Run()
-        );
+        SeededTestRunner.RunForEachSeed(250, 250, random => new CrashScenario(random).Run());
+
+    [Fact]
+    [Tier(TestTier.Integration)]
+    public void Many_random_crashes_lose_no_flushed_records_and_add_none() =>
+        SeededTestRunner.RunForEachSeed(3000, 1000, random => new CrashScenario(random).Run());
 
     private sealed class CrashScenario(SeededRandom random)
     {

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Ordo.Primitives;
 
 namespace Ordo.Storage.Tests;
@@ -53,14 +54,13 @@ internal static class WalTestHelpers
     public static byte[] CreatePayload(ulong number, int length = 40)
     {
         var random = new SeededRandom(number);
-        var bytes = new byte[length];
-        var bits = 0UL;
-        for (var i = 0; i < length; i++)
+        var words = new ulong[(length / sizeof(ulong)) + 1];
+        for (var i = 0; i < words.Length; i++)
         {
-            bytes[i] = (byte)(i % 8 == 0 ? bits = random.NextUInt64() : bits >>= 8);
+            words[i] = random.NextUInt64();
         }
 
-        return bytes;
+        return MemoryMarshal.AsBytes(words.AsSpan())[..length].ToArray();
     }
 
     /// <summary>Creates a disk with a log whose payloads come from <see cref="CreatePayload"/>.</summary>

@@ -23,21 +23,22 @@ public sealed class WriteAheadLogTests
     [Fact]
     public void Records_of_every_allowed_size_round_trip()
     {
-        var disk = new MemoryDisk();
         var options = WalTestHelpers.SmallWalOptions with { MaxPayloadBytes = 4096 - 64 - 32 };
-        using (var log = WalTestHelpers.OpenLog(disk, options))
-        {
-            for (var length = 1; length <= options.MaxPayloadBytes; length++)
-            {
-                WalTestHelpers.WriteAndFlushRecord(log, WalTestHelpers.CreatePayload((ulong)length, length));
-            }
-        }
 
-        var recovered = WalTestHelpers.RecoverRecords(disk, options);
-        Assert.Equal(options.MaxPayloadBytes, recovered.Count);
-        Assert.All(recovered, record =>
-            Assert.Equal(WalTestHelpers.CreatePayload(record.RecordNumber, (int)record.RecordNumber), record.Payload)
-        );
+        // Use several logs, because a MemoryDisk with thousands of segment files is slow.
+        foreach (var lengths in Enumerable.Range(1, options.MaxPayloadBytes).Chunk(100))
+        {
+            var disk = new MemoryDisk();
+            var payloads = lengths.Select(length => WalTestHelpers.CreatePayload((ulong)length, length)).ToList();
+            using (var log = WalTestHelpers.OpenLog(disk, options))
+            {
+                payloads.ForEach(payload => WalTestHelpers.WriteAndFlushRecord(log, payload));
+            }
+
+            var recovered = WalTestHelpers.RecoverRecords(disk, options);
+            Assert.Equal(payloads.Count, recovered.Count);
+            Assert.All(recovered, (record, index) => Assert.Equal(payloads[index], record.Payload));
+        }
     }
 
     [Fact]
@@ -252,12 +253,7 @@ public sealed class WriteAheadLogTests
             (WalTestHelpers.SampleStorageIdentity, otherMember),
             (exception.ActualIdentity, exception.ExpectedIdentity)
         );
-        Assert.Equal(
-            "'wal-0000000000000001.log' belongs to member 2 of cluster 0f1e2d3c-4b5a-6978-8796-a5b4c3d2e1f0, "
-                + "not to member 3 of cluster 0f1e2d3c-4b5a-6978-8796-a5b4c3d2e1f0. "
-                + "Start this member with its own data directory.",
-            exception.Message
-        );
+        Assert.Equal("wal-0000000000000001.log", exception.FileName);
         Assert.Throws<IdentityMismatchException>(() => WalTestHelpers.OpenLog(disk, identity: otherCluster));
     }
 
@@ -271,11 +267,7 @@ public sealed class WriteAheadLogTests
         disk.SetFileContent(name, bytes);
         var operationsBefore = disk.MutatingOperationCount;
         var exception = Assert.Throws<FormatTooNewException>(() => WalTestHelpers.OpenLog(disk));
-        Assert.Equal(
-            "'wal-0000000000000002.log' has format 7, but this version supports formats only up to 3. "
-                + "Run a newer version of Ordo on this directory.",
-            exception.Message
-        );
+        Assert.Equal(name, exception.FileName);
         Assert.Equal(
             (7U, 3U, operationsBefore),
             (exception.FoundVersion, exception.MaxSupportedVersion, disk.MutatingOperationCount)

@@ -162,28 +162,24 @@ public sealed class SnapshotStoreTests
     }
 
     [Fact]
-    public void Crash_leaves_the_old_or_the_new_snapshot_intact() => SeededTestRunner.RunForEachSeed(300, 300, random =>
+    public void Crash_leaves_the_old_or_the_new_snapshot_intact()
+    {
+        var oldState = CreateStateBytes(1000);
+        var newState = CreateStateBytes(SnapshotBlockSizeBytes + 500);
+        SeededTestRunner.RunForEachSeed(300, 300, random =>
         {
             var disk = new MemoryDisk();
             var store = SnapshotStore.Open(disk, WalTestHelpers.SampleStorageIdentity);
-            SaveSnapshotInRandomChunks(store, index: 1, CreateStateBytes(1000), random);
+            SaveSnapshotInRandomChunks(store, index: 1, oldState, random);
             disk.InjectFailureUntilRestart(random.Next(14));
-            var saved =
-                CaptureIOException(() =>
-                    SaveSnapshotInRandomChunks(store, index: 2, CreateStateBytes(SnapshotBlockSizeBytes + 500), random)
-                )
-                is null;
+            var saved = CaptureIOException(() => SaveSnapshotInRandomChunks(store, index: 2, newState, random)) is null;
             disk.SimulatePowerLoss(random);
             store = SnapshotStore.Open(disk, WalTestHelpers.SampleStorageIdentity);
-            Assert.Equal(
-                store.Latest!.LastIncludedIndex == 2
-                    ? CreateStateBytes(SnapshotBlockSizeBytes + 500)
-                    : CreateStateBytes(1000),
-                ReadLatestSnapshotBytes(store)
-            );
+            Assert.Equal(store.Latest!.LastIncludedIndex == 2 ? newState : oldState, ReadLatestSnapshotBytes(store));
             Assert.True(!saved || store.Latest.LastIncludedIndex == 2);
             Assert.Single(disk.ListFiles());
         });
+    }
 
     [Fact]
     public void Corrupt_byte_is_reported_with_the_offset_of_its_block()
