@@ -14,7 +14,7 @@ public sealed class ProgramTests
     [InlineData("--output=docs", "Use a new or empty directory.")]
     [InlineData("--output=README.md", "Use a new or empty directory.")]
     [Tier(TestTier.Integration)]
-    public async Task Invalid_option_is_rejected(string option, string message)
+    public async Task Invalid_option_is_rejected_with_an_explanation(string option, string message)
     {
         var result = await TestChildProcess.RunAsync(Repository.Root, Executable, [option]);
 
@@ -39,6 +39,7 @@ public sealed class ProgramTests
     [InlineData("raft", 120)]
     [InlineData("etcd", 60)]
     [Part(TestPart.Faults)]
+    [Kind(TestKind.Exclusive)]
     public Task Run_finds_no_violation(string backend, int seconds)
     {
         string[] options = [$"--backend={backend}", $"--seconds={seconds}", $"--seed={TestSeed.Get()}"];
@@ -51,6 +52,7 @@ public sealed class ProgramTests
     /// </summary>
     [Fact]
     [Part(TestPart.Faults)]
+    [Kind(TestKind.Exclusive)]
     public Task Run_finds_an_injected_bug() => AssertSucceedsAsync("injected-bugs", "fence-header-ignored");
 
     private static async Task AssertSucceedsAsync(params string[] arguments)

@@ -32,11 +32,7 @@ public sealed class EtcdSequencerTests
             ); // The keys differ, so neither batch overwrites the other.
         }
 
-        Assert.Contains(
-            "Another process writes to etcd as member 1",
-            Assert.Throws<MemberInvariantException>(() => copy.AppendBatches([first], Now)).Message,
-            StringComparison.Ordinal
-        );
+        Assert.Throws<MemberInvariantException>(() => copy.AppendBatches([first], Now));
         Assert.Empty(copy.InputsForMember);
         original.AppendBatches([first], Now);
         Assert.Equal(

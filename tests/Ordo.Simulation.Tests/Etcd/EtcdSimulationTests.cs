@@ -26,6 +26,18 @@ public sealed class EtcdSimulationTests
     };
 
     [Fact]
+    public void Invariants_hold_while_members_restart_and_keys_are_trimmed()
+    {
+        const ulong seed = 1;
+
+        var etcd = Simulate(seed, CreateProfile(seed) with { SnapshotIntervalBytes = 10_000 });
+
+        Assert.True(etcd.World.Counters.ProcessStarts > etcd.World.Hosts.Count, "No member restarted.");
+        Assert.True(etcd.TrimmedKeyCount > 0, "No key was trimmed from etcd.");
+    }
+
+    [Fact]
+    [Tier(TestTier.Integration)]
     public void Invariants_hold_under_member_and_etcd_faults()
     {
         var firstSeed = (ulong)TestSeed.Get();
@@ -34,17 +46,7 @@ public sealed class EtcdSimulationTests
         var counters = new SimulationCounters();
         for (var seed = firstSeed; seed < firstSeed + (ulong)count; seed++)
         {
-            var profile = SimulationProfile.CreateRandom(new SeededRandom(seed), "all") with
-            {
-                FaultTheme = EtcdFaultTheme,
-                BootstrapsByHandshake = false,
-                BootstrapsByClusterName = false,
-                HasRollingUpgrade = false,
-                HasLockClients = seed % 2 == 0,
-            };
-            var etcd = new SimulatedEtcd(seed, profile);
-            var violation = InvariantViolationException.RunAndCaptureViolation(etcd.World.Run);
-            Assert.True(violation is null, $"seed {seed}: {violation}");
+            var etcd = Simulate(seed, CreateProfile(seed));
             trimmed += etcd.TrimmedKeyCount;
             overwritten += etcd.OverwritingPutCount;
             counters.Add(etcd.World.Counters);
@@ -58,5 +60,23 @@ public sealed class EtcdSimulationTests
         Assert.True(counters.ExpiriesAfterInterruption > 0, "No lease expired after an outage, pause or restart.");
         Assert.True(counters.FencedWritesRejected > 0, "No client wrote after it had lost its lock.");
         Assert.True(counters.WatchEventsReceived > 0, "No client saw a change of the tree.");
+    }
+
+    private static SimulationProfile CreateProfile(ulong seed) =>
+        SimulationProfile.CreateRandom(new SeededRandom(seed), "all") with
+        {
+            FaultTheme = EtcdFaultTheme,
+            BootstrapsByHandshake = false,
+            BootstrapsByClusterName = false,
+            HasRollingUpgrade = false,
+            HasLockClients = seed % 2 == 0,
+        };
+
+    private static SimulatedEtcd Simulate(ulong seed, SimulationProfile profile)
+    {
+        var etcd = new SimulatedEtcd(seed, profile);
+        var violation = InvariantViolationException.RunAndCaptureViolation(etcd.World.Run);
+        Assert.True(violation is null, $"seed {seed}: {violation}");
+        return etcd;
     }
 }

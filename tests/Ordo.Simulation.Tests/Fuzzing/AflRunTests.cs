@@ -4,6 +4,7 @@ namespace Ordo.Simulation.Tests.Fuzzing;
 
 /// <summary>Runs the fuzzer with AFL++.</summary>
 [Part(TestPart.Fuzzing)]
+[Kind(TestKind.Exclusive)]
 public sealed class AflRunTests
 {
     [Fact(Timeout = OrdoTestFramework.LongTimeoutMs)]

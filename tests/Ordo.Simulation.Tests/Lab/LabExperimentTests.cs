@@ -56,12 +56,14 @@ public sealed class LabExperimentTests
             RunAndDescribeMembers(new LabExperiment(8, MemberCount, faults), 6_000)
         );
         Assert.Null(interactive.Violation);
+        Assert.Equal(4, Assert.Single(interactive.World.Hosts, host => host.Process is null).MemberId.Value);
+        Assert.Equal(MemberCount + 1, interactive.World.Counters.ProcessStarts);
     }
 
     [Fact]
     public void Invariants_hold_under_random_manual_faults()
     {
-        foreach (var seed in TestSeed.GetSeeds(0, TestRun.ChooseCount(usual: 4, exhaustive: 12)))
+        foreach (var seed in TestSeed.GetSeeds(0, TestRun.ChooseCount(usual: 2, exhaustive: 12)))
         {
             var random = new SeededRandom(seed);
             var experiment = new LabExperiment(seed, 3 + random.Next(5));

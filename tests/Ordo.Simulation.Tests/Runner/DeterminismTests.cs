@@ -27,28 +27,35 @@ public sealed class DeterminismTests
     {
         using var first = new HashingWriter();
         using var second = new HashingWriter();
-        SimulationResult.RunSeed(1, "locks", first);
+        var run = SimulationResult.RunSeed(1, "locks", first);
         SimulationResult.RunSeed(1, "locks", second);
+        Assert.True(run.Counters.LockHandovers > 0, "No client got a lock from another client.");
         Assert.Equal(first.Hash, second.Hash);
     }
 
     [Fact]
     public void Tracing_does_not_change_the_run()
     {
-        Assert.Equal(
-            SimulationResult.RunSeed(4, trace: new HashingWriter()).EventCount,
-            SimulationResult.RunSeed(4).EventCount
-        );
+        using var trace = new HashingWriter();
+        var tracedRun = SimulationResult.RunSeed(4, trace: trace);
+        Assert.NotEqual(0, trace.LineCount);
+        Assert.Equal(SimulationResult.RunSeed(4).EventCount, tracedRun.EventCount);
     }
 
     [Fact]
     public void Different_seeds_produce_different_traces()
     {
-        using var first = new HashingWriter();
-        using var second = new HashingWriter();
-        SimulationResult.RunSeed(5, trace: first);
-        SimulationResult.RunSeed(6, trace: second);
-        Assert.NotEqual(first.Hash, second.Hash);
+        Assert.NotEqual(HashFirstSecond(seed: 5), HashFirstSecond(seed: 6));
+
+        // The trace of a whole run starts with its seed, so it would differ even if the events were the same.
+        static ulong HashFirstSecond(ulong seed)
+        {
+            using var trace = new HashingWriter();
+            var world = new SimulationWorld(seed, LabExperiment.CreateProfile(memberCount: 3), trace);
+            world.BootstrapCluster();
+            world.RunUntil(world.EventQueue.Now + TimeSpan.FromSeconds(1));
+            return trace.Hash;
+        }
     }
 
     /// <summary>Hashes and counts lines without storing them.</summary>

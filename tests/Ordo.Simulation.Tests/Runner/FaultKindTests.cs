@@ -8,7 +8,7 @@ public sealed class FaultKindTests
     public void Reports_uncovered_fault_kinds_and_counters_after_100_seeds()
     {
         var totals = new RunTotals();
-        var run = SimulationResult.RunSeed(1);
+        var run = SimulationResult.RunSeed(4);
         for (var seeds = 0; seeds < 99; seeds++)
         {
             totals.Add(run);
@@ -16,13 +16,15 @@ public sealed class FaultKindTests
 
         Assert.Empty(totals.GetMissingCoverage());
         totals.Add(run);
-        var zeroCounters = RunTotals.RequiredNonZeroCounterNames.Where(name =>
-            run.Counters.GetAll().Single(counter => counter.Name == name).Count == 0
-        );
-        Assert.Equal(
-            FaultKind.All.Select(kind => kind.Name).Except(run.FaultCounts.Keys),
-            totals.GetMissingCoverage().Except(RunTotals.RequiredNonZeroCounterNames)
-        );
+        var zeroCounters = RunTotals
+            .RequiredNonZeroCounterNames.Where(name =>
+                run.Counters.GetAll().Single(counter => counter.Name == name).Count == 0
+            )
+            .ToList();
+        var missingFaultKinds = FaultKind.All.Select(kind => kind.Name).Except(run.FaultCounts.Keys).ToList();
+        Assert.InRange(missingFaultKinds.Count, 1, FaultKind.All.Count - 1);
+        Assert.InRange(zeroCounters.Count, 1, RunTotals.RequiredNonZeroCounterNames.Length - 1);
+        Assert.Equal(missingFaultKinds, totals.GetMissingCoverage().Except(RunTotals.RequiredNonZeroCounterNames));
         Assert.Equal(
             zeroCounters,
             totals

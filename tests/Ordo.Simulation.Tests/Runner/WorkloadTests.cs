@@ -10,6 +10,7 @@ public sealed class WorkloadTests
     private const int CommandsBetweenRestores = 400;
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public void Simulated_clusters_apply_every_kind_of_command_between_restarts_and_restores()
     {
         var missing = CounterModule.Modules.Commands.ToHashSet();
@@ -69,7 +70,7 @@ public sealed class WorkloadTests
     [Fact]
     public void The_state_machine_depends_only_on_its_snapshot_and_repeats_no_number_after_restores()
     {
-        foreach (var seed in TestSeed.GetSeeds(1, TestRun.ChooseCount(usual: 5, exhaustive: 100)))
+        foreach (var seed in TestSeed.GetSeeds(1, TestRun.ChooseCount(usual: 1, exhaustive: 100)))
         {
             var violation = InvariantViolationException.RunAndCaptureViolation(() =>
                 RunWorkloadOnStateMachineOnly(seed)

@@ -48,9 +48,8 @@ internal sealed class ReadinessProber(SimulationWorld world)
         }
     }
 
-    private static InvariantViolationException CreateViolation(string description) => new("Readiness", description);
-
-    private void Probe(MemberProcess process, Action<Readiness> onCompleted)
+    /// <summary>Probes one member, and checks the answer before passing it on.</summary>
+    public void Probe(MemberProcess process, Action<Readiness> onCompleted)
     {
         var acknowledged = world.Checkers.LinearizabilityChecker.HighestAcknowledgedPosition;
         process.ProbeReadiness(ProbeTimeout, readiness =>
@@ -68,6 +67,8 @@ internal sealed class ReadinessProber(SimulationWorld world)
             onCompleted(readiness);
         });
     }
+
+    private static InvariantViolationException CreateViolation(string description) => new("Readiness", description);
 
     private static void CheckReadyMember(MemberProcess process, ulong acknowledgedPosition)
     {

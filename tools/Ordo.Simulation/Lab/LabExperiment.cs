@@ -85,7 +85,7 @@ internal sealed class LabExperiment
     /// Creates a profile with about 50 requests per second, frequent snapshots, and enough latency to make messages
     /// visible in flight.
     /// </summary>
-    private static SimulationProfile CreateProfile(int memberCount) =>
+    public static SimulationProfile CreateProfile(int memberCount) =>
         new()
         {
             MemberCount = memberCount,

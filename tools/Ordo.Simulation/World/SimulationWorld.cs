@@ -173,7 +173,7 @@ internal sealed partial class SimulationWorld
         }
 
         RunUntilMinOperations();
-        ClientsStopAt = EventQueue.Now;
+        StopClients();
         WaitForConvergence();
         WaitUntilAbandonedLeasesExpire();
         readinessProber.CheckAllMembersAreReady();
@@ -254,6 +254,9 @@ internal sealed partial class SimulationWorld
         _clients.ForEach(client => client.Start());
     }
 
+    /// <summary>Lets the clients finish their pending requests, but start no new ones.</summary>
+    public void StopClients() => ClientsStopAt = EventQueue.Now;
+
     /// <summary>Runs all events that are due before the given time.</summary>
     public void RunUntil(Instant instant)
     {
@@ -269,7 +272,7 @@ internal sealed partial class SimulationWorld
     /// still catch up after the clients have stopped, which <see cref="WaitForConvergence"/> checks.
     /// </remarks>
     /// <returns>Whether all members are voters.</returns>
-    private bool WaitUntilReplacedMembersAreVoters()
+    public bool WaitUntilReplacedMembersAreVoters()
     {
         var deadline = EventQueue.Now + ConvergenceTimeout;
         while (MembershipFaults.ActiveFaultCount > 0 && EventQueue.Now < deadline)
@@ -328,7 +331,7 @@ internal sealed partial class SimulationWorld
     /// chunks are small and the network reorders them. The disk that the caller has stalled is not repaired during this
     /// wait. If the transfer stalls or times out, clients still get no results, and the caller's liveness check fails.
     /// </remarks>
-    private void WaitWhileSnapshotTransferBlocksQuorum()
+    public void WaitWhileSnapshotTransferBlocksQuorum()
     {
         var maxStall = LivenessChecker.GetMaxStall(Profile.MinElectionTimeout);
         var deadline = EventQueue.Now + ConvergenceTimeout;
@@ -359,7 +362,8 @@ internal sealed partial class SimulationWorld
         }
     }
 
-    private void WaitForConvergence()
+    /// <summary>Waits until the clients have stopped and all members are voters with the same state.</summary>
+    public void WaitForConvergence()
     {
         var deadline = EventQueue.Now + ConvergenceTimeout;
         while (
