@@ -19,34 +19,11 @@ internal static class OrdoProgram
     public static int Run(string[] args, params (string Name, Func<CliCommand> Create)[] extraCommands)
     {
         StandardOutput.InstallAsConsoleOut();
-        if (FindCommandName(args) == "help")
-        {
-            var index = Array.IndexOf(args, "help");
-            args = [.. args[..index], .. args[(index + 1)..], "--help"];
-        }
-
-        var commands = CommandCatalog.Create(extraCommands);
-        var invoked = commands.Find(command => command.Name == FindCommandName(args));
-        var parsed = CreateRootCommand(invoked, commands)
-            .Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
-        if (parsed.Action is null or ParseErrorAction || NamesUnknownCommand(parsed))
-        {
-            return PrintErrorAndReturnExitCode(FormatUsageError(parsed), CommandException.UsageExitCode);
-        }
-
-        // The reference systems keep the command lines of their originals, and check their own arguments.
-        if (invoked?.Group != CommandCatalog.ReferenceSystems && FindUnknownOption(parsed) is { } option)
-        {
-            return PrintErrorAndReturnExitCode(
-                $"Unknown option '{option}'. See '{GetCommandPath(parsed.CommandResult)} --help'. "
-                    + "Anything after '--' is not read as an option.",
-                CommandException.UsageExitCode
-            );
-        }
-
-        WarnAboutUnknownEnvironmentVariables(args);
         try
         {
+            var parsed = Parse(args, extraCommands);
+            WarnAboutUnknownEnvironmentVariables(args);
+
             // Long-running commands handle signals themselves. A signal terminates the others immediately.
             return parsed.Invoke(
                 new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null }
@@ -70,6 +47,38 @@ internal static class OrdoProgram
         }
     }
 
+    /// <summary>Parses and validates the arguments, but does not run the command.</summary>
+    /// <exception cref="CommandException">The arguments are invalid.</exception>
+    public static ParseResult Parse(string[] args, params (string Name, Func<CliCommand> Create)[] extraCommands)
+    {
+        if (FindCommandName(args) == "help")
+        {
+            var index = Array.IndexOf(args, "help");
+            args = [.. args[..index], .. args[(index + 1)..], "--help"];
+        }
+
+        var commands = CommandCatalog.Create(extraCommands);
+        var invoked = commands.Find(command => command.Name == FindCommandName(args));
+        var parsed = CreateRootCommand(invoked, commands)
+            .Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
+        if (parsed.Action is null or ParseErrorAction || NamesUnknownCommand(parsed))
+        {
+            throw new CommandException(FormatUsageError(parsed), CommandException.UsageExitCode);
+        }
+
+        // The reference systems keep the command lines of their originals, and check their own arguments.
+        if (invoked?.Group != CommandCatalog.ReferenceSystems && FindUnknownOption(parsed) is { } option)
+        {
+            throw new CommandException(
+                $"Unknown option '{option}'. See '{GetCommandPath(parsed.CommandResult)} --help'. "
+                    + "Anything after '--' is not read as an option.",
+                CommandException.UsageExitCode
+            );
+        }
+
+        return parsed;
+    }
+
     /// <summary>Finds a misspelled option, which the parser would otherwise accept as a name or as data.</summary>
     private static string? FindUnknownOption(ParseResult parsed)
     {
@@ -88,10 +97,11 @@ internal static class OrdoProgram
 
     private static void WarnAboutUnknownEnvironmentVariables(string[] args)
     {
-        // Print no warnings during shell completion. Also print none in a child process, because its parent has already
-        // printed them.
+        // Print no warnings for `ordo help` or during shell completion. Also print none in a child process, because its
+        // parent has already printed them.
         if (
             FindCommandName(args) is not { } commandName
+            || commandName == "help"
             || commandName.StartsWith('[')
             || args.Contains(ParentWatcher.ExitOnStdinCloseArgument)
         )

@@ -10,12 +10,12 @@ using Ordo.Storage;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests that a cluster restored from an online backup does not issue any ID twice.</summary>
-public sealed class BackupTests
+public sealed class BackupTests(SharedMember shared)
 {
     [Fact]
     public async Task Restored_cluster_does_not_reissue_IDs_issued_after_the_backup()
     {
-        await using var cluster = await OrdoUpCluster.StartAsync();
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
         await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--count", "10");
         await cluster.RunOrdoAndGetOutputAsync("next", "tickets", "--key", "k");
         await cluster.RunOrdoAndGetOutputAsync("topic", "publish", "news", "hello");
@@ -128,6 +128,7 @@ public sealed class BackupTests
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Separately_started_members_bootstrap_from_the_restored_member()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3);
@@ -354,17 +355,18 @@ public sealed class BackupTests
     [Fact]
     public async Task Scheduled_backup_retains_the_configured_number_of_files()
     {
-        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        var cluster = await shared.GetClusterAsync();
+        var directory = SharedMember.CreateUniqueName();
         await using var backup = TestChildProcess.Start(
             cluster.WorkingDirectory,
             Repository.OrdoExecutablePath,
-            ["backup", "kept/", "--every", "1s", "--keep", "2"],
+            ["backup", $"{directory}/", "--every", "1s", "--keep", "2"],
             cluster.ClientEnvironmentVariables
         );
         for (var i = 0; i < 3; i++)
         {
             await backup.WaitForNextOutputLineAsync(line =>
-                line.StartsWith("wrote kept/ordo-", StringComparison.Ordinal)
+                line.StartsWith($"wrote {directory}/ordo-", StringComparison.Ordinal)
             );
         }
 
@@ -373,7 +375,7 @@ public sealed class BackupTests
         Assert.Equal(
             writtenFiles.TakeLast(2),
             Directory
-                .GetFiles(Path.Combine(cluster.WorkingDirectory, "kept"))
+                .GetFiles(Path.Combine(cluster.WorkingDirectory, directory))
                 .Select(file => Path.GetRelativePath(cluster.WorkingDirectory, file))
                 .Order(StringComparer.Ordinal)
         );

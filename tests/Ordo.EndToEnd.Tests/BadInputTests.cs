@@ -9,59 +9,31 @@ using Ordo.Replication.Wire;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests that invalid input produces one clear error and does not affect other members or clients.</summary>
-public sealed class BadInputTests
+public sealed class BadInputTests(SharedMember shared)
 {
     private const string ClusterMismatchMessage = "belongs to cluster";
 
+    /// <remarks>The errors that need only the parser are tested in <c>Ordo.Cli.Tests</c>.</remarks>
     [Theory]
-    [InlineData("is missing", new string[0])]
+    [Kind(TestKind.Deterministic)]
     [InlineData("no 'ordo nxt'", "nxt")]
-    [InlineData("'NAME' missing", "next")]
-    [InlineData("'--cuont'", "next", "invoices", "--cuont", "3")]
-    [InlineData("--count must be 1 to 100000, not '0'", "next", "invoices", "--count", "0")]
-    [InlineData("1 to 200 characters", "next", "in voices")]
-    [InlineData("visible ASCII", "next", "invoices", "--key", "ä")]
     [InlineData("host:port", "next", "invoices", "--server", "nowhere")]
-    [InlineData("cannot be used in a URL", "next", ".")]
-    [InlineData("cannot be used in a URL", "seq", "show", "..")]
-    [InlineData("--set must be KEY=VALUE, not 'bla'", "serve", "--set", "bla")]
     [InlineData("is a directory", "serve", "--config", "/")]
-    [InlineData("no 'ordo seq rename'", "seq", "rename", "a", "b")]
-    [InlineData("--key-retention must be 1 second to 30 days", "seq", "set", "invoices", "--key-retention", "31d")]
     [InlineData("needs --yes; nothing was removed", "seq", "rm", "invoices")]
     [InlineData("needs --yes; nothing was removed", "topic", "rm", "news")]
-    [InlineData(
-        "--max-age must be 1 second to 36500 days, or 0 for no limit",
-        "topic",
-        "create",
-        "news",
-        "--max-age",
-        "long"
-    )]
-    [InlineData("OFFSET must be 1 or more, not '0'", "topic", "skip", "news", "0")]
     [InlineData("the command is missing", "lock", "job")]
     [InlineData("The name of the lock", "lock", "--", "echo", "hello")]
     [InlineData("Unexpected argument 'now'", "lock", "job", "now", "--", "true")]
-    [InlineData("Unknown option '-json'", "next", "-json")]
-    [InlineData("Unknown option '--jsno'", "topic", "publish", "news", "--jsno")]
-    [InlineData("Unknown option '--jsno'", "backup", "--jsno")]
-    [InlineData("Unknown option '--nowait'", "lock", "job", "--nowait", "--", "true")]
-    [InlineData("--ttl must be 1 second to 1 hour", "lock", "job", "--ttl", "2h", "--", "true")]
-    [InlineData("--limit must be 1 to 1000", "lock", "job", "--limit", "0", "--", "true")]
-    [InlineData("1 to 200 characters", "locks", "a job")]
-    [InlineData("ID must be 1 or more, not 'job'", "lease", "revoke", "job")]
-    [InlineData("--fence must be NAME=TOKEN", "next", "invoices", "--fence", "")]
-    [InlineData("--fence must be NAME=TOKEN", "topic", "publish", "news", "--fence", "job=0")]
-    [InlineData("Invalid path '/app/'", "tree", "create", "/app/")]
-    [InlineData("Unknown option '--parnets'", "tree", "create", "/app", "--parnets")]
-    [InlineData("cannot be combined with --ttl", "tree", "create", "/app", "--container", "--ttl", "1h")]
     [InlineData("DATA or --file", "tree", "set", "/app", "text", "--file", "data")]
     [InlineData("needs --yes", "tree", "rm", "/app", "--recursive")]
-    [InlineData("cannot be combined", "tree", "rm", "/app", "--recursive", "--yes", "--expect-version", "1")]
-    [InlineData("--step must be 1 to 1000000000", "seq", "create", "invoices", "--step", "-1")]
-    [InlineData("--members must be 1 to 9, not '10'", "up", "--members", "10")]
     [InlineData("--host must be a name or an address, without a port, not ''", "certs", "dev", "--host", "")]
     [InlineData("--host must be a name or an address, without a port, not 'a b'", "certs", "dev", "--host", "a b")]
+    [InlineData("host:port", "bench", "next", "--server", "nowhere")]
+    [InlineData("Omit --step", "seq", "create", "a", "--format", "{id}", "--step", "2")]
+    [InlineData("year, quarter, month, week or day", "seq", "create", "a", "--format", "{id}", "--period", "hour")]
+    [InlineData("Add --date", "next", "a", "--series", "A")]
+    [InlineData("need a format", "seq", "create", "a", "--period", "year")]
+    [InlineData("must be an ID", "seq", "register", "a", "--from", "soon")]
     public async Task Invalid_arguments_report_one_error_and_exit_with_code_2(
         string expectedError,
         params string[] arguments
@@ -77,6 +49,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
+    [Kind(TestKind.Deterministic)]
     public async Task Invalid_ORDO_SERVER_reports_one_error()
     {
         var environment = new Dictionary<string, string> { ["ORDO_SERVER"] = "nowhere" };
@@ -90,6 +63,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
+    [Kind(TestKind.Deterministic)]
     public async Task Wal_command_reports_a_path_without_a_log()
     {
         using var folder = new TemporaryFolder();
@@ -102,95 +76,24 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public async Task Every_command_has_help_with_an_example()
-    {
-        string[] commands =
-        [
-            "up",
-            "serve",
-            "next",
-            "client",
-            "context",
-            "context add",
-            "context use",
-            "context ls",
-            "context rm",
-            "cluster health",
-            "cluster settings",
-            "access whoami",
-            "backup verify",
-            "seq",
-            "seq ls",
-            "seq create",
-            "seq show",
-            "seq set",
-            "seq rm",
-            "seq register",
-            "seq void",
-            "seq close",
-            "seq check",
-            "topic",
-            "topic ls",
-            "topic create",
-            "topic show",
-            "topic set",
-            "topic rm",
-            "topic publish",
-            "topic read",
-            "topic move",
-            "topic skip",
-            "topic trim",
-            "lock",
-            "locks",
-            "lease",
-            "lease list",
-            "lease revoke",
-            "tree",
-            "tree ls",
-            "tree get",
-            "tree set",
-            "tree create",
-            "tree rm",
-            "tree watch",
-            "cluster",
-            "cluster status",
-            "wal",
-            "bench",
-            "bench next",
-            "demo",
-            "completion",
-        ];
-        foreach (var command in commands)
-        {
-            var help = (
-                await TestChildProcess.RunOrdoAsync(Path.GetTempPath(), [.. command.Split(' '), "--help"])
-            ).AssertSuccess();
-            var examples = help.SkipWhile(line => line != "Examples:");
-            Assert.Contains(examples, line => line.StartsWith($"  ordo {command}", StringComparison.Ordinal));
-        }
-    }
-
-    [Fact]
     public async Task Removing_a_sequence_in_a_terminal_requires_retyping_its_name()
     {
-        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-        await cluster.RunOrdoAndGetOutputAsync("next", "tickets");
+        var cluster = await shared.GetClusterAsync();
+        var sequence = SharedMember.CreateUniqueName();
+        var server = cluster.GetMemberClient(1).ApiAddress;
+        await cluster.RunOrdoAndGetOutputAsync("next", sequence);
         var mismatched = await RemoveInTerminalAsync("other\n");
         Assert.Contains(mismatched.OutputLines, line => line.Contains("nothing was removed", StringComparison.Ordinal));
-        Assert.Equal(["2"], await cluster.RunOrdoAndGetOutputAsync("next", "tickets"));
-        var confirmed = await RemoveInTerminalAsync("tickets\n");
+        Assert.Equal(["2"], await cluster.RunOrdoAndGetOutputAsync("next", sequence));
+        var confirmed = await RemoveInTerminalAsync($"{sequence}\n");
         Assert.Equal((1, 0), (mismatched.ExitCode, confirmed.ExitCode));
-        (await cluster.RunOrdoAsync("next", "tickets")).AssertFailedWithOneErrorLine(1, "was removed", "start 3");
+        (await cluster.RunOrdoAsync("next", sequence)).AssertFailedWithOneErrorLine(1, "was removed", "start 3");
 
         Task<ProcessResult> RemoveInTerminalAsync(string input) =>
             TestChildProcess.RunAsync(
                 Path.GetTempPath(),
                 "script",
-                [
-                    "-qec",
-                    $"'{Repository.OrdoExecutablePath}' seq rm tickets --server {cluster.GetMemberClient(1).ApiAddress}",
-                    "/dev/null",
-                ],
+                ["-qec", $"'{Repository.OrdoExecutablePath}' seq rm {sequence} --server {server}", "/dev/null"],
                 input: input
             );
     }
@@ -212,7 +115,7 @@ public sealed class BadInputTests
     [Fact]
     public async Task Rejected_request_prints_the_server_message_and_exits_with_code_1()
     {
-        await using var cluster = await OrdoUpCluster.StartAsync();
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
         (await cluster.RunOrdoAsync("seq", "show", "nothing")).AssertFailedWithOneErrorLine(1, "no sequence 'nothing'");
         Assert.Equal(
             ["created tickets"],
@@ -258,6 +161,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
+    [Kind(TestKind.Deterministic)]
     public async Task Up_fails_before_starting_anything_if_a_port_is_in_use()
     {
         using var folder = new TemporaryFolder();
@@ -270,6 +174,7 @@ public sealed class BadInputTests
     }
 
     [Theory]
+    [Kind(TestKind.Deterministic)]
     [InlineData("page")]
     [InlineData("/proc/ordo")]
     public async Task Unwritable_data_directory_reports_one_error(string data)
@@ -288,6 +193,7 @@ public sealed class BadInputTests
     }
 
     [Theory]
+    [Kind(TestKind.Deterministic)]
     [InlineData("ca.pem", "ca.key")]
     [InlineData("ca.key", "ca.pem")]
     public async Task Certs_does_not_overwrite_an_incomplete_CA(string present, string missing)
@@ -303,13 +209,13 @@ public sealed class BadInputTests
     [Fact]
     public async Task Nonlocal_listen_address_reports_one_error()
     {
-        await using var cluster = await OrdoServeCluster.StartAsync(3);
-        await cluster.KillMemberAsync(2);
+        await using var cluster = await OrdoServeCluster.StartAsync(1);
+        await cluster.KillMemberAsync(1);
         var serve = await TestChildProcess.RunOrdoAsync(
             cluster.WorkingDirectory,
             "serve",
             "--member",
-            "2",
+            "1",
             "--set",
             "listen=192.0.2.1"
         );
@@ -319,7 +225,8 @@ public sealed class BadInputTests
     [Fact]
     public async Task Second_up_on_the_same_data_fails_and_the_first_keeps_running()
     {
-        await using var cluster = await OrdoUpCluster.StartAsync();
+        var cluster = await shared.GetClusterAsync();
+        var sequence = SharedMember.CreateUniqueName();
         (await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, "up")).AssertFailedWithOneErrorLine(1, "in use");
         var member = await TestChildProcess.RunOrdoAsync(
             cluster.WorkingDirectory,
@@ -330,7 +237,7 @@ public sealed class BadInputTests
             "1"
         );
         member.AssertFailedWithOneErrorLine(1, "in use");
-        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
+        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync(sequence)).FirstIssuedId);
     }
 
     [Fact]
@@ -407,6 +314,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Member_with_the_directory_of_another_cluster_cannot_join()
     {
         await using var otherCluster = await OrdoServeCluster.StartAsync(3);
@@ -426,6 +334,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Member_with_a_newer_log_format_exits_and_the_others_keep_serving()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3);
@@ -446,6 +355,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Voter_with_an_emptied_directory_neither_votes_nor_acknowledges()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");

@@ -20,12 +20,11 @@ public sealed class BenchTests
     ];
 
     /// <summary>The benchmark tool for contributors, which is <c>ordo</c> with additional commands.</summary>
-    private static readonly string BenchmarksExecutablePath = Repository.GetExecutablePath(
-        "Ordo.Benchmarks",
-        "Ordo.Benchmarks"
-    );
+    private static string BenchmarksExecutablePath =>
+        Repository.GetExecutablePath("Ordo.Benchmarks", "Ordo.Benchmarks");
 
     [Fact]
+    [Kind(TestKind.Exclusive)]
     public async Task Benchmarks_a_temporary_cluster_and_cleans_up()
     {
         using var folder = new TemporaryFolder();
@@ -72,6 +71,8 @@ public sealed class BenchTests
     }
 
     [Fact]
+    [Part(TestPart.Benchmarks)]
+    [Kind(TestKind.Exclusive)]
     public async Task Benchmarks_a_running_cluster_and_removes_its_sequences()
     {
         await using var cluster = await OrdoUpCluster.StartAsync();
@@ -100,6 +101,8 @@ public sealed class BenchTests
     }
 
     [Fact]
+    [Part(TestPart.Benchmarks)]
+    [Kind(TestKind.Exclusive)]
     public async Task Restart_benchmark_reports_metrics_for_every_member()
     {
         var report = await RunBenchmarkAsync("restart", "--ids", "2000");
@@ -113,6 +116,8 @@ public sealed class BenchTests
     }
 
     [Fact]
+    [Part(TestPart.Benchmarks)]
+    [Kind(TestKind.Exclusive)]
     public async Task Embedded_benchmark_reports_results_and_cleans_up()
     {
         var report = await RunBenchmarkAsync("embedded", "--seconds", "0.5", "--warm-up", "0.1", "--callers", "1,8");
@@ -124,6 +129,8 @@ public sealed class BenchTests
     }
 
     [Theory]
+    [Part(TestPart.Benchmarks)]
+    [Kind(TestKind.Exclusive)]
     [InlineData(3, "bench", "next")]
     [InlineData(9, "compare", "--systems", "ordo", "etcd")] // The count includes one supervising shell per etcd process.
     public async Task Interrupt_stops_the_members_and_removes_their_data(int expectedProcesses, params string[] command)
@@ -152,6 +159,8 @@ public sealed class BenchTests
     }
 
     [Fact]
+    [Part(TestPart.Benchmarks)]
+    [Kind(TestKind.Exclusive)]
     public async Task Interrupt_removes_the_sequences_from_a_running_cluster()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(1);
@@ -203,6 +212,7 @@ public sealed class BenchTests
     }
 
     [Fact]
+    [Kind(TestKind.Deterministic)]
     public async Task Rejects_a_data_directory_on_tmpfs()
     {
         Prerequisite.Require(Directory.Exists("/dev/shm"), "the directory /dev/shm");
@@ -213,6 +223,8 @@ public sealed class BenchTests
     }
 
     [Fact]
+    [Part(TestPart.Benchmarks)]
+    [Kind(TestKind.Deterministic)]
     public async Task Missing_etcd_error_names_the_package_to_install()
     {
         var environment = new Dictionary<string, string> { ["PATH"] = "/nowhere" };
@@ -225,27 +237,6 @@ public sealed class BenchTests
             )
         ).AssertFailedWithOneErrorLine(1, "package etcd-server");
     }
-
-    [Theory]
-    [InlineData("command is missing", "bench")]
-    [InlineData(
-        "--callers must be numbers from 1 to 65536, such as 1,64,256, not '1,x'",
-        "bench",
-        "next",
-        "--callers",
-        "1,x"
-    )]
-    [InlineData("--callers must be", "bench", "next", "--callers", "0")]
-    [InlineData("--seconds must be 0.1 to 600 seconds, not 'x'", "bench", "next", "--seconds", "x")]
-    [InlineData("cannot be combined with --server", "bench", "next", "--members", "3", "--server", "7410")]
-    [InlineData("host:port", "bench", "next", "--server", "nowhere")]
-    [InlineData("--sekunden", "bench", "next", "--sekunden", "1")]
-    public async Task Invalid_arguments_report_one_error(string expectedError, params string[] arguments) =>
-        (await TestChildProcess.RunOrdoAsync(Path.GetTempPath(), arguments)).AssertFailedWithOneErrorLine(
-            2,
-            "ordo: ",
-            expectedError
-        );
 
     [Fact]
     public async Task Unreachable_cluster_reports_one_error()

@@ -3,6 +3,7 @@ using System.Text.Json;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests <c>ordo demo</c>, which kills the leader and shows that no ID is lost.</summary>
+[Kind(TestKind.Exclusive)]
 public sealed class DemoCommandTests
 {
     private static readonly string[] ShortRunArguments = ["demo", "--kills", "1", "--seconds", "0.2"];
@@ -20,6 +21,7 @@ public sealed class DemoCommandTests
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Reports_results_as_JSON()
     {
         var report = JsonDocument
@@ -40,6 +42,7 @@ public sealed class DemoCommandTests
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Interrupt_stops_the_members_and_prints_a_summary()
     {
         await using var demo = TestChildProcess.StartOrdo(Path.GetTempPath(), "demo", "--seconds", "60");
@@ -56,6 +59,7 @@ public sealed class DemoCommandTests
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Renders_a_table_in_an_80_column_terminal()
     {
         Prerequisite.RequirePrograms("script");
@@ -75,14 +79,4 @@ public sealed class DemoCommandTests
         Assert.Contains("killed", screen, StringComparison.Ordinal);
         Assert.Contains("none lost, none duplicated", screen, StringComparison.Ordinal);
     }
-
-    [Theory]
-    [InlineData("--kills must be 0 to 1000, not 'many'", "demo", "--kills", "many")]
-    [InlineData("--seconds must be 0.1 to 600 seconds, not '0'", "demo", "--seconds", "0")]
-    public async Task Invalid_arguments_report_one_error(string expectedError, params string[] arguments) =>
-        (await TestChildProcess.RunOrdoAsync(Path.GetTempPath(), arguments)).AssertFailedWithOneErrorLine(
-            2,
-            "ordo: ",
-            expectedError
-        );
 }

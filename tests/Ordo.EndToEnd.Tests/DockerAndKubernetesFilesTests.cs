@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Ordo.EndToEnd.Tests.Clusters;
 using YamlDotNet.Serialization;
 
 namespace Ordo.EndToEnd.Tests;
@@ -10,7 +9,7 @@ namespace Ordo.EndToEnd.Tests;
 /// Checks the Ordo configuration and health probes in <c>deploy/Dockerfile</c> and <c>deploy/kubernetes.yaml</c>
 /// against the executable, without running a container.
 /// </summary>
-public sealed class DockerAndKubernetesFilesTests
+public sealed class DockerAndKubernetesFilesTests(SharedMember shared)
 {
     private const string ConfigPathInContainer = "/etc/ordo/ordo.json";
 
@@ -21,6 +20,7 @@ public sealed class DockerAndKubernetesFilesTests
     private static JsonNode ContainerSpec => StatefulSetSpec["template"]!["spec"]!["containers"]![0]!;
 
     [Fact]
+    [Kind(TestKind.Deterministic)]
     public async Task Each_pod_gets_the_member_ID_ports_and_volume_from_the_manifest()
     {
         using var folder = new TemporaryFolder();
@@ -51,7 +51,7 @@ public sealed class DockerAndKubernetesFilesTests
     [Fact]
     public async Task Member_responds_to_the_readiness_and_liveness_probes()
     {
-        await using var cluster = await OrdoServeCluster.StartAsync(1);
+        var cluster = await shared.GetClusterAsync();
         foreach (var probe in new[] { "readinessProbe", "livenessProbe" })
         {
             var path = (string)ContainerSpec[probe]!["httpGet"]!["path"]!;

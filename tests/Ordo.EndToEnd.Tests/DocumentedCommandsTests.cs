@@ -19,7 +19,6 @@ public sealed partial class DocumentedCommandsTests
     public static TheoryData<string> MarkdownPagePaths =>
         [
             "README.md docs/getting-started/command-line.md docs/guides/document-numbers.md",
-            "CONTRIBUTING.md",
             "docs/reference/cli.md",
             .. Directory
                 .GetFiles(Path.Combine(Repository.Root, "docs", "guides", "migration"), "*.md")
@@ -63,7 +62,14 @@ public sealed partial class DocumentedCommandsTests
         Assert.True(commandCount >= 3, $"Expected at least 3 commands in {pages}, but found {commandCount}.");
     }
 
+    [Fact]
+    [Kind(TestKind.Exclusive)]
+    public Task Commands_for_contributors_succeed_including_their_benchmark() =>
+        Every_documented_command_succeeds_and_prints_the_documented_output("CONTRIBUTING.md");
+
     [Theory]
+    [Part(TestPart.Benchmarks)]
+    [Kind(TestKind.Exclusive)]
     [InlineData("./ordo bench next")]
     [InlineData($"{BenchmarksCommandPrefix} readers")]
     [InlineData($"{BenchmarksCommandPrefix} embedded")]
@@ -97,7 +103,8 @@ public sealed partial class DocumentedCommandsTests
     }
 
     [Theory]
-    [Tier(TestTier.All)]
+    [Part(TestPart.Benchmarks)]
+    [Kind(TestKind.Exclusive)]
     [InlineData("compare", "--callers 8 --rates 100 --warm-up-rounds 0 --rounds 1 --seconds 0.1", "No ID was lost")]
     [InlineData("scale", "--max-members 3 --rounds 1 --seconds 0.1", "No ID was lost")]
     [InlineData("key-capacity", "--keys 2000 --rounds 1 --requests 100", "ready s")]
@@ -126,6 +133,7 @@ public sealed partial class DocumentedCommandsTests
     }
 
     [Fact]
+    [Kind(TestKind.Deterministic)]
     public async Task Documented_scripts_exist_and_accept_their_arguments()
     {
         var help = string.Join(

@@ -25,6 +25,8 @@ public sealed class EntityFrameworkCrashTests
 
     /// <summary>Kills two instances of an application, and Ordo's leader, while they save and void numbers.</summary>
     [Theory]
+    [Part(TestPart.Variants)]
+    [Kind(TestKind.Exclusive)]
     [InlineData("SQLite")]
     [InlineData("PostgreSQL")]
     public async Task Every_number_is_either_saved_or_void(string provider)

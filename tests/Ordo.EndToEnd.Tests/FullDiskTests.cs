@@ -1,4 +1,5 @@
 using System.Net;
+using Ordo.Client;
 using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests;
@@ -18,6 +19,7 @@ public sealed class FullDiskTests
         await using var cluster = await OrdoServeCluster.StartAsync(3, SmallSegmentSettings, cluster =>
             disk = cluster.MountSmallDisk(1, mebibytes: 12)
         );
+        await NearlyFillFirstSegmentAsync(cluster);
         var (ids, unresolvedKeys) = await AllocateIdsUntilDiskFullAsync(cluster);
 
         var rejected = await cluster.GetMemberClient(1).NextIdsAsync(SequenceName);
@@ -37,13 +39,8 @@ public sealed class FullDiskTests
         Assert.Equal(ids + 2, (await cluster.GetMemberClient(3).NextIdsAsync(SequenceName)).FirstIssuedId);
 
         disk!.Resize(mebibytes: 40);
-        MemberHttpResponse? response = null;
-        await Eventually.TrueAsync("the member issues IDs again", async () =>
-            (response = await cluster.GetMemberClient(1).NextIdsAsync(SequenceName, "after-resize")).StatusCode
-            == HttpStatusCode.OK
-        );
-        Assert.Equal(ids + 3, response!.FirstIssuedId);
-        await Eventually.TrueAsync("the member is ready", cluster.GetMemberClient(1).IsReadyAsync);
+        await cluster.WaitUntilReadyAsync(1);
+        Assert.Equal(ids + 3, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).FirstIssuedId);
     }
 
     [Fact]
@@ -113,5 +110,20 @@ public sealed class FullDiskTests
         }
 
         throw new InvalidOperationException($"The disk is still not full after {ids} IDs.");
+    }
+
+    private static async Task NearlyFillFirstSegmentAsync(OrdoServeCluster cluster)
+    {
+        await using var client = new OrdoClient(
+            new() { Endpoints = [cluster.GetMemberClient(2).ApiAddress], Timeout = Eventually.DefaultTimeout }
+        );
+        for (var number = 1; number <= 9; number++)
+        {
+            await client.Tree.CreateAsync(
+                $"/{number}",
+                new byte[1_000_000],
+                cancellationToken: TestContext.Current.CancellationToken
+            );
+        }
     }
 }

@@ -8,7 +8,7 @@ namespace Ordo.EndToEnd.Tests;
 /// <summary>
 /// Tests invoice numbering on real servers across a year boundary, a leader failure, a restart and a restore.
 /// </summary>
-public sealed class InvoiceNumberRegisterTests
+public sealed class InvoiceNumberRegisterTests(SharedMember shared)
 {
     private const int CallerCount = 12;
     private const int InvoiceCount = 1500;
@@ -20,6 +20,8 @@ public sealed class InvoiceNumberRegisterTests
     private sealed record Invoice(string FormattedNumber, string IdempotencyKey, DateOnly Date);
 
     [Fact]
+    [Part(TestPart.Variants)]
+    [Kind(TestKind.Exclusive)]
     public async Task Invoices_are_numbered_by_year_without_gaps_across_the_new_year()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3);
@@ -92,40 +94,27 @@ public sealed class InvoiceNumberRegisterTests
         );
     }
 
-    [Theory]
-    [InlineData("seq create a --format {id} --step 2", "Omit --step")]
-    [InlineData("seq create a --format {id} --period hour", "year, quarter, month, week or day")]
-    [InlineData("next a --preview --key k", "cannot be combined")]
-    [InlineData("next a --series A", "Add --date")]
-    [InlineData("seq register a --bom", "require --csv")]
-    [InlineData("seq create a --period year", "need a format")]
-    [InlineData("seq register a --from soon", "must be an ID")]
-    public async Task Invalid_register_options_are_usage_errors(string command, string error)
-    {
-        var result = await TestChildProcess.RunOrdoAsync(Path.GetTempPath(), command.Split(' '));
-        result.AssertFailedWithOneErrorLine(2, error);
-    }
-
     [Fact]
     public async Task Series_can_be_exported_for_Excel_archived_and_checked()
     {
-        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-        await RunAsync("seq create receipts --format {series}-{id}");
-        await RunAsync("next receipts --series A --date 2026-12-31 --count 2");
-        await RunAsync("next receipts --series B --date 2026-12-31");
+        var cluster = await shared.GetClusterAsync();
+        var sequence = SharedMember.CreateUniqueName();
+        await RunAsync($"seq create {sequence} --format {{series}}-{{id}}");
+        await RunAsync($"next {sequence} --series A --date 2026-12-31 --count 2");
+        await RunAsync($"next {sequence} --series B --date 2026-12-31");
         Assert.Matches(
             @"number;period;.*\nB-1;all;1;[^\n]*$",
-            await RunAsync("seq register receipts --series B --csv --semicolons")
+            await RunAsync($"seq register {sequence} --series B --csv --semicolons")
         );
-        await RunAsync("seq register receipts --archive receipts.csv");
+        await RunAsync($"seq register {sequence} --archive {sequence}.csv");
 
         // Both IDs of series A are archived, but series B has never issued the ID 2.
         await File.WriteAllTextAsync(
-            Path.Combine(cluster.WorkingDirectory, "issued.csv"),
+            Path.Combine(cluster.WorkingDirectory, $"{sequence}-issued.csv"),
             "A-2\nB-1\nB-2\n",
             TestCancellationToken
         );
-        var check = await cluster.RunOrdoAsync("seq", "check", "receipts", "--issued", "issued.csv");
+        var check = await cluster.RunOrdoAsync("seq", "check", sequence, "--issued", $"{sequence}-issued.csv");
         Assert.Matches(@"description\nB-2 +issued, but not in the register$", string.Join('\n', check.OutputLines));
 
         async Task<string> RunAsync(string command) =>
@@ -194,13 +183,14 @@ public sealed class InvoiceNumberRegisterTests
     [Fact]
     public async Task Archiving_to_a_full_disk_removes_nothing()
     {
-        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-        await cluster.RunOrdoAndGetOutputAsync("seq", "create", "tickets", "--format", "T{id}");
+        var cluster = await shared.GetClusterAsync();
+        var sequence = SharedMember.CreateUniqueName();
+        await cluster.RunOrdoAndGetOutputAsync("seq", "create", sequence, "--format", "T{id}");
         for (var i = 0; i < 6; i++)
         {
             await cluster.RunOrdoAndGetOutputAsync(
                 "next",
-                "tickets",
+                sequence,
                 "--date",
                 "2026-12-31",
                 "--count",
@@ -214,82 +204,89 @@ public sealed class InvoiceNumberRegisterTests
         using (TmpfsDisk.MountAt(path, mebibytes: 1))
         {
             (
-                await cluster.RunOrdoAsync("seq", "register", "tickets", "--archive", "small/tickets.csv")
-            ).AssertFailedWithOneErrorLine(1, "'small/tickets.csv' was not written, and nothing was removed");
+                await cluster.RunOrdoAsync("seq", "register", sequence, "--archive", $"small/{sequence}.csv")
+            ).AssertFailedWithOneErrorLine(1, $"'small/{sequence}.csv' was not written, and nothing was removed");
             Assert.Empty(Directory.GetFileSystemEntries(path));
         }
 
         Assert.Equal(
-            ["archived 6000 numbers in tickets.csv"],
-            await cluster.RunOrdoAndGetOutputAsync("seq", "register", "tickets", "--archive", "tickets.csv")
+            [$"archived 6000 numbers in {sequence}.csv"],
+            await cluster.RunOrdoAndGetOutputAsync("seq", "register", sequence, "--archive", $"{sequence}.csv")
         );
         (
-            await cluster.RunOrdoAsync("seq", "register", "tickets", "--archive", "tickets.csv")
-        ).AssertFailedWithOneErrorLine(1, "'tickets.csv' already exists");
+            await cluster.RunOrdoAsync("seq", "register", sequence, "--archive", $"{sequence}.csv")
+        ).AssertFailedWithOneErrorLine(1, $"'{sequence}.csv' already exists");
         Assert.Equal(
             6001,
             (
                 await File.ReadAllLinesAsync(
-                    Path.Combine(cluster.WorkingDirectory, "tickets.csv"),
+                    Path.Combine(cluster.WorkingDirectory, $"{sequence}.csv"),
                     TestCancellationToken
                 )
             ).Length
         );
-        Assert.Equal(["T6001"], await cluster.RunOrdoAndGetOutputAsync("next", "tickets", "--date", "2026-12-31"));
+        Assert.Equal(["T6001"], await cluster.RunOrdoAndGetOutputAsync("next", sequence, "--date", "2026-12-31"));
     }
 
     [Fact]
     public async Task Concurrent_archive_commands_lose_no_number()
     {
-        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-        await cluster.RunOrdoAndGetOutputAsync("seq", "create", "tickets", "--format", "T{id}");
-        await cluster.RunOrdoAndGetOutputAsync("next", "tickets", "--date", "2026-12-31", "--count", "1000");
+        var cluster = await shared.GetClusterAsync();
+        var sequence = SharedMember.CreateUniqueName();
+        await cluster.RunOrdoAndGetOutputAsync("seq", "create", sequence, "--format", "T{id}");
+        await cluster.RunOrdoAndGetOutputAsync("next", sequence, "--date", "2026-12-31", "--count", "1000");
         var results = await Task.WhenAll(
             Enumerable
                 .Range(0, 2)
-                .Select(_ => cluster.RunOrdoAsync("seq", "register", "tickets", "--archive", "tickets.csv"))
+                .Select(_ => cluster.RunOrdoAsync("seq", "register", sequence, "--archive", $"{sequence}.csv"))
         );
         Assert.Contains(results, archive => archive.ExitCode == 0);
         Assert.Equal(
             1001,
             (
                 await File.ReadAllLinesAsync(
-                    Path.Combine(cluster.WorkingDirectory, "tickets.csv"),
+                    Path.Combine(cluster.WorkingDirectory, $"{sequence}.csv"),
                     TestCancellationToken
                 )
             ).Length
         );
-        Assert.Empty(Directory.GetFiles(cluster.WorkingDirectory, "*.partial"));
+        Assert.Empty(Directory.GetFiles(cluster.WorkingDirectory, $"*{sequence}*.partial"));
         await File.WriteAllLinesAsync(
-            Path.Combine(cluster.WorkingDirectory, "issued"),
+            Path.Combine(cluster.WorkingDirectory, $"{sequence}.txt"),
             Enumerable.Range(1, 1000).Select(id => $"T{id}"),
             TestCancellationToken
         );
         (
-            await cluster.RunOrdoAsync("seq", "check", "tickets", "--issued", "issued", "--archive", "tickets.csv")
+            await cluster.RunOrdoAsync(
+                "seq",
+                "check",
+                sequence,
+                "--issued",
+                $"{sequence}.txt",
+                "--archive",
+                $"{sequence}.csv"
+            )
         ).AssertSuccess();
         (
-            await cluster.RunOrdoAsync("seq", "check", "tickets", "--issued", "issued", "--archive", "issued")
-        ).AssertFailedWithOneErrorLine(1, "'issued' is not a register archive");
+            await cluster.RunOrdoAsync(
+                "seq",
+                "check",
+                sequence,
+                "--issued",
+                $"{sequence}.txt",
+                "--archive",
+                $"{sequence}.txt"
+            )
+        ).AssertFailedWithOneErrorLine(1, $"'{sequence}.txt' is not a register archive");
     }
-
-    [Theory]
-    [InlineData("--archive is empty", "seq", "register", "tickets", "--archive", "")]
-    [InlineData("--period is empty", "seq", "register", "tickets", "--archive", "x", "--period", "")]
-    [InlineData("--issued is empty", "seq", "check", "tickets", "--issued", "")]
-    [InlineData("FILE|DIR is empty", "backup", "")]
-    public async Task Empty_argument_reports_one_error(string expectedError, params string[] arguments) =>
-        (await TestChildProcess.RunOrdoAsync(Path.GetTempPath(), arguments)).AssertFailedWithOneErrorLine(
-            2,
-            expectedError
-        );
 
     [Fact]
     public async Task Date_defaults_to_today_only_in_a_terminal()
     {
-        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-        await cluster.RunOrdoAndGetOutputAsync("seq", "create", "letters", "--format", "{yyyy}{MM}{dd}/{id}");
-        (await cluster.RunOrdoAsync("next", "letters")).AssertFailedWithOneErrorLine(
+        var cluster = await shared.GetClusterAsync();
+        var sequence = SharedMember.CreateUniqueName();
+        await cluster.RunOrdoAndGetOutputAsync("seq", "create", sequence, "--format", "{yyyy}{MM}{dd}/{id}");
+        (await cluster.RunOrdoAsync("next", sequence)).AssertFailedWithOneErrorLine(
             1,
             "need the date of the document",
             "--date"
@@ -300,7 +297,7 @@ public sealed class InvoiceNumberRegisterTests
             "script",
             [
                 "-qec",
-                $"'{Repository.OrdoExecutablePath}' next letters --server {cluster.GetMemberClient(1).ApiAddress}",
+                $"'{Repository.OrdoExecutablePath}' next {sequence} --server {cluster.GetMemberClient(1).ApiAddress}",
                 "/dev/null",
             ]
         );
@@ -313,19 +310,20 @@ public sealed class InvoiceNumberRegisterTests
     [Fact]
     public async Task Warns_when_a_chronological_sequence_adjusts_the_date()
     {
-        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        var cluster = await shared.GetClusterAsync();
+        var sequence = SharedMember.CreateUniqueName();
         await cluster.RunOrdoAndGetOutputAsync(
             "seq",
             "create",
-            "letters",
+            sequence,
             "--format",
             "L-{yyyy}-{id}",
             "--period",
             "year",
             "--chronological"
         );
-        Assert.Empty((await cluster.RunOrdoAsync("next", "letters", "--date", "2026-12-31")).ErrorLines);
-        var earlier = await cluster.RunOrdoAsync("next", "letters", "--date", "2026-12-30");
+        Assert.Empty((await cluster.RunOrdoAsync("next", sequence, "--date", "2026-12-31")).ErrorLines);
+        var earlier = await cluster.RunOrdoAsync("next", sequence, "--date", "2026-12-30");
         Assert.Equal(["L-2026-2"], earlier.AssertSuccess());
         Assert.Equal(
             "ordo: the document must be dated 2026-12-31, because its number was recorded with that date",

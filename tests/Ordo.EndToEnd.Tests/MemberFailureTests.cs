@@ -4,6 +4,7 @@ using Ordo.EndToEnd.Tests.Clusters;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests how a member detects a crashed peer or the loss of its own log.</summary>
+[Part(TestPart.Variants)]
 public sealed class MemberFailureTests
 {
     /// <summary>
@@ -13,6 +14,7 @@ public sealed class MemberFailureTests
     private static readonly TimeSpan FailoverTimeout = TimeSpan.FromSeconds(9);
 
     [Fact]
+    [Kind(TestKind.Exclusive)]
     public async Task New_leader_is_elected_before_the_election_timeout_after_a_crash()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3, prepare: ConfigureLongElectionTimeout);

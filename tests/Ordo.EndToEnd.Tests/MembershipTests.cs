@@ -13,9 +13,10 @@ using Ordo.Protocol.V1;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests membership changes in a running cluster.</summary>
-public sealed class MembershipTests
+public sealed class MembershipTests(SharedMember shared)
 {
     [Theory]
+    [Part(TestPart.Variants)]
     [InlineData("", 3)]
     // In a named cluster, the member's new empty data directory initially gets the lost directory's ID.
     [InlineData("orders", 1)]
@@ -30,19 +31,12 @@ public sealed class MembershipTests
                 .Range(1, 3)
                 .Select(async number => (await cluster.GetMemberClient(number).NextIdsAsync("invoices")).FirstIssuedId);
             Assert.Equal(3, (await Task.WhenAll(numbers)).Distinct().Count());
-            await cluster.KillMemberAsync(id);
-            Directory.Delete(cluster.GetDataDirectory(id), recursive: true);
+            await LoseDiskAsync(cluster, id);
 
-            // With only two members running, a brief stall of either member makes the leader step down, and the command
-            // fails. The command is idempotent, so retry until it succeeds.
-            ProcessResult? replaced = null;
-            await Eventually.TrueAsync(
-                () => $"member {id} is replaced: {string.Join(" | ", replaced!.ErrorLines)}",
-                async () => (replaced = await RunClusterCommandAsync(cluster, "replace", $"{id}")).ExitCode == 0
-            );
+            var replaced = await RunClusterCommandAsync(cluster, "replace", $"{id}");
             Assert.StartsWith(
                 $"member {id} can now rejoin. Start it with an empty data directory",
-                Assert.Single(replaced!.OutputLines),
+                Assert.Single(replaced.AssertSuccess()),
                 StringComparison.Ordinal
             );
             cluster.StartMember(id);
@@ -75,11 +69,8 @@ public sealed class MembershipTests
             );
         }
 
-        await cluster.KillMemberAsync(3);
-        Directory.Delete(cluster.GetDataDirectory(3), recursive: true);
-        await Eventually.TrueAsync("member 3 is replaced", async () =>
-            (await RunClusterCommandAsync(cluster, "replace", "3")).ExitCode == 0
-        );
+        await LoseDiskAsync(cluster, 3);
+        (await RunClusterCommandAsync(cluster, "replace", "3")).AssertSuccess();
         cluster.StartMember(3);
         await cluster.WaitUntilVoterAsync(3);
 
@@ -189,6 +180,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Member_rejoins_after_changing_its_address()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3);
@@ -269,12 +261,25 @@ public sealed class MembershipTests
     [Fact]
     public async Task Rejects_removing_the_only_voter()
     {
-        await using var cluster = await OrdoServeCluster.StartAsync(1);
-        (await RunClusterCommandAsync(cluster, "remove", "1", "--yes")).AssertFailedWithOneErrorLine(
+        var cluster = await shared.GetClusterAsync();
+        var sequence = SharedMember.CreateUniqueName();
+        (await cluster.RunOrdoAsync("cluster", "remove", "1", "--yes")).AssertFailedWithOneErrorLine(
             1,
             "Cannot remove member 1, because it is the only voter. Add another member first."
         );
-        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
+        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync(sequence)).FirstIssuedId);
+    }
+
+    /// <summary>Kills a member, deletes its data, and waits until the others work without it.</summary>
+    private static async Task LoseDiskAsync(OrdoServeCluster cluster, int id)
+    {
+        await cluster.KillMemberAsync(id);
+        Directory.Delete(cluster.GetDataDirectory(id), recursive: true);
+        foreach (var survivor in cluster.MemberClients.Where(member => member.MemberId != id))
+        {
+            await survivor.WaitForUnreachablePeersAsync([id]);
+            await survivor.WaitForQuorumAsync();
+        }
     }
 
     private static Task<ProcessResult> RunClusterCommandAsync(
@@ -297,7 +302,7 @@ public sealed class MembershipTests
         );
 
     private static async Task<bool> IsRejectedByMember4Async(OrdoServeCluster cluster, string reason) =>
-        await cluster.GetMemberClient(4).TryNextIdsAsync("invoices") is { } response
+        await cluster.GetMemberClient(4).TrySendAsync(HttpMethod.Get, "v1/sequences/invoices") is { } response
         && response.Body.Contains(reason, StringComparison.Ordinal);
 
     /// <summary>

@@ -38,7 +38,7 @@ public sealed class MemoryLimitTests
 
         await using (await StartAsync())
         {
-            await Eventually.TrueAsync("the restarted member still enforces the quota", IsRejectedAsFullAsync);
+            Assert.True(await IsRejectedAsFullAsync(), "The restarted member must still enforce the quota.");
             Assert.InRange(
                 (await api.SendAsync(HttpMethod.Get, "v1/topics/t")).BodyJson.GetProperty("last").GetInt64(),
                 30,

@@ -6,6 +6,7 @@ namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests a cluster that mixes an earlier build with the current one, as during a rolling upgrade.</summary>
 [Part(TestPart.Deployment)]
+[Kind(TestKind.Exclusive)]
 public sealed class MixedVersionsTests
 {
     private const string SequenceName = "invoices";

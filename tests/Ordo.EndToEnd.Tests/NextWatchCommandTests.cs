@@ -4,33 +4,36 @@ using Ordo.EndToEnd.Tests.Clusters;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests <c>ordo next --watch</c>, which requests IDs continuously.</summary>
-public sealed class NextWatchCommandTests
+public sealed class NextWatchCommandTests(SharedMember shared)
 {
     [Fact]
     public async Task Prints_one_ID_per_line_until_stopped_and_then_a_summary()
     {
-        await using var cluster = await OrdoUpCluster.StartAsync();
-        await using var watch = StartNextWatchProcess(cluster, "--interval", "0");
+        var cluster = await shared.GetClusterAsync();
+        var sequence = SharedMember.CreateUniqueName();
+        await using var watch = StartNextWatchProcess(cluster, sequence, "--interval", "0");
         await watch.WaitForOutputLineAsync(line => line == "100");
         Assert.Equal(0, await watch.TerminateAndWaitAsync());
 
         Assert.Equal(Enumerable.Range(1, watch.OutputLines.Count).Select(id => $"{id}"), watch.OutputLines);
-        Assert.Equal("ordo: created the sequence 'invoices', which did not exist", watch.ErrorLines[0]);
+        Assert.Equal($"ordo: created the sequence '{sequence}', which did not exist", watch.ErrorLines[0]);
         var summary = Assert.Single(watch.ErrorLines.Skip(1));
         Assert.StartsWith($"ordo: {watch.OutputLines.Count} IDs in ", summary, StringComparison.Ordinal);
 
         // When the command is stopped, it waits one second for the request in flight. If no response arrives, it
         // reports the outcome as unknown.
         var unknownOutcomes = summary.Contains("1 unknown", StringComparison.Ordinal) ? 1 : 0;
-        var next = (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId;
+        var next = (await cluster.GetMemberClient(1).NextIdsAsync(sequence)).FirstIssuedId;
         Assert.InRange(next, watch.OutputLines.Count + 1, watch.OutputLines.Count + 1 + unknownOutcomes);
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
+    [Kind(TestKind.Exclusive)]
     public async Task Fails_over_to_another_member_and_reports_it_in_JSON()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
-        await using var watch = StartNextWatchProcess(cluster, "--interval", "0", "--json");
+        await using var watch = StartNextWatchProcess(cluster, "invoices", "--interval", "0", "--json");
         await Eventually.TrueAsync("the command has printed an ID", () => watch.OutputLines.Count > 0);
         var member = ParseJson(watch.OutputLines[0]).GetProperty("member").GetString();
         cluster.KillMember(cluster.MemberClients.Single(candidate => candidate.ApiAddress == member).MemberId);
@@ -43,7 +46,6 @@ public sealed class NextWatchCommandTests
             Enumerable.Range(1, watch.OutputLines.Count),
             watch.OutputLines.Select(line => ParseJson(line).GetProperty("first").GetInt32())
         );
-        // On a busy machine, the next member may time out and cause further reconnects.
         Assert.Matches(@" [1-9][0-9]* reconnects?\b", watch.ErrorLines[^1]);
     }
 
@@ -51,9 +53,11 @@ public sealed class NextWatchCommandTests
     public async Task Shows_a_status_line_in_a_terminal()
     {
         Prerequisite.RequirePrograms("script");
-        await using var cluster = await OrdoUpCluster.StartAsync(1);
+        var cluster = await shared.GetClusterAsync();
+        var sequence = SharedMember.CreateUniqueName();
         var commandLine =
-            $"stty cols 80; exec {Repository.OrdoExecutablePath} next invoices --watch --interval 0.05 --server {cluster.GetMemberClient(1).ApiAddress}";
+            $"stty cols 80; exec {Repository.OrdoExecutablePath} next {sequence} --watch --interval 0.05 "
+            + $"--server {cluster.GetMemberClient(1).ApiAddress}";
         await using var terminal = TestChildProcess.Start(
             cluster.WorkingDirectory,
             "/usr/bin/script",
@@ -64,15 +68,6 @@ public sealed class NextWatchCommandTests
             && line.Contains(cluster.GetMemberClient(1).ApiAddress, StringComparison.Ordinal)
         );
     }
-
-    [Theory]
-    [InlineData("--key cannot be combined with --watch", "--watch", "--key", "k")]
-    [InlineData("--interval requires --watch", "--interval", "1")]
-    [InlineData("--interval must be 0 to 3600 seconds, not '-1'", "--watch", "--interval", "-1")]
-    public async Task Invalid_arguments_report_one_error(string expectedError, params string[] options) =>
-        (
-            await TestChildProcess.RunOrdoAsync(Path.GetTempPath(), ["next", "invoices", .. options])
-        ).AssertFailedWithOneErrorLine(2, "ordo: ", expectedError);
 
     [Fact]
     public async Task Suggests_ordo_up_when_no_cluster_is_running()
@@ -90,11 +85,15 @@ public sealed class NextWatchCommandTests
         ).AssertFailedWithOneErrorLine(1, $"127.0.0.1:{port}", "ordo up");
     }
 
-    private static TestChildProcess StartNextWatchProcess(OrdoUpCluster cluster, params string[] options) =>
+    private static TestChildProcess StartNextWatchProcess(
+        OrdoUpCluster cluster,
+        string sequence,
+        params string[] options
+    ) =>
         TestChildProcess.Start(
             cluster.WorkingDirectory,
             Repository.OrdoExecutablePath,
-            ["next", "invoices", "--watch", .. options],
+            ["next", sequence, "--watch", .. options],
             cluster.ClientEnvironmentVariables
         );
 

@@ -4,7 +4,7 @@ using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>Tests contexts, global options, help, and the commands with which operators check a cluster.</summary>
+/// <summary>Tests contexts, global options, and the commands with which operators check a cluster.</summary>
 public sealed class OperatorCommandTests
 {
     [Fact]
@@ -53,53 +53,32 @@ public sealed class OperatorCommandTests
     }
 
     [Fact]
-    public async Task Help_groups_the_commands_and_is_also_a_command()
-    {
-        using var folder = new TemporaryFolder();
-        var headings = (await RunAsync("help")).AssertSuccess().Where(line => line.EndsWith(':'));
-        Assert.Equal(["Usage:", "Data:", "Operations:", "Tools:"], headings.Take(4));
-        Assert.Equal(
-            (await RunAsync("seq void --help")).AssertSuccess(),
-            (await RunAsync("help seq void")).AssertSuccess()
-        );
-        (await RunAsync("help seq typo")).AssertFailedWithOneErrorLine(2, "there is no 'ordo seq typo'");
-
-        Task<ProcessResult> RunAsync(string command) => TestChildProcess.RunOrdoAsync(folder.Path, command.Split(' '));
-    }
-
-    [Fact]
     public async Task Health_fails_only_without_a_quorum_and_removal_explains_the_fault_tolerance()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
-        await Eventually.TrueAsync("the removal of one of three voters is explained", async () =>
-        {
-            var refusal = await cluster.RunOrdoAsync("cluster", "remove", "3");
-            if (refusal.ExitCode == 1)
-            {
-                return false; // The cluster was briefly unavailable.
-            }
-
-            refusal.AssertFailedWithOneErrorLine(2, "Nothing was removed", "--yes");
-            return refusal
-                .ErrorLines[0]
-                .Contains(
-                    "1 voter may fail. Without member 3: 2 of 2 voters reachable, and a quorum needs 2, so no",
-                    StringComparison.Ordinal
-                );
-        });
+        await Task.WhenAll(cluster.MemberClients.Select(member => member.WaitForUnreachablePeersAsync([])));
+        (await cluster.RunOrdoAsync("cluster", "remove", "3")).AssertFailedWithOneErrorLine(
+            2,
+            "1 voter may fail. Without member 3: 2 of 2 voters reachable, and a quorum needs 2, so no",
+            "Nothing was removed",
+            "--yes"
+        );
 
         cluster.KillMember(1);
-        await Eventually.TrueAsync("two of three members are healthy", async () =>
-            (await cluster.RunOrdoAsync("cluster", "health")).ExitCode == 0
-        );
-        cluster.KillMember(2);
-        await Eventually.TrueAsync("the last member reports that it has no quorum", async () =>
+        foreach (var survivor in cluster.MemberClients.Skip(1))
         {
-            var health = await cluster.RunOrdoAsync("cluster", "health", "--json");
-            var report = Assert.Single(health.OutputLines);
-            Assert.Equal((1, false), (health.ExitCode, (bool)JsonNode.Parse(report)!["healthy"]!));
-            return report.Contains("No quorum", StringComparison.Ordinal);
-        });
+            await survivor.WaitForUnreachablePeersAsync([1]);
+            await survivor.WaitForQuorumAsync();
+        }
+
+        (await cluster.RunOrdoAsync("cluster", "health")).AssertSuccess();
+
+        cluster.KillMember(2);
+        await cluster.GetMemberClient(3).WaitForUnreachablePeersAsync([1, 2]);
+        var health = await cluster.RunOrdoAsync("cluster", "health", "--json");
+        var report = JsonNode.Parse(Assert.Single(health.OutputLines))!;
+        Assert.Equal((1, false), (health.ExitCode, (bool)report["healthy"]!));
+        Assert.Equal((1, 2), ((int?)report["reachableVoters"], (int?)report["quorum"]));
     }
 
     [Fact]

@@ -32,7 +32,7 @@ public sealed class QuickStartTests
     public async Task Interactive_client_handles_get_and_quit_and_ignores_other_input()
     {
         const string prompt = "Type 'get' to trigger get_id() or 'quit' to exit: ";
-        await using var cluster = await OrdoUpCluster.StartAsync();
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
 
         var quitResult = await cluster.RunOrdoWithInputAsync("get\nwhat?\n\nget\nquit\nget\n", "client");
         Assert.Equal(
@@ -84,7 +84,7 @@ public sealed class QuickStartTests
     [Fact]
     public async Task Sequence_continues_after_a_cluster_restart()
     {
-        await using var cluster = await OrdoUpCluster.StartAsync();
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
         Assert.Equal(["1", "2", "3"], await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--count", "3"));
 
         Assert.Equal(0, await cluster.OrdoUpProcess.TerminateAndWaitAsync());
@@ -98,20 +98,10 @@ public sealed class QuickStartTests
     {
         await using var cluster = await OrdoUpCluster.StartAsync();
 
-        // On a busy machine the leader can change at any time, so wait for output that names the current one.
-        IReadOnlyList<string> lines = [];
-        await Eventually.TrueAsync(
-            () => $"the status names the leader: {lines[0]}",
-            async () =>
-            {
-                lines = await cluster.RunOrdoAndGetOutputAsync("cluster", "status");
-                return lines[0]
-                    .StartsWith(
-                        $"leader: member {await cluster.WaitForLeaderIdAsync()}, term ",
-                        StringComparison.Ordinal
-                    );
-            }
-        );
+        var lines = await cluster.RunOrdoAndGetOutputAsync("cluster", "status");
+
+        var leaderRow = Assert.Single(lines, line => line.Contains(" leader ", StringComparison.Ordinal));
+        Assert.StartsWith($"leader: member {leaderRow.Split(' ')[0]}, term ", lines[0], StringComparison.Ordinal);
         Assert.Equal(5, lines.Count);
         Assert.All(cluster.MemberClients, member =>
             Assert.Matches($"^{member.MemberId} .* {member.ApiAddress}$", lines[member.MemberId + 1])

@@ -3,6 +3,7 @@ using Ordo.EndToEnd.Tests.Clusters;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests how many members a cluster of each size can lose and still issue IDs.</summary>
+[Part(TestPart.Variants)]
 public sealed class QuorumTests
 {
     [Theory]
@@ -13,7 +14,7 @@ public sealed class QuorumTests
     {
         await using var cluster = await OrdoServeCluster.StartAsync(size);
         var running = cluster.MemberClients.ToList();
-        Assert.Equal(1, await AllocateIdWithRetryAsync(running[0], "before"));
+        Assert.Equal(1, await NextIdAsync(running[0]));
 
         for (var lost = 0; lost < size / 2; lost++)
         {
@@ -22,7 +23,7 @@ public sealed class QuorumTests
             running.Remove(cluster.GetMemberClient(leader));
         }
 
-        Assert.Equal(2, await AllocateIdWithRetryAsync(running[0], "without the minority"));
+        Assert.Equal(2, await NextIdAsync(running[0]));
 
         foreach (var member in running)
         {
@@ -30,18 +31,12 @@ public sealed class QuorumTests
         }
 
         running.ForEach(member => cluster.StartMember(member.MemberId));
-        Assert.Equal(3, await AllocateIdWithRetryAsync(running[0], "after the crash"));
+        Assert.Equal(3, await NextIdAsync(running[0]));
     }
 
-    /// <summary>Requests an ID, and retries with the same idempotency key until the cluster responds.</summary>
-    private static async Task<long> AllocateIdWithRetryAsync(MemberHttpClient member, string step)
+    private static async Task<long> NextIdAsync(MemberHttpClient member)
     {
-        MemberHttpResponse? response = null;
-        await Eventually.TrueAsync($"an ID is issued {step}", async () =>
-        {
-            response = await member.TryNextIdsAsync("invoices", idempotencyKey: step.Replace(' ', '-'));
-            return response is { IsRetryable: false };
-        });
-        return response!.FirstIssuedId;
+        await member.WaitForQuorumAsync();
+        return (await member.NextIdsAsync("invoices")).FirstIssuedId;
     }
 }

@@ -8,6 +8,7 @@ namespace Ordo.EndToEnd.Tests;
 /// <summary>Tests the files that <c>eng/release</c> builds.</summary>
 [Part(TestPart.Release)]
 [Collection(nameof(ReleaseFixture))]
+[Kind(TestKind.Exclusive)]
 public sealed class ReleaseScriptTests(ReleaseFixture release) : IDisposable
 {
     private const string Version = ReleaseFixture.Version;
@@ -116,7 +117,11 @@ public sealed class ReleaseScriptTests(ReleaseFixture release) : IDisposable
         [
             typeof(BackupTests),
             typeof(DemoCommandTests),
-            typeof(EtcdBackendTests),
+            typeof(Etcd.EtcdBootstrapTests),
+            typeof(Etcd.EtcdConfigurationTests),
+            typeof(Etcd.EtcdHealthTests),
+            typeof(Etcd.EtcdRecoveryTests),
+            typeof(Etcd.EtcdReplicationTests),
             typeof(OperatorCommandTests),
             typeof(WebConsole.ConsoleDataTests),
             typeof(WebConsole.ConsoleClusterTests),
@@ -128,7 +133,12 @@ public sealed class ReleaseScriptTests(ReleaseFixture release) : IDisposable
             _folder.Path,
             Environment.ProcessPath!,
             ["--filter-class", .. classes.Select(type => type.FullName!)],
-            new Dictionary<string, string> { ["ORDO_EXE"] = executable, ["ORDO_TEST_TIER"] = "integration" }
+            new Dictionary<string, string>
+            {
+                ["ORDO_EXE"] = executable,
+                ["ORDO_TEST_TIER"] = "all",
+                ["ORDO_TEST_SLOTS"] = _folder["slots"],
+            }
         );
         var exitCode = await tests.ExitCodeTask.WaitAsync(TestContext.Current.CancellationToken);
         Assert.True(exitCode == 0, string.Join('\n', [.. tests.OutputLines, .. tests.ErrorLines]));

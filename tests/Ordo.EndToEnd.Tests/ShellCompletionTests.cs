@@ -1,6 +1,7 @@
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests the scripts that <c>ordo completion</c> generates.</summary>
+[Kind(TestKind.Deterministic)]
 public sealed class ShellCompletionTests
 {
     /// <summary>
@@ -109,16 +110,6 @@ public sealed class ShellCompletionTests
             line.StartsWith("Register-ArgumentCompleter -Native -CommandName ordo", StringComparison.Ordinal)
         );
     }
-
-    [Theory]
-    [InlineData("'bash|zsh|pwsh' missing", "completion")]
-    [InlineData("The shell must be bash or zsh or pwsh, not 'fish'", "completion", "fish")]
-    public async Task Invalid_arguments_report_one_error(string expectedError, params string[] arguments) =>
-        (await TestChildProcess.RunOrdoAsync(Path.GetTempPath(), arguments)).AssertFailedWithOneErrorLine(
-            2,
-            "ordo: ",
-            expectedError
-        );
 
     /// <summary>Returns the completions that Bash offers when <c>ordo</c> is a shell function.</summary>
     private static async Task<IReadOnlyList<string>> GetBashCompletionsAsync(string line)

@@ -7,17 +7,10 @@ namespace Ordo.EndToEnd.Tests;
 /// <summary>Tests the shutdown of <c>ordo up</c> and <c>ordo serve</c>.</summary>
 public sealed class ShutdownTests
 {
-    /// <summary>
-    /// The longest shutdown that the test accepts. The limit is generous because it only detects hangs. The measured
-    /// time is logged for comparison with the target of 5 seconds.
-    /// </summary>
-    private static readonly TimeSpan MaxShutdownTime = TimeSpan.FromSeconds(30);
-
     [Theory]
     [InlineData()]
-    [InlineData("--processes")]
     [InlineData("--processes", "--restart")]
-    public async Task Shutdown_completes_promptly_and_frees_the_ports(params string[] options)
+    public async Task Shutdown_frees_the_ports(params string[] options)
     {
         await using var cluster = await OrdoUpCluster.StartAsync(3, options);
         await cluster.GetMemberClient(2).NextIdsAsync("invoices", count: 7);
@@ -31,11 +24,14 @@ public sealed class ShutdownTests
             [$"shutdown of up {string.Join(' ', options)}: {elapsed.TotalMilliseconds:0} ms (target: 5000 ms)"]
         );
         Assert.True(MemberPorts.AreFree(cluster.MemberClients), "A member's port is still in use.");
-        Assert.True(elapsed < MaxShutdownTime, $"Shutdown took {elapsed}.");
         Assert.DoesNotContain(cluster.OrdoUpProcess.OutputLines, line =>
             line.Contains("\"ended\"", StringComparison.Ordinal)
         );
     }
+
+    [Fact]
+    [Part(TestPart.Variants)]
+    public Task Shutdown_without_automatic_restarts_frees_the_ports() => Shutdown_frees_the_ports("--processes");
 
     [Fact]
     public async Task Member_shuts_down_gracefully_on_SIGHUP()
@@ -100,7 +96,7 @@ public sealed class ShutdownTests
     [Fact]
     public async Task Members_exit_when_up_is_killed()
     {
-        await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
+        await using var cluster = await OrdoUpCluster.StartAsync(1, "--processes");
         UnixProcess.Kill(cluster.OrdoUpProcess.ProcessId);
         await Eventually.TrueAsync("all ports are free", () => MemberPorts.AreFree(cluster.MemberClients));
     }

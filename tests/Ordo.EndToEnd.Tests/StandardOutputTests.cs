@@ -3,33 +3,39 @@ using Ordo.EndToEnd.Tests.Clusters;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests how commands behave when their standard output cannot be written.</summary>
-public sealed class StandardOutputTests
+public sealed class StandardOutputTests(SharedMember shared)
 {
     [Fact]
     public async Task Client_stops_requesting_IDs_when_its_output_pipe_closes()
     {
-        await using var cluster = await OrdoUpCluster.StartAsync(1);
+        var cluster = await shared.GetClusterAsync();
+        var sequence = SharedMember.CreateUniqueName();
         var result = await RunShellAsync(
             cluster,
-            """for i in {1..3000}; do echo get; done > gets; "$ORDO" client < gets | head -2; echo "${PIPESTATUS[0]}" """
+            $$"""
+            for i in {1..3000}; do echo get; done > {{sequence}}.txt
+            "$ORDO" client --sequence {{sequence}} < {{sequence}}.txt | head -2
+            echo "${PIPESTATUS[0]}"
+            """
         );
         Assert.Equal("1", result.OutputLines[^1]);
         Assert.Empty(result.ErrorLines);
 
         // The client may consume more than two IDs before it notices the closed pipe, but far fewer than 3,000.
-        var next = Assert.Single(await cluster.RunOrdoAndGetOutputAsync("next", "default"));
+        var next = Assert.Single(await cluster.RunOrdoAndGetOutputAsync("next", sequence));
         Assert.InRange(int.Parse(next), 3, 2_000);
     }
 
     [Fact]
     public async Task Backup_reports_whether_it_was_written_when_output_fails()
     {
-        await using var cluster = await OrdoUpCluster.StartAsync(1);
+        var cluster = await shared.GetClusterAsync();
+        var file = SharedMember.CreateUniqueName();
         var brokenPipe = await RunShellAsync(cluster, "exec 3> >(true); wait $!; \"$ORDO\" backup - >&3");
         brokenPipe.AssertFailedWithOneErrorLine(1, "No backup was written");
 
-        var fullDevice = await RunShellAsync(cluster, "\"$ORDO\" backup ordo.backup > /dev/full");
-        fullDevice.AssertFailedWithOneErrorLine(1, "'ordo.backup' was written");
+        var fullDevice = await RunShellAsync(cluster, $"\"$ORDO\" backup {file} > /dev/full");
+        fullDevice.AssertFailedWithOneErrorLine(1, $"'{file}' was written");
     }
 
     [Fact]
@@ -50,15 +56,17 @@ public sealed class StandardOutputTests
     }
 
     [Theory]
-    [InlineData("next a --count 100000")]
+    [InlineData("next unprinted --count 100000")]
     [InlineData("seq ls")]
     [InlineData("cluster status")]
     [InlineData("next --help")]
     [InlineData("wal ordo-data/member-1")]
     public async Task Full_output_device_reports_one_error_and_a_broken_pipe_none(string command)
     {
-        await using var cluster = await OrdoUpCluster.StartAsync(1);
-        await cluster.GetMemberClient(1).NextIdsAsync("a"); // Otherwise, `ordo next` reports that it created "a".
+        var cluster = await shared.GetClusterAsync();
+
+        // Otherwise, `ordo next` reports that it created the sequence.
+        await cluster.GetMemberClient(1).NextIdsAsync("unprinted");
         (await RunShellAsync(cluster, $"\"$ORDO\" {command} > /dev/full")).AssertFailedWithOneErrorLine(
             1,
             "ordo: The standard output cannot be written: No space left"
@@ -72,8 +80,12 @@ public sealed class StandardOutputTests
     [Fact]
     public async Task Commands_redirected_to_one_file_do_not_overwrite_each_other()
     {
-        await using var cluster = await OrdoUpCluster.StartAsync(1);
-        var result = await RunShellAsync(cluster, """{ "$ORDO" next a; "$ORDO" next a; } > ids; cat ids""");
+        var cluster = await shared.GetClusterAsync();
+        var sequence = SharedMember.CreateUniqueName();
+        var result = await RunShellAsync(
+            cluster,
+            $$"""{ "$ORDO" next {{sequence}}; "$ORDO" next {{sequence}}; } > {{sequence}}; cat {{sequence}}"""
+        );
         Assert.Equal(["1", "2"], result.AssertSuccess());
     }
 

@@ -126,7 +126,8 @@ public sealed class TlsTests
         await RunAsync(admin, "certs", "dev");
         await RunAsync(admin, "certs", "dev", "--user", "shop");
         await using var member = TestChildProcess.StartOrdo(folder.Path, "serve", "--member", "1", "--bootstrap");
-        await Eventually.TrueAsync("the user is created", async () => (await GrantAsync()).ExitCode == 0);
+        await member.WaitForErrorLineAsync(line => line.Contains("Leader", StringComparison.Ordinal));
+        (await GrantAsync()).AssertSuccess();
         (await RunAsync(shop, "seq", "ls")).AssertSuccess();
 
         (await RunAsync(admin, "access", "revoke", "shop")).AssertSuccess();

@@ -4,7 +4,7 @@ using Ordo.EndToEnd.Tests.Clusters;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests the <c>ordo topic</c> commands against a cluster.</summary>
-public sealed class TopicCommandTests
+public sealed class TopicCommandTests(SharedMember shared)
 {
     // The count is high enough that publishing and reading each take several requests.
     private const int MessageCount = 3000;
@@ -120,43 +120,45 @@ public sealed class TopicCommandTests
     [Fact]
     public async Task Trim_removes_old_messages_and_fails_if_replicas_need_them()
     {
-        await using var cluster = await OrdoUpCluster.StartAsync(1);
-        (await cluster.RunOrdoWithInputAsync("a\nb\nc", "topic", "publish", "orders")).AssertSuccess();
+        var cluster = await shared.GetClusterAsync();
+        var topic = SharedMember.CreateUniqueName();
+        (await cluster.RunOrdoWithInputAsync("a\nb\nc", "topic", "publish", topic)).AssertSuccess();
         Assert.Equal(
-            ["orders starts at offset 3"],
-            await cluster.RunOrdoAndGetOutputAsync("topic", "trim", "orders", "--before", "3")
+            [$"{topic} starts at offset 3"],
+            await cluster.RunOrdoAndGetOutputAsync("topic", "trim", topic, "--before", "3")
         );
-        (await cluster.RunOrdoAsync("topic", "trim", "orders")).AssertFailedWithOneErrorLine(2, "--before");
+        (await cluster.RunOrdoAsync("topic", "trim", topic)).AssertFailedWithOneErrorLine(2, "--before");
 
-        await cluster.RunOrdoAndGetOutputAsync("topic", "set", "orders", "--require-checkpoint");
-        var incomplete = await cluster.RunOrdoAsync("topic", "trim", "orders", "--before", "4");
+        await cluster.RunOrdoAndGetOutputAsync("topic", "set", topic, "--require-checkpoint");
+        var incomplete = await cluster.RunOrdoAsync("topic", "trim", topic, "--before", "4");
         Assert.Equal(1, incomplete.ExitCode);
-        Assert.Equal(["3\tc"], await cluster.RunOrdoAndGetOutputAsync("topic", "read", "orders"));
+        Assert.Equal(["3\tc"], await cluster.RunOrdoAndGetOutputAsync("topic", "read", topic));
     }
 
     [Fact]
     public async Task Follow_waits_for_the_topic_and_its_cursor_is_rejected_after_recreation()
     {
-        await using var cluster = await OrdoUpCluster.StartAsync(1);
+        var cluster = await shared.GetClusterAsync();
+        var topic = SharedMember.CreateUniqueName();
         string cursor;
-        await using (var reader = StartOrdoCliProcess(cluster, "topic", "read", "news", "--follow", "--json"))
+        await using (var reader = StartOrdoCliProcess(cluster, "topic", "read", topic, "--follow", "--json"))
         {
             await Eventually.TrueAsync("the reader waits", () =>
                 reader.ErrorLines.Any(line => line.Contains("Waiting", StringComparison.Ordinal))
             );
-            await cluster.RunOrdoAndGetOutputAsync("topic", "publish", "news", "old");
+            await cluster.RunOrdoAndGetOutputAsync("topic", "publish", topic, "old");
             await reader.WaitForOutputLineAsync(line => line.Contains("old", StringComparison.Ordinal));
             cursor = (string)JsonNode.Parse(reader.OutputLines[0])!["cursor"]!;
         }
 
-        Assert.Empty(await cluster.RunOrdoAndGetOutputAsync("topic", "read", "news", "--from", cursor));
-        await cluster.RunOrdoAndGetOutputAsync("topic", "rm", "news", "--yes");
-        (await cluster.RunOrdoWithInputAsync("new 1\nnew 2", "topic", "publish", "news")).AssertSuccess();
-        (await cluster.RunOrdoAsync("topic", "read", "news", "--from", cursor)).AssertFailedWithOneErrorLine(
+        Assert.Empty(await cluster.RunOrdoAndGetOutputAsync("topic", "read", topic, "--from", cursor));
+        await cluster.RunOrdoAndGetOutputAsync("topic", "rm", topic, "--yes");
+        (await cluster.RunOrdoWithInputAsync("new 1\nnew 2", "topic", "publish", topic)).AssertSuccess();
+        (await cluster.RunOrdoAsync("topic", "read", topic, "--from", cursor)).AssertFailedWithOneErrorLine(
             1,
             "recreated or restored"
         );
-        (await cluster.RunOrdoAsync("topic", "read", "news", "--from", "4")).AssertFailedWithOneErrorLine(
+        (await cluster.RunOrdoAsync("topic", "read", topic, "--from", "4")).AssertFailedWithOneErrorLine(
             1,
             "beyond the end"
         );
@@ -165,16 +167,17 @@ public sealed class TopicCommandTests
     [Fact]
     public async Task Publish_checks_the_expected_offset()
     {
-        await using var cluster = await OrdoUpCluster.StartAsync(1);
-        string[] publish = ["topic", "publish", "news", "--key", "k", "--expect-offset", "1"];
+        var cluster = await shared.GetClusterAsync();
+        var topic = SharedMember.CreateUniqueName();
+        string[] publish = ["topic", "publish", topic, "--key", "k", "--expect-offset", "1"];
         Assert.Equal(["1", "2"], (await cluster.RunOrdoWithInputAsync("a\nb", publish)).AssertSuccess());
         Assert.Equal(["1", "2"], (await cluster.RunOrdoWithInputAsync("a\nb", publish)).AssertSuccess());
         (
-            await cluster.RunOrdoAsync("topic", "publish", "news", "c", "--expect-offset", "2")
+            await cluster.RunOrdoAsync("topic", "publish", topic, "c", "--expect-offset", "2")
         ).AssertFailedWithOneErrorLine(1, "offset");
         Assert.Equal(
             ["3"],
-            await cluster.RunOrdoAndGetOutputAsync("topic", "publish", "news", "c", "--expect-offset", "3")
+            await cluster.RunOrdoAndGetOutputAsync("topic", "publish", topic, "c", "--expect-offset", "3")
         );
     }
 

@@ -5,7 +5,7 @@ using Ordo.EndToEnd.Tests.Clusters;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests the <c>ordo tree</c> commands against a cluster.</summary>
-public sealed class TreeCommandTests
+public sealed class TreeCommandTests(SharedMember shared)
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -55,14 +55,14 @@ public sealed class TreeCommandTests
     [Fact]
     public async Task Data_from_a_file_or_standard_input_is_unchanged()
     {
-        await using var cluster = await OrdoUpCluster.StartAsync(1);
+        var cluster = await shared.GetClusterAsync();
         await File.WriteAllBytesAsync(Path.Combine(cluster.WorkingDirectory, "data"), [0xFF, 0, 13, 10], Cancellation);
-        await AssertOutputAsync(cluster, "ordo tree create /a --file data && ordo tree get /a | cmp data", "/a");
-        await AssertOutputAsync(cluster, "ordo tree set /a -- --text && ordo tree get /a", "1", "--text");
-        await AssertOutputAsync(cluster, "ordo tree set /a < data", "2");
-        await AssertFailsAsync(cluster, "ordo tree set /a < /dev/null", "standard input is empty");
-        await AssertFailsAsync(cluster, "ordo tree set /a --file - < /dev/zero", "exceeds 1 MiB");
-        var read = JsonNode.Parse((await RunAsync(cluster, "ordo tree get /a --json")).AssertSuccess()[0])!;
+        await AssertOutputAsync(cluster, "ordo tree create /raw --file data && ordo tree get /raw | cmp data", "/raw");
+        await AssertOutputAsync(cluster, "ordo tree set /raw -- --text && ordo tree get /raw", "1", "--text");
+        await AssertOutputAsync(cluster, "ordo tree set /raw < data", "2");
+        await AssertFailsAsync(cluster, "ordo tree set /raw < /dev/null", "standard input is empty");
+        await AssertFailsAsync(cluster, "ordo tree set /raw --file - < /dev/zero", "exceeds 1 MiB");
+        var read = JsonNode.Parse((await RunAsync(cluster, "ordo tree get /raw --json")).AssertSuccess()[0])!;
         Assert.Equal("/wANCg==", (string?)read["base64"]);
     }
 

@@ -1,7 +1,7 @@
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Runs <c>eng/version</c> in a temporary git repository.</summary>
-[Tier(TestTier.Integration)]
+[Kind(TestKind.Deterministic)]
 public sealed class VersionScriptTests : IDisposable
 {
     private const string UntaggedVersion = "0.7.0";

@@ -5,6 +5,7 @@ namespace Ordo.EndToEnd.Tests.CrashPoints;
 
 /// <summary>Kills a process at each crash point of a cluster's first start.</summary>
 [Part(TestPart.CrashPoints)]
+[Kind(TestKind.Exclusive)]
 public sealed class BootstrapCrashTests
 {
     [Theory]

@@ -6,6 +6,7 @@ namespace Ordo.EndToEnd.Tests.CrashPoints;
 
 /// <summary>Kills a member at each crash point while member 3 of a cluster is replaced.</summary>
 [Part(TestPart.CrashPoints)]
+[Kind(TestKind.Exclusive)]
 public sealed class ReplaceCrashTests
 {
     [Fact]

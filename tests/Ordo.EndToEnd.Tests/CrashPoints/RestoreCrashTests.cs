@@ -5,6 +5,7 @@ namespace Ordo.EndToEnd.Tests.CrashPoints;
 
 /// <summary>Kills <c>ordo restore</c>, <c>ordo cluster recover</c> and the new member at each crash point.</summary>
 [Part(TestPart.CrashPoints)]
+[Kind(TestKind.Exclusive)]
 public sealed class RestoreCrashTests
 {
     /// <summary>The last ID that the operator reports. The cluster has issued far fewer.</summary>

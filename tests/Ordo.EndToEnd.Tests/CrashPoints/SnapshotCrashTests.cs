@@ -5,6 +5,7 @@ namespace Ordo.EndToEnd.Tests.CrashPoints;
 
 /// <summary>Kills a member at each crash point while it saves or receives a snapshot.</summary>
 [Part(TestPart.CrashPoints)]
+[Kind(TestKind.Exclusive)]
 public sealed class SnapshotCrashTests
 {
     [Fact]

@@ -17,6 +17,7 @@ public sealed class AspNetCoreGuideTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
+    [Kind(TestKind.Deterministic)]
     public void Code_blocks_are_part_of_the_program()
     {
         var program = File.ReadAllText(Path.Combine(ProjectFolder, "Program.cs"));
@@ -28,6 +29,7 @@ public sealed class AspNetCoreGuideTests : IDisposable
     }
 
     [Fact]
+    [Kind(TestKind.Exclusive)]
     [Part(TestPart.Release)]
     public async Task Native_program_is_published_without_warnings_and_works_with_a_member()
     {

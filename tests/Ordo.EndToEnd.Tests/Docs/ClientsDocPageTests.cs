@@ -16,14 +16,16 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
     public static TheoryData<string> SequenceExampleLanguages =>
         [.. ClientsDocPage.SequenceExampleSections.Select(section => section.Language)];
 
-    public static TheoryData<string> AllLanguages =>
+    public static TheoryData<string> LanguagesWithoutCompilation =>
         [
             .. ClientsDocPage
                 .SequenceExampleSections.Concat(ClientsDocPage.TopicExampleSections)
-                .Select(section => section.Language),
+                .Select(section => section.Language)
+                .Where(language => language is not ("Java" or "Go")),
         ];
 
     [Fact]
+    [Kind(TestKind.Deterministic)]
     public void Embedded_code_matches_the_source_files()
     {
         var (actual, expected) = ClientsDocPage.ReadActualAndExpectedText();
@@ -51,6 +53,7 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
     }
 
     [Fact]
+    [Kind(TestKind.Deterministic)]
     public void Documented_packages_match_the_installed_test_dependencies()
     {
         static string ReadDependencies(params string[] package) =>
@@ -73,11 +76,11 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
     }
 
     [Theory]
-    [MemberData(nameof(AllLanguages))]
+    [MemberData(nameof(LanguagesWithoutCompilation))]
     public async Task Program_prints_the_documented_output(string language)
     {
         var section = await BuildProgramAsync(language);
-        await using var cluster = await OrdoUpCluster.StartAsync();
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
 
         await using var program = programs.StartProgram(section, cluster.ClientEnvironmentVariables["ORDO_SERVER"]);
         var result = await program.WaitForResultAsync();
@@ -86,31 +89,27 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
     }
 
     [Theory]
+    [Part(TestPart.ThirdParty)]
+    [Kind(TestKind.Exclusive)]
+    [InlineData("Java")]
+    [InlineData("Go")]
+    public Task Compiled_program_prints_the_documented_output(string language) =>
+        Program_prints_the_documented_output(language);
+
+    [Theory]
+    [Part(TestPart.ThirdParty)]
+    [Kind(TestKind.Exclusive)]
     [MemberData(nameof(SequenceExampleLanguages))]
     public async Task Program_loses_and_duplicates_no_ID_when_the_leader_is_killed(string language)
     {
         var section = await BuildProgramAsync(language);
-        // The curl example starts a process per request, so it is much slower than the other examples.
-        var (idCount, idsBeforeKill) = language == "curl" ? (60, 20) : (50_000, 2_000);
-        if (!await TryKillLeaderDuringRunAsync(section, idCount, idsBeforeKill))
+        // Faster programs request more IDs, so that each is still running when the leader is killed.
+        var (idCount, idsBeforeKill) = language switch
         {
-            Assert.True(
-                await TryKillLeaderDuringRunAsync(section, 10 * idCount, idsBeforeKill),
-                "The program exited before the leader could be killed in both attempts."
-            );
-        }
-    }
-
-    /// <summary>
-    /// Kills the leader while the program runs, and checks the IDs. Returns false if the program exited before the
-    /// kill, which can happen on a busy machine.
-    /// </summary>
-    private async Task<bool> TryKillLeaderDuringRunAsync(
-        ClientsDocPage.LanguageSection section,
-        int idCount,
-        int idsBeforeKill
-    )
-    {
+            "curl" => (200, 20),
+            "Python" or "Node" => (50_000, 2_000),
+            _ => (500_000, 2_000),
+        };
         await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
         var leader = await cluster.WaitForLeaderIdAsync();
         var leaderFirst = cluster.MemberClients.OrderBy(member => member.MemberId == leader ? 0 : 1).ToList();
@@ -122,10 +121,7 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
         await Eventually.TrueAsync($"{idsBeforeKill} IDs are issued", async () =>
             program.ExitCodeTask.IsCompleted || await GetLastIssuedIdAsync(leaderFirst[1], "local") >= idsBeforeKill
         );
-        if (program.ExitCodeTask.IsCompleted)
-        {
-            return false;
-        }
+        Assert.False(program.ExitCodeTask.IsCompleted, "The program exited before the leader was killed.");
 
         cluster.KillMember(leader);
         var lines = (await program.WaitForResultAsync()).AssertSuccess();
@@ -136,10 +132,11 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
             StringComparison.Ordinal
         );
         Assert.Equal(idCount + 12, await GetLastIssuedIdAsync(leaderFirst[1], "linearizable"));
-        return true;
     }
 
     [Fact]
+    [Part(TestPart.ThirdParty)]
+    [Kind(TestKind.Exclusive)]
     public async Task Every_program_reports_unavailable_without_a_quorum()
     {
         // Use a short server deadline, so that the member rejects the request before the programs time out. Their
@@ -164,6 +161,8 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
     }
 
     [Fact]
+    [Part(TestPart.ThirdParty)]
+    [Kind(TestKind.Exclusive)]
     public async Task Unresponsive_server_yields_outcome_unknown_if_the_request_was_sent()
     {
         // The kernel completes the TCP handshake, but the listener never accepts the connection.

@@ -6,6 +6,7 @@ namespace Ordo.EndToEnd.Tests.Docs;
 /// <summary>Follows the tutorial in an empty folder, with the packages that <c>eng/release</c> has built.</summary>
 [Part(TestPart.Release)]
 [Collection(nameof(ReleaseFixture))]
+[Kind(TestKind.Exclusive)]
 public sealed partial class InvoiceTutorialTests(ReleaseFixture release) : IAsyncDisposable
 {
     private const int MaxLinesThatMentionOrdo = 10;

@@ -1,9 +1,7 @@
-using Ordo.EndToEnd.Tests.Clusters;
-
 namespace Ordo.EndToEnd.Tests.Docs;
 
 /// <summary>Runs the shell commands and SQL statements in the guide to locks.</summary>
-public sealed class LocksGuideTests
+public sealed class LocksGuideTests(SharedMember shared)
 {
     private const string GuidePath = "docs/guides/locks.md";
 
@@ -13,14 +11,12 @@ public sealed class LocksGuideTests
         Prerequisite.RequirePrograms("curl", "jq");
         using var folder = new TemporaryFolder();
         File.CreateSymbolicLink(folder["ordo"], Repository.OrdoExecutablePath);
-        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        var cluster = await shared.GetClusterAsync();
         var environment = cluster.ClientEnvironmentVariables;
 
         // The commands share variables, so they run as one script.
         var script = string.Join('\n', MarkdownGuide.ReadShellCommands(GuidePath).Select(command => command.Line))
-            .Replace("localhost:7410", environment["ORDO_SERVER"], StringComparison.Ordinal)
-            // A stall of a busy test machine can outlast the default TTL.
-            .Replace("lock nightly -- ", "lock nightly --ttl 1h -- ", StringComparison.Ordinal);
+            .Replace("localhost:7410", environment["ORDO_SERVER"], StringComparison.Ordinal);
         (await TestChildProcess.RunAsync(folder.Path, "/bin/sh", ["-ec", script], environment)).AssertSuccess();
 
         Assert.Equal(["3"], await cluster.RunOrdoAndGetOutputAsync("next", "report-ids"));

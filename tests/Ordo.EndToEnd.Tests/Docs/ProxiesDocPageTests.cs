@@ -52,7 +52,8 @@ public sealed class ProxiesDocPageTests
         Assert.Contains(ids, line => line.EndsWith($"Received id: {requests}", StringComparison.Ordinal));
 
         // The benchmark sends concurrent requests and checks every ID.
-        (await RunOrdoAsync("", "bench", "next", "--server", url, "--callers", "8", "--seconds", "1")).AssertSuccess();
+        string[] shortRun = ["--callers", "8", "--seconds", "1", "--warm-up", "0.1", "--rounds", "1"];
+        (await RunOrdoAsync("", ["bench", "next", "--server", url, .. shortRun])).AssertSuccess();
 
         foreach (var version in new[] { "--http1.1", "--http2" })
         {

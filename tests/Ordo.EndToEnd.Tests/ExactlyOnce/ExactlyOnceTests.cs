@@ -48,6 +48,7 @@ public sealed class ExactlyOnceTests
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Retries_return_the_same_IDs_after_all_members_are_killed()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3, SmallLogSettings);
@@ -67,6 +68,8 @@ public sealed class ExactlyOnceTests
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
+    [Kind(TestKind.Exclusive)]
     public async Task Retries_return_the_same_IDs_after_compaction_and_snapshot_install()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3, SmallLogSettings);
@@ -101,6 +104,7 @@ public sealed class ExactlyOnceTests
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Request_sent_to_two_members_concurrently_is_applied_once()
     {
         const int rounds = 50;

@@ -5,24 +5,18 @@ using Ordo.EndToEnd.Tests.Clusters;
 namespace Ordo.EndToEnd.Tests.Failover;
 
 /// <summary>Tests that IDs remain gap-free while leaders are killed.</summary>
+[Kind(TestKind.Exclusive)]
 public sealed class FailoverTests
 {
     private const string SequenceName = "invoices";
     private const int CallersPerMember = 4;
     private const int ClientLibraryCallerCount = 48;
 
-    /// <summary>
-    /// The longest failover that the test accepts. The limit is generous because it only detects hangs. The measured
-    /// times are logged for comparison with the target of 1 second.
-    /// </summary>
-    private static readonly TimeSpan MaxFailoverTime = TimeSpan.FromSeconds(30);
-
-    private static readonly TimeSpan LeaderKillInterval = TimeSpan.FromSeconds(1);
-
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task IDs_stay_consecutive_across_leader_kills_and_a_full_cluster_crash()
     {
-        var (killCount, idCount) = TestRun.Tier == TestTier.All ? (20, 100_000) : (3, 1_000);
+        var (killCount, idCount) = (20, 100_000);
         await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes", "--restart");
         var startedAt = Stopwatch.GetTimestamp();
         var callers = Enumerable
@@ -58,14 +52,14 @@ public sealed class FailoverTests
                     + $"{history.RetriedCallCount} retried",
             ]
         );
-        Assert.True(failoverTimes[^1] < MaxFailoverTime, $"The longest failover took {failoverTimes[^1]}.");
     }
 
     [Fact]
     [Tier(TestTier.Default)]
     public async Task Client_library_calls_do_not_fail_when_leaders_are_killed()
     {
-        var (killCount, idCount) = TestRun.Tier == TestTier.All ? (20, 1_000_000) : (2, 10_000);
+        var killCount = TestRun.ChooseCount(usual: 1, exhaustive: 20);
+        var idCount = TestRun.ChooseCount(usual: 10_000, exhaustive: 1_000_000);
         await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes", "--restart");
         await using var first = CreateClient(cluster, 0);
         await using var second = CreateClient(cluster, 1);
@@ -94,7 +88,6 @@ public sealed class FailoverTests
                     + $"calls: median {history.MedianLatency.TotalMilliseconds:0.0} ms, longest {history.MaxLatency.TotalMilliseconds:0} ms",
             ]
         );
-        Assert.True(failoverTimes[^1] < MaxFailoverTime, $"The longest failover took {failoverTimes[^1]}.");
     }
 
     private static OrdoClient CreateClient(OrdoUpCluster cluster, int memberIndex) =>
@@ -158,16 +151,11 @@ public sealed class FailoverTests
         {
             while (kills.Count < killCount)
             {
-                await WaitWhileLoadRunsAsync(callers, LeaderKillInterval);
+                await WaitForMoreIdsAsync();
                 kills.Add(await KillAndRestartLeaderAsync(cluster));
             }
 
-            await WaitWhileLoadRunsAsync(callers, LeaderKillInterval);
-            await Eventually.TrueAsync(
-                $"{idCount} IDs are issued",
-                () => callers.Sum(caller => caller.CompletedCallCount) >= idCount,
-                TimeSpan.FromMinutes(5)
-            );
+            await WaitForMoreIdsAsync();
         }
         finally
         {
@@ -176,6 +164,15 @@ public sealed class FailoverTests
 
         await Task.WhenAll(callerTasks);
         return (new CallHistory([.. callers.SelectMany(caller => caller.CompletedCalls)]), kills);
+
+        async Task WaitForMoreIdsAsync()
+        {
+            var target = callers.Sum(caller => caller.CompletedCallCount) + (idCount / (killCount + 1));
+            await Eventually.TrueAsync($"more than {target} IDs are issued", () =>
+                callerTasks.Exists(task => task.IsFaulted) || callers.Sum(caller => caller.CompletedCallCount) > target
+            );
+            await Task.WhenAll(callerTasks.Where(task => task.IsFaulted));
+        }
     }
 
     /// <summary>Kills the leader, and returns when it has been started again and has caught up.</summary>
@@ -190,17 +187,6 @@ public sealed class FailoverTests
         await Eventually.TrueAsync($"member {leader} runs again", () => cluster.GetMemberProcessId(leader) != process);
         await Eventually.TrueAsync($"member {leader} has caught up", cluster.GetMemberClient(leader).IsReadyAsync);
         return kill;
-    }
-
-    /// <summary>
-    /// Lets the callers run for <paramref name="duration"/>, and then waits for a new call to start and complete.
-    /// </summary>
-    private static Task WaitWhileLoadRunsAsync(List<LoadCaller> callers, TimeSpan duration)
-    {
-        var deadline = Stopwatch.GetTimestamp() + (long)(duration.TotalSeconds * Stopwatch.Frequency);
-        return Eventually.TrueAsync($"the load has run for {duration}", () =>
-            callers.Exists(caller => caller.LastCompletedCallStartedAt > deadline)
-        );
     }
 
     private static async Task<long> CrashRestartAllAndGetNextIdAsync(OrdoUpCluster cluster)

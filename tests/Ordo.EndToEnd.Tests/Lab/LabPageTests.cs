@@ -10,6 +10,7 @@ namespace Ordo.Lab.Tests;
 
 /// <summary>Tests the lab page in Chromium.</summary>
 [Part(TestPart.Lab)]
+[Kind(TestKind.Exclusive)]
 public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixture lab)
     : IClassFixture<ChromiumFixture>,
         IClassFixture<LabServerFixture>
@@ -62,8 +63,7 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
     public async Task Rewinding_shows_past_state_and_an_action_there_starts_a_new_timeline()
     {
         var (page, browserErrors) = await OpenLabPageAsync($"{InitialUrlFragment}&do=kill-1@2,kill-2@18&at=32");
-        // The page must first simulate 18 seconds, which can take more than a minute on a busy machine.
-        await Expect(page.Locator("#members .down")).ToHaveCountAsync(2, new() { Timeout = 300_000 });
+        await Expect(page.Locator("#members .down")).ToHaveCountAsync(2);
         await page.GetByLabel("Speed").SelectOptionAsync("5");
         foreach (var second in new[] { 5, 4, 12 })
         {

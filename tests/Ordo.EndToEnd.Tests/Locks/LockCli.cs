@@ -1,10 +1,11 @@
 using System.Globalization;
+using Ordo.Client;
 using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests.Locks;
 
-/// <summary>Runs the CLI against a cluster. All commands use the lock <c>job</c>.</summary>
-internal sealed class LockCli(string workingDirectory, string servers)
+/// <summary>Runs the CLI against a cluster. All commands use the same lock.</summary>
+internal sealed class LockCli(string workingDirectory, string servers, string lockName = "job")
 {
     /// <summary>Prints the fencing token, and runs until standard input is closed.</summary>
     public const string HoldScript = "echo $ORDO_FENCING_TOKEN; cat";
@@ -20,30 +21,29 @@ internal sealed class LockCli(string workingDirectory, string servers)
 
     public static readonly TimeSpan ShortTtlDuration = TimeSpan.FromSeconds(8);
 
-    private readonly Dictionary<string, string> _environment = new()
-    {
-        ["ORDO_SERVER"] = servers,
-        ["ORDO"] = Repository.OrdoExecutablePath,
-    };
+    private Dictionary<string, string> Variables =>
+        new() { ["ORDO_SERVER"] = servers, ["ORDO"] = Repository.OrdoExecutablePath };
 
     public LockCli(OrdoServeCluster cluster)
         : this(cluster.WorkingDirectory, string.Join(',', cluster.MemberClients.Select(member => member.ApiAddress)))
     { }
+
+    public string LockName => lockName;
 
     /// <summary>Waits for the next line of output, which must be a token or a process ID.</summary>
     public static async Task<long> ReadNumberAsync(TestChildProcess process) =>
         long.Parse(await process.WaitForNextOutputLineAsync(_ => true), CultureInfo.InvariantCulture);
 
     public Task<ProcessResult> RunAsync(params string[] arguments) =>
-        TestChildProcess.RunAsync(workingDirectory, Repository.OrdoExecutablePath, arguments, _environment);
+        TestChildProcess.RunAsync(workingDirectory, Repository.OrdoExecutablePath, arguments, Variables);
 
     /// <summary>Starts a shell script under the lock. The script can run the CLI as <c>$ORDO</c>.</summary>
     public TestChildProcess StartLocked(string script = HoldScript, string ttl = LongTtl, params string[] options) =>
         TestChildProcess.Start(
             workingDirectory,
             Repository.OrdoExecutablePath,
-            ["lock", "job", "--ttl", ttl, .. options, "--", "sh", "-c", script],
-            _environment
+            ["lock", LockName, "--ttl", ttl, .. options, "--", "sh", "-c", script],
+            Variables
         );
 
     /// <summary>Runs a command that prints a table. Returns the words of each row, without the header.</summary>
@@ -53,12 +53,17 @@ internal sealed class LockCli(string workingDirectory, string servers)
         return [.. rows.Select(row => row.Split(' ', StringSplitOptions.RemoveEmptyEntries))];
     }
 
-    /// <summary>Waits until <c>ordo locks job</c> shows exactly these states, such as "holding".</summary>
-    public Task WaitForStatesAsync(params string[] states) =>
-        Eventually.TrueAsync($"the lock has the states [{string.Join(", ", states)}]", async () =>
+    /// <summary>Waits until the lock has these states, such as "holding". <c>ordo locks</c> must show them.</summary>
+    public async Task WaitForStatesAsync(params string[] states)
+    {
+        await using var client = new OrdoClient(
+            new() { Endpoints = servers.Split(','), Timeout = Eventually.DefaultTimeout }
+        );
+        await Eventually.TrueAsync($"the lock has the states [{string.Join(", ", states)}]", async () =>
         {
-            var result = await RunAsync("locks", "job");
-            var actual = result.OutputLines.Skip(1).Select(row => row.Split(' ')[0]);
-            return result.ExitCode == 0 && actual.SequenceEqual(states);
+            var state = await client.Lock(LockName).GetAsync(TestContext.Current.CancellationToken);
+            return state.HolderCount + state.WaiterCount + state.RevokedHolderCount == states.Length;
         });
+        Assert.Equal(states, (await ReadTableAsync("locks", LockName)).Select(row => row[0]));
+    }
 }

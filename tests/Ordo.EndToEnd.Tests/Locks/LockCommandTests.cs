@@ -4,20 +4,14 @@ using static Ordo.EndToEnd.Tests.Locks.LockCli;
 namespace Ordo.EndToEnd.Tests.Locks;
 
 /// <summary>Tests how <c>ordo lock</c> starts, signals and stops its command.</summary>
-public sealed class LockCommandTests : IAsyncLifetime
+public sealed class LockCommandTests(SharedMember shared)
 {
-    private OrdoServeCluster _cluster = null!;
-
-    private LockCli Cli => new(_cluster);
-
-    public async ValueTask InitializeAsync() => _cluster = await OrdoServeCluster.StartAsync(1);
-
-    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
-
     [Fact]
     public async Task Command_gets_the_standard_streams_and_the_fence_and_determines_the_exit_code()
     {
-        await using var holder = Cli.StartLocked(
+        await using var cluster = await OrdoServeCluster.StartAsync(1);
+        var cli = new LockCli(cluster);
+        await using var holder = cli.StartLocked(
             """
             echo $ORDO_FENCING_TOKEN; echo $ORDO_FENCE; cat; echo error >&2
             "$ORDO" next ids --fence $ORDO_FENCE
@@ -33,42 +27,64 @@ public sealed class LockCommandTests : IAsyncLifetime
         Assert.Equal([$"{token}", $"job={token}", "input", "1", "1", "y"], holder.OutputLines);
         // `yes` would also report a broken pipe if it ignored SIGPIPE.
         Assert.Equal(["error", "ordo: created the sequence 'ids', which did not exist"], holder.ErrorLines);
-        Assert.Empty(await Cli.ReadTableAsync("lease", "list"));
+        Assert.Empty(await cli.ReadTableAsync("lease", "list"));
     }
 
     [Fact]
     public async Task Arguments_after_the_separator_are_not_interpreted()
     {
+        var cli = await CreateCliAsync();
         string[] arguments = ["--help", "@ordo.json", "--ttl=1", "--", "", "$HOME *", "--version", "[suggest]"];
-        var result = await Cli.RunAsync(["lock", "job", "--ttl", LongTtl, "--", "printf", @"%s\n", .. arguments]);
+        var result = await cli.RunAsync([
+            "lock",
+            cli.LockName,
+            "--ttl",
+            LongTtl,
+            "--",
+            "printf",
+            @"%s\n",
+            .. arguments,
+        ]);
         Assert.Equal(arguments, result.AssertSuccess());
     }
 
     [Fact]
     public async Task Command_that_cannot_be_started_leaves_no_lock_behind()
     {
-        // The file exists in the working directory, which is not on the PATH.
-        (await RunAsync("ordo.json")).AssertFailedWithOneErrorLine(127, "Cannot start 'ordo.json'");
-        (await RunAsync("./ordo.json")).AssertFailedWithOneErrorLine(126, "Permission denied");
-        (await RunAsync("/")).AssertFailedWithOneErrorLine(126, "Is a directory");
-        Assert.Empty(await Cli.ReadTableAsync("locks"));
+        var cli = await CreateCliAsync();
 
-        Task<ProcessResult> RunAsync(string program) => Cli.RunAsync("lock", "job", "--ttl", LongTtl, "--", program);
+        // The file exists in the working directory, which is not on the PATH.
+        var file = SharedMember.CreateUniqueName();
+        var cluster = await shared.GetClusterAsync();
+        await File.WriteAllTextAsync(
+            Path.Combine(cluster.WorkingDirectory, file),
+            "",
+            TestContext.Current.CancellationToken
+        );
+
+        (await RunAsync(file)).AssertFailedWithOneErrorLine(127, file);
+        (await RunAsync($"./{file}")).AssertFailedWithOneErrorLine(126, "Permission denied");
+        (await RunAsync("/")).AssertFailedWithOneErrorLine(126, "Is a directory");
+        Assert.Empty(await ListOwnLockAsync(cli));
+
+        Task<ProcessResult> RunAsync(string program) =>
+            cli.RunAsync("lock", cli.LockName, "--ttl", LongTtl, "--", program);
     }
 
     [Fact]
     public async Task Waiter_names_the_holder_and_runs_after_it_unless_interrupted()
     {
-        await using var holder = Cli.StartLocked();
+        var cli = await CreateCliAsync();
+        await using var holder = cli.StartLocked();
         var token = await ReadNumberAsync(holder);
-        await using var interrupted = Cli.StartLocked();
-        await using var waiter = Cli.StartLocked();
-        await Cli.WaitForStatesAsync("holding", "waiting", "waiting");
+        await using var interrupted = cli.StartLocked();
+        await using var waiter = cli.StartLocked();
+        await cli.WaitForStatesAsync("holding", "waiting", "waiting");
         var holderValue = $"{Environment.MachineName}:{holder.ProcessId}";
         await waiter.WaitForErrorLineAsync(line => line.Contains($"held by {holderValue}", StringComparison.Ordinal));
 
         Assert.Equal(130, await interrupted.InterruptAndWaitAsync());
-        Assert.Equal(["job", "1", "1", "1", "0", holderValue], Assert.Single(await Cli.ReadTableAsync("locks")));
+        Assert.Equal([cli.LockName, "1", "1", "1", "0", holderValue], Assert.Single(await ListOwnLockAsync(cli)));
         Assert.Empty(interrupted.OutputLines);
         Assert.Empty(waiter.OutputLines);
 
@@ -79,23 +95,26 @@ public sealed class LockCommandTests : IAsyncLifetime
     [Fact]
     public async Task No_wait_fails_once_the_limit_is_reached()
     {
-        await using var first = Cli.StartLocked(options: ["--limit", "2", "--value", "alice"]);
+        var cli = await CreateCliAsync();
+        await using var first = cli.StartLocked(options: ["--limit", "2", "--value", "alice"]);
         await ReadNumberAsync(first);
-        await using var second = Cli.StartLocked(options: ["--limit", "2", "--no-wait"]);
+        await using var second = cli.StartLocked(options: ["--limit", "2", "--no-wait"]);
         await ReadNumberAsync(second);
 
-        var third = await Cli.RunAsync("lock", "job", "--limit", "2", "--no-wait", "--", "false");
+        var third = await cli.RunAsync("lock", cli.LockName, "--limit", "2", "--no-wait", "--", "false");
         third.AssertFailedWithOneErrorLine(75, "held by alice", "and 1 more");
-        (await Cli.RunAsync("lock", "job", "--", "true")).AssertFailedWithOneErrorLine(1, "limit");
+        (await cli.RunAsync("lock", cli.LockName, "--", "true")).AssertFailedWithOneErrorLine(1, "limit");
     }
 
     [Fact]
     public async Task Holder_counts_against_the_lease_and_lock_quotas()
     {
-        await using var holder = Cli.StartLocked();
+        await using var cluster = await OrdoServeCluster.StartAsync(1);
+        var cli = new LockCli(cluster);
+        await using var holder = cli.StartLocked();
         await ReadNumberAsync(holder);
 
-        var quotas = await Cli.ReadTableAsync("cluster", "quotas");
+        var quotas = await cli.ReadTableAsync("cluster", "quotas");
         Assert.Contains(quotas, row => row is ["(cluster)", "leases", "1", ..]);
         Assert.Contains(quotas, row => row is ["(cluster)", "locks", "1", ..]);
     }
@@ -103,7 +122,8 @@ public sealed class LockCommandTests : IAsyncLifetime
     [Fact]
     public async Task Signals_are_forwarded_and_the_lock_is_held_until_the_command_exits()
     {
-        await using var holder = Cli.StartLocked(
+        var cli = await CreateCliAsync();
+        await using var holder = cli.StartLocked(
             "trap 'echo 2' INT; trap 'echo 15; cat; exit 3' TERM; sleep 300 & echo $!; wait; wait"
         );
         var child = (int)await ReadNumberAsync(holder);
@@ -111,34 +131,39 @@ public sealed class LockCommandTests : IAsyncLifetime
         Assert.Equal(2, await ReadNumberAsync(holder));
         UnixProcess.Terminate(holder.ProcessId);
         Assert.Equal(15, await ReadNumberAsync(holder));
-        Assert.Single(await Cli.ReadTableAsync("locks"));
+        Assert.Single(await ListOwnLockAsync(cli));
 
         Assert.Equal(3, await holder.CloseInputAndWaitAsync());
         Assert.True(UnixProcess.HasExited(child));
-        Assert.Empty(await Cli.ReadTableAsync("locks"));
+        Assert.Empty(await ListOwnLockAsync(cli));
     }
 
     [Fact]
     public async Task Revoking_the_lease_kills_even_a_detached_descendant_that_ignores_SIGTERM()
     {
-        // The lease must last until it is revoked. The holder then notices the loss within a quarter of the TTL.
-        await using var holder = Cli.StartLocked("echo $(trap '' TERM; setsid sleep 300 >&2 & echo $!); cat", "40s");
-        var orphan = (int)await ReadNumberAsync(holder);
-        var lease = Assert.Single(await Cli.ReadTableAsync("lease", "list"))[0];
+        await using var cluster = await OrdoServeCluster.StartAsync(1);
+        var cli = new LockCli(cluster);
 
-        Assert.Equal(["{}"], (await Cli.RunAsync("lease", "revoke", lease, "--json")).AssertSuccess());
+        // The lease must last until it is revoked. The holder then notices the loss within a quarter of the TTL.
+        await using var holder = cli.StartLocked("echo $(trap '' TERM; setsid sleep 300 >&2 & echo $!); cat", "40s");
+        var orphan = (int)await ReadNumberAsync(holder);
+        var lease = Assert.Single(await cli.ReadTableAsync("lease", "list"))[0];
+
+        Assert.Equal(["{}"], (await cli.RunAsync("lease", "revoke", lease, "--json")).AssertSuccess());
 
         Assert.Equal(LostExitCode, await holder.WaitForExitAsync());
         Assert.Contains(holder.ErrorLines, line => line.Contains("Lost the lock 'job'", StringComparison.Ordinal));
         Assert.True(UnixProcess.HasExited(orphan));
-        (await Cli.RunAsync("lease", "revoke", "999999")).AssertFailedWithOneErrorLine(1, "no lease 999999");
+        (await cli.RunAsync("lease", "revoke", "999999")).AssertFailedWithOneErrorLine(1, "no lease 999999");
     }
 
     [Fact]
     public async Task Descendants_of_the_command_do_not_survive_SIGKILL_of_the_holder()
     {
+        var cli = await CreateCliAsync();
+
         // The first descendant has lost its parent, and the second one has cleared its environment.
-        await using var holder = Cli.StartLocked(
+        await using var holder = cli.StartLocked(
             "(sleep 300 & echo $!); env -i sh -c 'sleep 300 & echo $!; wait'; exit"
         );
         int[] processes = [(int)await ReadNumberAsync(holder), (int)await ReadNumberAsync(holder)];
@@ -151,7 +176,8 @@ public sealed class LockCommandTests : IAsyncLifetime
     [Fact]
     public async Task Children_of_a_killed_command_do_not_outlive_the_lock()
     {
-        await using var holder = Cli.StartLocked("sleep 300 & echo $!; kill -KILL $$");
+        var cli = await CreateCliAsync();
+        await using var holder = cli.StartLocked("sleep 300 & echo $!; kill -KILL $$");
         var child = (int)await ReadNumberAsync(holder);
 
         Assert.Equal(137, await holder.WaitForExitAsync());
@@ -161,7 +187,8 @@ public sealed class LockCommandTests : IAsyncLifetime
     [Fact]
     public async Task Ctrl_Z_suspends_neither_the_holder_nor_the_command()
     {
-        await using var holder = Cli.StartLocked("kill -TSTP $PPID $$; exit 3");
+        var cli = await CreateCliAsync();
+        await using var holder = cli.StartLocked("kill -TSTP $PPID $$; exit 3");
 
         Assert.Equal(3, await holder.WaitForExitAsync());
     }
@@ -169,7 +196,9 @@ public sealed class LockCommandTests : IAsyncLifetime
     [Fact]
     public async Task Fenced_writes_are_rejected_after_the_holder_was_suspended_beyond_its_TTL()
     {
-        await using var holder = Cli.StartLocked(
+        await using var cluster = await OrdoServeCluster.StartAsync(1);
+        var cli = new LockCli(cluster);
+        await using var holder = cli.StartLocked(
             """
             echo $ORDO_FENCING_TOKEN; read line
             "$ORDO" next ids --fence $ORDO_FENCE 2>&1
@@ -180,7 +209,7 @@ public sealed class LockCommandTests : IAsyncLifetime
         );
         var token = await ReadNumberAsync(holder);
         UnixProcess.Suspend(holder.ProcessId);
-        await using var successor = Cli.StartLocked();
+        await using var successor = cli.StartLocked();
         var newToken = await ReadNumberAsync(successor);
 
         await holder.WriteInputLineAsync("write now");
@@ -192,6 +221,19 @@ public sealed class LockCommandTests : IAsyncLifetime
 
         UnixProcess.Resume(holder.ProcessId);
         Assert.Equal(LostExitCode, await holder.WaitForExitAsync());
-        Assert.Equal(["1"], (await Cli.RunAsync("next", "ids", "--fence", $"job={newToken}")).AssertSuccess());
+        Assert.Equal(["1"], (await cli.RunAsync("next", "ids", "--fence", $"job={newToken}")).AssertSuccess());
+    }
+
+    private static async Task<IEnumerable<string[]>> ListOwnLockAsync(LockCli cli) =>
+        (await cli.ReadTableAsync("locks")).Where(row => row[0] == cli.LockName);
+
+    private async Task<LockCli> CreateCliAsync()
+    {
+        var cluster = await shared.GetClusterAsync();
+        return new LockCli(
+            cluster.WorkingDirectory,
+            cluster.GetMemberClient(1).ApiAddress,
+            SharedMember.CreateUniqueName()
+        );
     }
 }

@@ -8,6 +8,7 @@ namespace Ordo.EndToEnd.Tests.Locks;
 public sealed class LockRecoveryTests
 {
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Lock_survives_a_leader_kill_and_a_restart_of_all_members()
     {
         // The CLI uses no client session, so an unplanned election can leave the outcome of a write unknown.
@@ -33,22 +34,13 @@ public sealed class LockRecoveryTests
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Restore_ends_leases_and_grants_their_locks_after_the_TTL_with_higher_tokens()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(1);
         var original = new LockCli(cluster);
-        await Eventually.TrueAsync("a backup finishes before the short lease is lost", async () =>
-        {
-            await using var holder = original.StartLocked("rm -f ordo.backup*; \"$ORDO\" backup ordo.backup", ShortTtl);
-            var result = await holder.WaitForResultAsync();
-            if (result.ExitCode == LostExitCode)
-            {
-                return false;
-            }
-
-            result.AssertSuccess();
-            return true;
-        });
+        await using var holder = original.StartLocked("\"$ORDO\" backup ordo.backup", ShortTtl);
+        (await holder.WaitForResultAsync()).AssertSuccess();
 
         // Advance the log, so that the next token lies far beyond the last position in the backup.
         for (var i = 0; i < 50; i++)

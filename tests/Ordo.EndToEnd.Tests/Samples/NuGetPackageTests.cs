@@ -7,6 +7,7 @@ namespace Ordo.Samples.Tests;
 
 /// <summary>Tests that applications can be built from the NuGet packages alone.</summary>
 [Part(TestPart.Release)]
+[Kind(TestKind.Exclusive)]
 public sealed class NuGetPackageTests : IDisposable
 {
     /// <summary>A version that is not in any package cache.</summary>

@@ -42,6 +42,7 @@ public sealed class ShopTests : IDisposable
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Retry_after_a_rolled_back_transaction_leaves_no_gap()
     {
         await using var shop = StartShop();
@@ -65,6 +66,7 @@ public sealed class ShopTests : IDisposable
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Concurrent_repetitions_issue_one_invoice_and_one_credit_note()
     {
         await using var shop = StartShop();
@@ -86,6 +88,7 @@ public sealed class ShopTests : IDisposable
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Audit_voids_the_number_of_a_failed_order()
     {
         await using (var shop = StartShop())
@@ -106,6 +109,7 @@ public sealed class ShopTests : IDisposable
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Exhausted_sequence_returns_a_server_error_without_a_retry_hint()
     {
         var port = TestPortAllocator.AllocateTcp();
@@ -164,6 +168,7 @@ public sealed class ShopTests : IDisposable
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Uses_an_external_cluster_when_endpoints_are_configured()
     {
         var port = TestPortAllocator.AllocateTcp();

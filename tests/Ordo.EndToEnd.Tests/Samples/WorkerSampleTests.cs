@@ -28,6 +28,7 @@ public sealed class WorkerSampleTests : IDisposable
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Two_workers_on_one_cluster_print_each_ID_once()
     {
         var port = TestPortAllocator.AllocateTcp();
@@ -48,6 +49,7 @@ public sealed class WorkerSampleTests : IDisposable
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Exits_with_an_error_when_the_sequence_is_exhausted()
     {
         var port = TestPortAllocator.AllocateTcp();
@@ -73,6 +75,7 @@ public sealed class WorkerSampleTests : IDisposable
     }
 
     [Fact]
+    [Kind(TestKind.Deterministic)]
     public async Task Invalid_option_exits_with_an_error_that_states_the_allowed_range()
     {
         await using var worker = SampleAppProcess.Start("Worker", _folder["worker"], "--Ordo:apiPort=70000");

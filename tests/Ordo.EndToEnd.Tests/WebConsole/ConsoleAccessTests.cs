@@ -63,6 +63,7 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Editing_does_not_bring_back_a_user_who_was_revoked_meanwhile()
     {
         await using var console = await OpenAsync("users");
@@ -77,6 +78,7 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task New_token_is_shown_even_if_the_response_is_lost()
     {
         await using var console = await OpenAsync("users");
@@ -91,6 +93,7 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Keyboard_alone_can_delete_a_node_but_only_with_its_name()
     {
         await CallAsync("POST tree/nodes/app");
@@ -124,6 +127,7 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Console_works_below_a_path_of_a_proxy()
     {
         Prerequisite.Require(File.Exists("/usr/sbin/haproxy"), "the package haproxy");

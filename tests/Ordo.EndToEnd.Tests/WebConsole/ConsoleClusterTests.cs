@@ -5,6 +5,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Ordo.EndToEnd.Tests.WebConsole;
 
 /// <summary>Tests the console's overview on clusters of separate processes.</summary>
+[Part(TestPart.Variants)]
 public sealed class ConsoleClusterTests(ChromiumFixture chromium) : IClassFixture<ChromiumFixture>
 {
     [Fact]
@@ -28,9 +29,7 @@ public sealed class ConsoleClusterTests(ChromiumFixture chromium) : IClassFixtur
             ""
         );
         await console.ShowsAsync("Healthy Quorum 3 of 3 voters up, 2 needed");
-        await Eventually.TrueAsync("an ID is issued", async () =>
-            await cluster.GetMemberClient(follower).TryNextIdsAsync("tickets", "key") is { IsRetryable: false }
-        );
+        Assert.Equal(1, (await cluster.GetMemberClient(follower).NextIdsAsync("tickets")).FirstIssuedId);
         await console.ShowsAsync("sequences 1 of");
         await Expect(console.Rows).ToContainTextAsync([" ms", " ms", " ms"]);
         await Expect(console.Main.Locator(".u-axis")).ToHaveCountAsync(4);

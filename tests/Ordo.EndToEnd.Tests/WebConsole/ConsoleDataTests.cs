@@ -51,6 +51,7 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Series_can_be_previewed_filtered_and_exported_for_Excel()
     {
         await CallAsync("PUT sequences/receipts", """{"format":"{series}-{yy}Q{q}-{id}","period":"quarter"}""");
@@ -172,6 +173,7 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Paused_messages_stay_visible_after_retention_has_trimmed_them()
     {
         await CallAsync("PUT topics/orders", """{"maxMessages":2}""");
@@ -193,6 +195,7 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Publishing_again_after_a_lost_response_does_not_duplicate_the_message()
     {
         await using var console = await OpenAsync("topics");

@@ -4,6 +4,7 @@ namespace Ordo.EndToEnd.Tests.ZooKeeper;
 
 /// <summary>Kills the Ordo leader while one of Apache's ZooKeeper clients is connected to it.</summary>
 [Part(TestPart.ThirdParty)]
+[Kind(TestKind.Exclusive)]
 public sealed class ClientFailoverTests
 {
     private const string ZkCliPath = "/usr/share/zookeeper/bin/zkCli.sh";

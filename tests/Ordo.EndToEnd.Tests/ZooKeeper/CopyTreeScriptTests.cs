@@ -5,6 +5,7 @@ using static Ordo.ZooKeeper.TestKit.ZkRequest;
 namespace Ordo.EndToEnd.Tests.ZooKeeper;
 
 /// <summary>Tests <c>deploy/copy-zookeeper-tree.py</c> with a real ZooKeeper as the source.</summary>
+[Part(TestPart.ThirdParty)]
 public sealed class CopyTreeScriptTests
 {
     private const string SuperUser = ApacheZooKeeper.SuperCredentials;

@@ -4,6 +4,7 @@ using static Ordo.EndToEnd.Tests.ZooKeeper.ZooKeeperTesting;
 namespace Ordo.EndToEnd.Tests.ZooKeeper;
 
 /// <summary>Runs the test suite of kazoo, the ZooKeeper client for Python, against Ordo.</summary>
+[Part(TestPart.ThirdParty)]
 public sealed class KazooSuiteTests
 {
     [Fact]

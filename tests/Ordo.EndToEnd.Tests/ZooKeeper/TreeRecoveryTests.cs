@@ -31,6 +31,7 @@ public sealed class TreeRecoveryTests
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Restore_keeps_the_tree_and_ends_the_sessions()
     {
         await using var cluster = await StartClusterAsync(members: 1);
@@ -40,16 +41,20 @@ public sealed class TreeRecoveryTests
         var nodes = await CreateTreeAsync(client);
 
         // After a restore, ephemeral nodes remain for the timeout of their session. A second session has a short
-        // timeout, so that the test can wait for its node. That node is in the backup if it still exists afterward.
-        await Eventually.TrueAsync("a backup finishes before the short session expires", async () =>
+        // timeout, so that the test can wait for its node. Its reads keep it alive until the backup has finished.
+        await using (var owner = await ConnectAsync(member.ZooKeeperPort))
         {
-            await using var owner = await ConnectAsync(member.ZooKeeperPort);
             await owner.ExecuteAsync(Create("/brief", mode: CreateMode.Ephemeral));
             await using var shortened = await ConnectAsync(member.ZooKeeperPort, WithShortTimeout(owner));
-            File.Delete(Path.Combine(folder, "ordo.backup"));
-            await RunOrdoAsync("backup", "ordo.backup", "--server", member.ApiAddress);
-            return (await client.SendAsync(Exists("/brief"))).Error == ZkError.Ok;
-        });
+            var backup = RunOrdoAsync("backup", "ordo.backup", "--server", member.ApiAddress);
+            await Eventually.TrueAsync("the backup has finished", async () =>
+            {
+                await shortened.ExecuteAsync(Exists("/brief"));
+                return backup.IsCompleted;
+            });
+            await backup;
+        }
+
         await using var writer = await ConnectAsync(member.ZooKeeperPort);
         await writer.ExecuteAsync(Enumerable.Range(0, 50).Select(i => Create($"/app/after-backup-{i}")));
 

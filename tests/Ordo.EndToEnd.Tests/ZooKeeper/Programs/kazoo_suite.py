@@ -6,7 +6,7 @@ When a test stops or starts a server, this program prints "stop server N" or "st
 standard input. Servers are numbered from 1.
 
 The suite assumes an idle machine. For example, it sleeps for 0.1 seconds and then expects several requests to have
-finished. This program makes those assumptions true on a busy machine. It changes no test and retries none.
+finished. This program makes those assumptions true at any speed. It changes no test and retries none.
 
 - Threads are cooperative, and a client handles a packet only when all other threads are blocked.
 - The clock of the tests stands still while a client waits for a server. The parent process detects a hang.

@@ -1,0 +1,130 @@
+using System.Net;
+using System.Text.Json;
+using Ordo.EndToEnd.Tests.Clusters;
+
+namespace Ordo.EndToEnd.Tests.Etcd;
+
+/// <summary>Tests what a member reports while etcd is full or unreachable.</summary>
+public sealed class EtcdHealthTests
+{
+    private const string SequenceName = "once";
+
+    [Fact]
+    public async Task Full_etcd_fails_requests_with_a_hint_until_it_is_compacted()
+    {
+        const int maxBytes = 16 * 1024 * 1024;
+        await using var etcd = await EtcdTestCluster.StartAsync();
+        await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
+            etcd.ConfigureAsOrdoBackend(cluster, ("maxBytes", maxBytes))
+        );
+        var member = cluster.GetMemberClient(1);
+        var value = new string('x', 100_000);
+        for (var writtenBytes = 0; writtenBytes < maxBytes; writtenBytes += value.Length)
+        {
+            await etcd.RunEtcdctlWithRetryAsync("put", "somebody-else", value);
+        }
+
+        await WaitUntilBackendIsUnhealthyAsync(member, "--auto-compaction-retention");
+        var rejected = await member.NextIdsAsync(SequenceName);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, rejected.StatusCode);
+        Assert.Contains("--auto-compaction-retention", rejected.Body, StringComparison.Ordinal);
+
+        // etcd reports freed space only after a write, so the member must not stop writing completely.
+        await etcd.WaitForNextWriteAsync("ordo/clock");
+        await etcd.RunEtcdctlWithRetryAsync("del", "somebody-else");
+        await etcd.RunEtcdctlWithRetryAsync("compact", "--physical", $"{await etcd.GetLatestRevisionAsync()}");
+        await cluster.WaitUntilReadyAsync();
+        Assert.Equal(1, (await member.NextIdsAsync(SequenceName)).FirstIssuedId);
+    }
+
+    [Fact]
+    public async Task Idle_member_is_not_ready_while_etcd_is_down()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync();
+        await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
+            etcd.ConfigureAsOrdoBackend(cluster)
+        );
+        var member = cluster.GetMemberClient(1);
+        var status = (await member.SendAsync(HttpMethod.Get, "v1/cluster")).BodyJson;
+        Assert.Equal(
+            $$"""{"name":"etcd","endpoints":["{{etcd.CommaSeparatedClientEndpoints}}"],"healthy":true,"detail":""}""",
+            status.GetProperty("backend").GetRawText()
+        );
+        Assert.Equal(JsonValueKind.Null, status.GetProperty("leader").ValueKind);
+
+        await etcd.KillServerAsync(0);
+        Assert.False(await member.IsReadyAsync());
+        await WaitUntilBackendIsUnhealthyAsync(member, "whether etcd:servers is right");
+
+        etcd.StartServer(0);
+        await cluster.WaitUntilReadyAsync();
+        Assert.True((await GetBackendStatusAsync(member)).GetProperty("healthy").GetBoolean());
+    }
+
+    [Fact]
+    public async Task Idle_member_is_not_ready_while_etcd_has_a_NOSPACE_alarm()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync(quotaBytes: 1024 * 1024);
+        await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
+            etcd.ConfigureAsOrdoBackend(cluster)
+        );
+        var member = cluster.GetMemberClient(1);
+        Assert.Equal(1, (await member.NextIdsAsync(SequenceName)).FirstIssuedId);
+
+        await etcd.FillUntilNoSpaceAlarmAsync("somebody-else");
+        await WaitUntilBackendIsUnhealthyAsync(member, "NOSPACE");
+
+        await etcd.RunEtcdctlWithRetryAsync("del", "somebody-else");
+        await etcd.RunEtcdctlWithRetryAsync("compact", "--physical", $"{await etcd.GetLatestRevisionAsync()}");
+        await etcd.RunEtcdctlWithRetryAsync("defrag");
+        await etcd.RunEtcdctlWithRetryAsync("alarm", "disarm");
+        await cluster.WaitUntilReadyAsync();
+        Assert.Equal(2, (await member.NextIdsAsync(SequenceName)).FirstIssuedId);
+    }
+
+    [Fact]
+    public async Task Unreachable_etcd_and_missing_cluster_are_reported_in_log_and_response()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync();
+        await etcd.KillServerAsync(0);
+        await using var cluster = await OrdoServeCluster.StartAsync(
+            2,
+            prepare: cluster => etcd.ConfigureAsOrdoBackend(cluster),
+            membersToStart: 0
+        );
+        await using var waitingMember = TestChildProcess.StartOrdo(cluster.WorkingDirectory, "serve", "--member", "2");
+        await AssertReportedAsync("whether etcd:servers is right");
+        etcd.StartServer(0);
+        await AssertReportedAsync("so this member is waiting. Check etcd:prefix");
+        cluster.StartMember(1);
+        await Eventually.TrueAsync("member 2 is ready", cluster.GetMemberClient(2).IsReadyAsync);
+
+        async Task AssertReportedAsync(string message)
+        {
+            await waitingMember.WaitForErrorLineAsync(line => line.Contains(message, StringComparison.Ordinal));
+            var response = await cluster.GetMemberClient(2).NextIdsAsync(SequenceName);
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, response.StatusCode);
+            Assert.Contains(message, response.Body, StringComparison.Ordinal);
+        }
+    }
+
+    private static async Task<JsonElement> GetBackendStatusAsync(MemberHttpClient member) =>
+        (await member.SendAsync(HttpMethod.Get, "v1/cluster")).BodyJson.GetProperty("backend");
+
+    /// <summary>
+    /// Waits until the cluster status reports the given reason for an unhealthy backend. Then asserts that the
+    /// readiness check reports the same reason.
+    /// </summary>
+    private static async Task WaitUntilBackendIsUnhealthyAsync(MemberHttpClient member, string reason)
+    {
+        await Eventually.TrueAsync($"the backend reports '{reason}'", async () =>
+        {
+            var backend = await GetBackendStatusAsync(member);
+            return !backend.GetProperty("healthy").GetBoolean()
+                && backend.GetProperty("detail").GetString()!.Contains(reason, StringComparison.Ordinal);
+        });
+        var readiness = await member.SendAsync(HttpMethod.Get, "health/ready");
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, readiness.StatusCode);
+        Assert.Contains(reason, readiness.Body, StringComparison.Ordinal);
+    }
+}
