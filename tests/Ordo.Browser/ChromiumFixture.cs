@@ -1,5 +1,4 @@
 using Microsoft.Playwright;
-using Ordo.TestSupport;
 
 namespace Ordo.Browser;
 

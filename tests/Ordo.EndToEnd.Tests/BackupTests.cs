@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
-using Ordo.EndToEnd.Tests.Clusters;
 using Ordo.Replication;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;

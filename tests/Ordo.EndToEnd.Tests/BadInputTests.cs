@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
-using Ordo.EndToEnd.Tests.Clusters;
 using Ordo.Primitives;
 using Ordo.Replication;
 using Ordo.Replication.Wire;

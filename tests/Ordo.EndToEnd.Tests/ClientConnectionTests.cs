@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using System.Text;
-using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests;
 

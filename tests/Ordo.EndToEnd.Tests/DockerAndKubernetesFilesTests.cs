@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Ordo.EndToEnd.Tests.Clusters;
 using YamlDotNet.Serialization;
 
 namespace Ordo.EndToEnd.Tests;

@@ -1,6 +1,5 @@
 using Microsoft.EntityFrameworkCore;
 using Ordo.Client;
-using Ordo.EndToEnd.Tests.Clusters;
 using Ordo.EntityFrameworkCore;
 using Ordo.EntityFrameworkCore.TestApp;
 

@@ -4,7 +4,6 @@ using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ordo.Client;
-using Ordo.EndToEnd.Tests.Clusters;
 using Ordo.EndToEnd.Tests.ExactlyOnce;
 using Ordo.EndToEnd.Tests.Failover;
 

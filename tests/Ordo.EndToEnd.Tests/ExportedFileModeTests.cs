@@ -1,5 +1,4 @@
 using System.Runtime.Versioning;
-using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests;
 

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Ordo.EndToEnd.Tests.Clusters;
 using Ordo.EndToEnd.Tests.Locks;
 
 namespace Ordo.EndToEnd.Tests;

@@ -1,4 +1,3 @@
-using Ordo.EndToEnd.Tests.Clusters;
 using Ordo.EndToEnd.Tests.Failover;
 
 namespace Ordo.EndToEnd.Tests;

@@ -7,7 +7,6 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Ordo.Client;
-using Ordo.EndToEnd.Tests.Clusters;
 using Ordo.Protocol.V1;
 
 namespace Ordo.EndToEnd.Tests;

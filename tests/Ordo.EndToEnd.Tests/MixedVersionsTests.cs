@@ -1,5 +1,4 @@
 using Ordo.Client;
-using Ordo.EndToEnd.Tests.Clusters;
 using Ordo.EndToEnd.Tests.Failover;
 
 namespace Ordo.EndToEnd.Tests;

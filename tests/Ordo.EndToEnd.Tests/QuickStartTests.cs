@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text.Json;
-using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests;
 

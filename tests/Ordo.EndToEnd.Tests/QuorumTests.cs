@@ -1,5 +1,3 @@
-using Ordo.EndToEnd.Tests.Clusters;
-
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests how many members a cluster of each size can lose and still issue IDs.</summary>

@@ -192,7 +192,7 @@ public sealed class ReleaseScriptTests(ReleaseFixture release) : IDisposable
         var help = await RunProgramAsync(ordo, "--help");
         Assert.Equal(hasReferenceSystems, help.Any(line => line.StartsWith("  chord ", StringComparison.Ordinal)));
 
-        var basePort = Clusters.MemberPorts.AllocateBasePort(members: 1);
+        var basePort = MemberPorts.AllocateBasePort(members: 1);
         await using var up = TestChildProcess.Start(
             _folder.Path,
             ordo,

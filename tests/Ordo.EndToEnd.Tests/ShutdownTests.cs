@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text.Json;
-using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests;
 

@@ -1,5 +1,3 @@
-using Ordo.EndToEnd.Tests.Clusters;
-
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests how commands behave when their standard output cannot be written.</summary>

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests;
 

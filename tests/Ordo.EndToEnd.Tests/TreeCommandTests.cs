@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Ordo.Client;
-using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests;
 

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 
 namespace Ordo.TestSupport;
 
@@ -45,17 +44,6 @@ public static class Python
         }
     }
 
-    private static bool CanImport(string package)
-    {
-        using var probe = Process.Start(
-            new ProcessStartInfo(InterpreterPath, ["-c", $"import {package}"])
-            {
-                UseShellExecute = false,
-                RedirectStandardError = true,
-            }
-        )!;
-        probe.StandardError.ReadToEnd();
-        probe.WaitForExit();
-        return probe.ExitCode == 0;
-    }
+    private static bool CanImport(string package) =>
+        TestChildProcess.Run(".", InterpreterPath, "-c", $"import {package}").ExitCode == 0;
 }

@@ -3,6 +3,6 @@ namespace Ordo.TestSupport;
 /// <summary>Settings for the regular expressions in tests.</summary>
 public static class RegexDefaults
 {
-    /// <summary>The match timeout in milliseconds. It is long enough that a busy machine never reaches it.</summary>
+    /// <summary>The match timeout in milliseconds. It only guards against endless backtracking.</summary>
     public const int TimeoutMs = 60_000;
 }

@@ -182,7 +182,7 @@ internal sealed class FaultRun(RunOptions options, History history, Cluster clus
             var copy = Path.Combine(options.OutputDirectory, host.Name);
             host.Server.Command = null;
             await host.Server.RestartAsync(Signal.Kill, () =>
-                Linux.RunAsync("cp", "-rT", "--sparse=always", host.Disk.DataDirectory, copy)
+                TestChildProcess.RunCheckedAsync("cp", "-rT", "--sparse=always", host.Disk.DataDirectory, copy)
             );
         }
     }

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.ComponentModel;
 using Ordo.FaultInjector;
-using Ordo.Simulator;
 
 var seed = CreateRangeOption(
     "--seed",
@@ -72,7 +71,13 @@ try
     return parsed.Invoke(new InvocationConfiguration { EnableDefaultExceptionHandler = false });
 }
 catch (Exception error)
-    when (error is InvalidOperationException or IOException or Win32Exception or UnauthorizedAccessException)
+    when (error
+            is InvalidOperationException
+                or IOException
+                or Win32Exception
+                or TestSetupException
+                or UnauthorizedAccessException
+    )
 {
     return Fail(error.Message);
 }
@@ -89,7 +94,7 @@ int EnterSandbox(ParseResult arguments)
     // A file that cannot run is a mistake in the options, and must not look like a member that crashes.
     foreach (var file in new[] { executable, upgradeFrom }.Select(arguments.GetValue).OfType<FileInfo>())
     {
-        Linux.RunAsync(file.FullName, "--version").GetAwaiter().GetResult();
+        TestChildProcess.RunCheckedAsync(file.FullName, "--version").GetAwaiter().GetResult();
     }
 
     return Sandbox.Run(arguments.GetValue(executable) is null ? [.. args, executable.Name, BuildOrdo()] : args);
@@ -107,7 +112,7 @@ int Run(ParseResult arguments)
         arguments.GetRequiredValue(executable).FullName,
         arguments.GetValue(upgradeFrom)?.FullName,
         arguments.GetValue(output)?.FullName
-            ?? RepositoryPaths.CreateArtifactsDirectory($"faults/{DateTime.UtcNow:yyyyMMdd-HHmmss}-{chosenSeed}")
+            ?? Repository.CreateArtifactsDirectory($"faults/{DateTime.UtcNow:yyyyMMdd-HHmmss}-{chosenSeed}")
     );
     Directory.CreateDirectory(options.OutputDirectory);
     Console.WriteLine(
@@ -123,23 +128,7 @@ static bool IsNewOrEmpty(DirectoryInfo directory) =>
 static string BuildOrdo()
 {
     Console.WriteLine("Building the native ordo executable. The first build takes a few minutes.");
-    var directory = RepositoryPaths.CreateArtifactsDirectory("faults/build");
-    Linux
-        .RunAsync(
-            "dotnet",
-            "publish",
-            Path.Combine(RepositoryPaths.Root, "src", "Ordo.Cli"),
-            "--use-current-runtime",
-            "--disable-build-servers",
-            "-p:Native=true",
-            "-p:Systems=false",
-            "-p:RunAnalyzers=false",
-            $"--artifacts-path={directory}",
-            $"--output={directory}/native"
-        )
-        .GetAwaiter()
-        .GetResult();
-    return Path.Combine(directory, "native", "ordo");
+    return NativeBuild.PublishAsync(Repository.CreateArtifactsDirectory("faults/build")).GetAwaiter().GetResult();
 }
 
 static Option<int> CreateRangeOption(string name, string description, int? defaultValue, int min, int max) =>

@@ -1,6 +1,5 @@
-using System.ComponentModel;
-using System.Diagnostics;
 using System.Globalization;
+using Ordo.TestKit;
 
 namespace Ordo.Fuzzer;
 
@@ -52,7 +51,7 @@ internal sealed class AflRun(TargetDefinition definition)
             }
         }
 
-        var statistics = TryRunAfl(CreateStartInfo(inputs, CreateInstrumentedCopy(), seconds))
+        var statistics = TryRunAflAsync(inputs, seconds).GetAwaiter().GetResult()
             ? new AflStatistics(ReadStatistic("run_time"), ReadStatistic("execs_done"), ReadStatistic("edges_found"))
             : null;
         var result = new FuzzResult(definition.Name, ListFindings(), statistics);
@@ -100,63 +99,57 @@ internal sealed class AflRun(TargetDefinition definition)
         return Path.Combine(directory, "Ordo.Fuzzer.dll");
     }
 
-    private ProcessStartInfo CreateStartInfo(string inputs, string program, int seconds)
+    private TestChildProcess StartAfl(string inputs, string program, int seconds, TextWriter log)
     {
         string[] limits = ["-V", $"{seconds}", "-t", $"{HangTimeoutMs}", "-G", $"{MaxInputBytes}"];
         string[] worker = ["dotnet", program, definition.Name, WorkerOption];
-        return new ProcessStartInfo("afl-fuzz", ["-i", inputs, "-o", _directory, .. limits, "--", .. worker])
+        var environment = new Dictionary<string, string>
         {
-            UseShellExecute = false,
-            RedirectStandardOutput = true,
-            Environment =
-            {
-                ["AFL_NO_UI"] = "1",
-                // The instrumentation is in the assemblies, where AFL++ cannot see it. SharpFuzz uses a 64 KiB map.
-                ["AFL_SKIP_BIN_CHECK"] = "1",
-                ["AFL_MAP_SIZE"] = "65536",
-                // Measure each new input with fewer runs, and leave more of the time for mutations.
-                ["AFL_FAST_CAL"] = "1",
-                // Bind the run to one core, if one is free. SharpFuzz keeps the previous branch in one variable for all
-                // threads, so threads that run in parallel report edges that do not exist.
-                ["AFL_TRY_AFFINITY"] = "1",
-                // Run on a shared machine, without changes to the kernel's settings.
-                ["AFL_SKIP_CPUFREQ"] = "1",
-                ["AFL_I_DONT_CARE_ABOUT_MISSING_CRASHES"] = "1",
-            },
+            ["AFL_NO_UI"] = "1",
+            // The instrumentation is in the assemblies, where AFL++ cannot see it. SharpFuzz uses a 64 KiB map.
+            ["AFL_SKIP_BIN_CHECK"] = "1",
+            ["AFL_MAP_SIZE"] = "65536",
+            // Measure each new input with fewer runs, and leave more of the time for mutations.
+            ["AFL_FAST_CAL"] = "1",
+            // Bind the run to one core, if one is free. SharpFuzz keeps the previous branch in one variable for all
+            // threads, so threads that run in parallel report edges that do not exist.
+            ["AFL_TRY_AFFINITY"] = "1",
+            // Run on a shared machine, without changes to the kernel's settings.
+            ["AFL_SKIP_CPUFREQ"] = "1",
+            ["AFL_I_DONT_CARE_ABOUT_MISSING_CRASHES"] = "1",
         };
+
+        // SIGTERM lets AFL++ stop its worker and release its shared memory.
+        string[] afl = ["afl-fuzz", "-i", inputs, "-o", _directory, .. limits, "--", .. worker];
+        var command = UnixProcess.WithParentDeathSignal("TERM", afl);
+        return TestChildProcess.Start(".", command[0], command[1..], environment, log.WriteLine);
     }
 
-    private bool TryRunAfl(ProcessStartInfo startInfo)
+    private async Task<bool> TryRunAflAsync(string inputs, int seconds)
     {
-        var logPath = Path.Combine(_directory, "afl.log");
-        using var log = File.CreateText(logPath);
-        using var afl = new Process { StartInfo = startInfo };
-        afl.OutputDataReceived += (_, line) => log.WriteLine(line.Data);
-        try
-        {
-            afl.Start();
-        }
-        catch (Win32Exception)
+        if (!Prerequisite.IsOnPath("afl-fuzz"))
         {
             Console.Error.WriteLine("Could not start afl-fuzz. Install AFL++, on Debian with 'apt install afl++'.");
             return false;
         }
 
-        afl.BeginOutputReadLine();
-        while (!afl.WaitForExit(ProgressInterval))
+        var logPath = Path.Combine(_directory, "afl.log");
+        await using var log = TextWriter.Synchronized(File.CreateText(logPath));
+        await using var afl = StartAfl(inputs, CreateInstrumentedCopy(), seconds, log);
+        while (await Task.WhenAny(afl.ExitCodeTask, Task.Delay(ProgressInterval)) != afl.ExitCodeTask)
         {
             Console.WriteLine(
                 $"{definition.Name}: {ListOutput("queue").Length} inputs in the queue, {ListFindings().Count} findings"
             );
         }
 
-        afl.WaitForExit(); // Only this overload waits for the last lines of output.
-        if (afl.ExitCode != 0)
+        var exitCode = await afl.ExitCodeTask;
+        if (exitCode != 0)
         {
-            Console.Error.WriteLine($"afl-fuzz failed with exit code {afl.ExitCode}. See {logPath}.");
+            Console.Error.WriteLine($"afl-fuzz failed with exit code {exitCode}. See {logPath}.");
         }
 
-        return afl.ExitCode == 0;
+        return exitCode == 0;
     }
 
     private List<string> ListFindings() => [.. ListOutput("crashes"), .. ListOutput("hangs")];

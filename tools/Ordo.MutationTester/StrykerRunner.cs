@@ -1,6 +1,6 @@
-using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Ordo.TestKit;
 
 namespace Ordo.MutationTester;
 
@@ -65,16 +65,13 @@ internal sealed class StrykerRunner(MutationTarget target)
         File.WriteAllText(configPath, new JsonObject { ["stryker-config"] = settings }.ToJsonString());
 
         string[] options = ["--config-file", configPath, "--output", OutputDirectory, "--skip-version-check"];
-        var startInfo = new ProcessStartInfo("dotnet", ["tool", "exec", Package, "--yes", "--", .. options])
+
+        // The child does not inherit ORDO_REWRITE, so mutants cannot rewrite the golden files.
+        string[] arguments = ["tool", "exec", Package, "--yes", "--", .. options];
+        var exitCode = TestChildProcess.RunInForeground(Path.Combine("tests", "Ordo.Core.Tests"), "dotnet", arguments);
+        if (exitCode != 0)
         {
-            WorkingDirectory = Path.Combine("tests", "Ordo.Core.Tests"),
-        };
-        startInfo.Environment.Remove("ORDO_REWRITE"); // Mutants must not rewrite the golden files.
-        using var process = Process.Start(startInfo)!;
-        process.WaitForExit();
-        if (process.ExitCode != 0)
-        {
-            throw new InvalidOperationException($"Stryker exited with code {process.ExitCode}. See its output above.");
+            throw new InvalidOperationException($"Stryker exited with code {exitCode}. See its output above.");
         }
 
         var report = JsonNode.Parse(File.ReadAllText(Path.Combine(OutputDirectory, "reports", "mutation-report.json")));

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Ordo.Architecture.Tests.Scripts;
 
 namespace Ordo.Architecture.Tests.Docs;
@@ -146,14 +145,7 @@ public sealed class DocsTests
 
     private static async Task<string> GetCliHelpAsync()
     {
-        var startInfo = new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "ordo.dll"), "--help"])
-        {
-            UseShellExecute = false,
-            RedirectStandardOutput = true,
-        };
-        using var process = Process.Start(startInfo)!;
-        var help = await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
-        await process.WaitForExitAsync(TestContext.Current.CancellationToken);
-        return help;
+        var result = await TestChildProcess.RunAsync(AppContext.BaseDirectory, "dotnet", ["ordo.dll", "--help"]);
+        return string.Join('\n', result.AssertSuccess());
     }
 }

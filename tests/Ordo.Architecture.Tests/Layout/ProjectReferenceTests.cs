@@ -56,6 +56,7 @@ public sealed class ProjectReferenceTests
                 .. MemberCoreProjectNames,
                 "Ordo.Simulation",
             ],
+            "tools" when project.Name == "Ordo.TestKit" => [],
             "samples" when project.Name == "Shop.AppHost" => ["Ordo.Aspire.Hosting", "Ordo.Cli", "Shop"],
             "samples" or "docs" => ["Ordo.Client", "Ordo.Server", "Ordo.AspNetCore", "Ordo.EntityFrameworkCore"],
             // Test projects and the remaining tools may reference any project except a test project.

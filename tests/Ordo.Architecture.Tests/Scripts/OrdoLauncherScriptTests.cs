@@ -81,8 +81,8 @@ public sealed class OrdoLauncherScriptTests : IDisposable
         foreach (var path in new[] { _sandbox.GetFullPath("ordo"), link })
         {
             var process = _sandbox.StartScript(path, otherDirectory, "next", "a  b", "--count");
-            var id = process.Id;
-            await process.StandardInput.WriteAsync("typed");
+            var id = process.ProcessId;
+            await process.WriteAndCloseInputAsync("typed");
             var result = await ScriptSandbox.CloseInputAndWaitForResultAsync(process);
             Assert.Equal(new ScriptResult(42, $"{otherDirectory}|next a  b --count|word|typed|{id}\n", ""), result);
         }
@@ -131,9 +131,8 @@ public sealed class OrdoLauncherScriptTests : IDisposable
         // program must therefore be a real binary. Use cat, which runs until its input is closed.
         File.Copy("/bin/cat", _sandbox.GetFullPath(FakeProgramSourcePath), overwrite: true);
         var running = _sandbox.StartScript();
-        await running.StandardInput.WriteAsync("alive\n");
-        await running.StandardInput.FlushAsync(TestContext.Current.CancellationToken);
-        Assert.Equal("alive", await running.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken));
+        await running.WriteInputLineAsync("alive");
+        Assert.Equal("alive", await running.WaitForOutputLineAsync(_ => true));
 
         await ChangeSourceAndRebuildAsync(3);
         Assert.Equal(["build-1", "build-3", "build-4"], BuildFolderNames);

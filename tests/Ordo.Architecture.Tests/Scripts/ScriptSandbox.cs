@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Ordo.Architecture.Tests.Scripts;
 
 /// <summary>The exit code and output of a script.</summary>
@@ -15,13 +13,14 @@ internal sealed class ScriptSandbox : IDisposable
     /// </summary>
     public const string SerialProcessTestCollectionName = "processes";
 
+    private readonly TemporaryFolder _folder = new();
     private readonly string _scriptPath;
 
     public ScriptSandbox(string script)
     {
         _scriptPath = script;
         // The path contains a space to test the script's quoting.
-        RootDirectory = Path.Combine(Directory.CreateTempSubdirectory("ordo-script-").FullName, "a clone");
+        RootDirectory = _folder["a clone"];
         Directory.CreateDirectory(Path.GetDirectoryName(GetFullPath(script))!);
         File.Copy(Repository.GetFullPath(script), GetFullPath(script));
     }
@@ -58,27 +57,12 @@ internal sealed class ScriptSandbox : IDisposable
     }
 
     /// <summary>Starts the sandbox's copy of the script, with the sandbox root as the working directory.</summary>
-    public Process StartScript(params string[] arguments) =>
+    public TestChildProcess StartScript(params string[] arguments) =>
         StartScript(GetFullPath(_scriptPath), RootDirectory, arguments);
 
     /// <summary>Starts the script with the given path and working directory.</summary>
-    public Process StartScript(string path, string workingDirectory, params string[] arguments)
-    {
-        var startInfo = new ProcessStartInfo(path, arguments)
-        {
-            UseShellExecute = false,
-            WorkingDirectory = workingDirectory,
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        foreach (var (name, value) in EnvironmentVariables)
-        {
-            startInfo.Environment[name] = value;
-        }
-
-        return Process.Start(startInfo)!;
-    }
+    public TestChildProcess StartScript(string path, string workingDirectory, params string[] arguments) =>
+        TestChildProcess.Start(workingDirectory, path, arguments, EnvironmentVariables);
 
     /// <summary>Runs the script with empty standard input and waits for it to exit.</summary>
     public Task<ScriptResult> RunScriptAsync(params string[] arguments) =>
@@ -87,18 +71,16 @@ internal sealed class ScriptSandbox : IDisposable
     /// <summary>
     /// Closes the standard input of a process, waits for the process to exit, and returns its result.
     /// </summary>
-    public static async Task<ScriptResult> CloseInputAndWaitForResultAsync(Process process)
+    public static async Task<ScriptResult> CloseInputAndWaitForResultAsync(TestChildProcess process)
     {
-        using (process)
+        await using (process)
         {
-            var cancellation = TestContext.Current.CancellationToken;
-            process.StandardInput.Close();
-            var output = process.StandardOutput.ReadToEndAsync(cancellation);
-            var error = process.StandardError.ReadToEndAsync(cancellation);
-            await process.WaitForExitAsync(cancellation);
-            return new ScriptResult(process.ExitCode, await output, await error);
+            var exitCode = await process.CloseInputAndWaitAsync();
+            return new ScriptResult(exitCode, JoinLines(process.OutputLines), JoinLines(process.ErrorLines));
         }
+
+        static string JoinLines(IEnumerable<string> lines) => string.Concat(lines.Select(line => $"{line}\n"));
     }
 
-    public void Dispose() => Directory.Delete(Path.GetDirectoryName(RootDirectory)!, recursive: true);
+    public void Dispose() => _folder.Dispose();
 }

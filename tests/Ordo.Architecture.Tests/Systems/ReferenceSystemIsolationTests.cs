@@ -1,5 +1,4 @@
 using System.Collections;
-using System.Diagnostics;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Ordo.Architecture.Tests.Layout;
@@ -54,22 +53,9 @@ public sealed class ReferenceSystemIsolationTests
     [Fact]
     public async Task CLI_references_no_system_when_systems_are_disabled()
     {
-        var startInfo = new ProcessStartInfo(
-            "dotnet",
-            [
-                "msbuild",
-                Repository.GetFullPath("src/Ordo.Cli/Ordo.Cli.csproj"),
-                "-p:Systems=false",
-                "-getItem:ProjectReference",
-            ]
-        )
-        {
-            UseShellExecute = false,
-            RedirectStandardOutput = true,
-        };
-        using var process = Process.Start(startInfo)!;
-        var references = await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
-        await process.WaitForExitAsync(TestContext.Current.CancellationToken);
+        string[] arguments = ["msbuild", "src/Ordo.Cli", "-p:Systems=false", "-getItem:ProjectReference"];
+        var result = await TestChildProcess.RunAsync(Repository.Root, "dotnet", arguments);
+        var references = string.Join('\n', result.AssertSuccess());
         Assert.Contains("Ordo.Server.csproj", references, StringComparison.Ordinal);
         Assert.DoesNotContain(ProjectFile.ReferenceSystemProjects, system =>
             references.Contains($"{system.Name}.csproj", StringComparison.Ordinal)

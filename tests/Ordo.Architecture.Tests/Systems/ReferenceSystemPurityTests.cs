@@ -60,7 +60,7 @@ public sealed partial class ReferenceSystemPurityTests
             "System.Threading.Tasks.Task",
             "System.Runtime.CompilerServices.IAsyncStateMachine",
             "System.Guid.NewGuid",
-            "Ordo.TestSupport.Repository",
+            "Ordo.TestKit.Repository",
         ];
         Assert.Subset(violations.ToHashSet(), expected.ToHashSet());
         Assert.DoesNotContain(violations, name =>

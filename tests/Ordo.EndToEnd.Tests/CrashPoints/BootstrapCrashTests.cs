@@ -1,4 +1,3 @@
-using Ordo.EndToEnd.Tests.Clusters;
 using static Ordo.EndToEnd.Tests.CrashPoints.CrashTesting;
 
 namespace Ordo.EndToEnd.Tests.CrashPoints;

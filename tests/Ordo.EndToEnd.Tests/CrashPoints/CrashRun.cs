@@ -1,5 +1,3 @@
-using Ordo.EndToEnd.Tests.Clusters;
-
 namespace Ordo.EndToEnd.Tests.CrashPoints;
 
 /// <summary>One run of a scenario, in which one process is killed at <paramref name="Point"/>.</summary>

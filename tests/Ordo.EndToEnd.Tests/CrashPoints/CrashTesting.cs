@@ -1,5 +1,4 @@
 using System.Globalization;
-using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests.CrashPoints;
 

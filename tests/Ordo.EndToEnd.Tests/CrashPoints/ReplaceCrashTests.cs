@@ -1,5 +1,4 @@
 using System.Net;
-using Ordo.EndToEnd.Tests.Clusters;
 using static Ordo.EndToEnd.Tests.CrashPoints.CrashTesting;
 
 namespace Ordo.EndToEnd.Tests.CrashPoints;

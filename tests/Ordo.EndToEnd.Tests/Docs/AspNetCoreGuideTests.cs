@@ -33,7 +33,7 @@ public sealed class AspNetCoreGuideTests : IDisposable
     {
         Prerequisite.RequirePrograms("gcc");
         var program = await PublishAsync();
-        var basePort = Clusters.MemberPorts.AllocateBasePort(members: 1);
+        var basePort = MemberPorts.AllocateBasePort(members: 1);
         await using var up = TestChildProcess.StartOrdo(
             _folder.Path,
             "up",

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests.Docs;
 

@@ -1,5 +1,3 @@
-using Ordo.EndToEnd.Tests.Clusters;
-
 namespace Ordo.EndToEnd.Tests.Docs;
 
 /// <summary>Runs the shell commands and SQL statements in the guide to locks.</summary>

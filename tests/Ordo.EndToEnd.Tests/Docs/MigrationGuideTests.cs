@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests.Docs;
 
@@ -94,25 +93,8 @@ public sealed partial class MigrationGuideTests
     [Fact]
     public async Task Etcd_counter_is_locked_and_read_in_one_command()
     {
-        Prerequisite.RequirePrograms("etcd", "etcdctl");
-        using var folder = new TemporaryFolder();
-        var port = MemberPorts.AllocateBasePort(1);
-        var (clientUrl, peerUrl) = ($"http://127.0.0.1:{port}", $"http://127.0.0.1:{port + 2}");
-        string[] arguments =
-        [
-            "--data-dir",
-            "data",
-            "--listen-client-urls",
-            clientUrl,
-            "--advertise-client-urls",
-            clientUrl,
-            "--listen-peer-urls",
-            peerUrl,
-        ];
-        await using var server = TestChildProcess.Start(folder.Path, "/usr/bin/etcd", arguments);
-        await Eventually.TrueAsync("etcd answers", async () =>
-            await RunEtcdctlAsync("put counters/invoices 41") == "OK"
-        );
+        await using var etcd = await EtcdTestCluster.StartAsync();
+        Assert.Equal("OK", await RunEtcdctlAsync("put counters/invoices 41"));
 
         var (documentedCommand, expectedOutput) = ReadDocumentedCommandAndOutput("etcd", "$ etcdctl ");
         // This transaction simulates a client that read 41 before the counter was locked.
@@ -121,26 +103,8 @@ public sealed partial class MigrationGuideTests
         Assert.StartsWith("FAILURE", await RunEtcdctlAsync("txn", compareAndSwap), StringComparison.Ordinal);
         Assert.Equal("moved-to-ordo", await RunEtcdctlAsync("get --print-value-only counters/invoices"));
 
-        async Task<string> RunEtcdctlAsync(string command, string input = "")
-        {
-            var environment = new Dictionary<string, string>
-            {
-                ["ETCDCTL_API"] = "3",
-                ["ETCDCTL_ENDPOINTS"] = clientUrl,
-            };
-            return string.Join(
-                '\n',
-                (
-                    await TestChildProcess.RunAsync(
-                        folder.Path,
-                        "/usr/bin/etcdctl",
-                        command.Split(' '),
-                        environment,
-                        input
-                    )
-                ).OutputLines
-            );
-        }
+        async Task<string> RunEtcdctlAsync(string command, string input = "") =>
+            string.Join('\n', (await etcd.RunEtcdctlOnceAsync(command.Split(' '), input)).OutputLines);
     }
 
     /// <summary>Runs the documented read and lock statements, and checks that the sequence is locked.</summary>

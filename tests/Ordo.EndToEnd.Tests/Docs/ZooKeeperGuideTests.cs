@@ -1,5 +1,3 @@
-using Ordo.EndToEnd.Tests.Clusters;
-
 namespace Ordo.EndToEnd.Tests.Docs;
 
 /// <summary>Runs the example in the guide for ZooKeeper clients.</summary>

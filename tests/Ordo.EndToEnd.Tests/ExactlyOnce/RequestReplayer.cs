@@ -1,5 +1,4 @@
 using System.Net;
-using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests.ExactlyOnce;
 

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests.Failover;
 

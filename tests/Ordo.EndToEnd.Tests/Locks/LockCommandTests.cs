@@ -1,4 +1,3 @@
-using Ordo.EndToEnd.Tests.Clusters;
 using static Ordo.EndToEnd.Tests.Locks.LockCli;
 
 namespace Ordo.EndToEnd.Tests.Locks;

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Ordo.EndToEnd.Tests.Clusters;
 using static Ordo.EndToEnd.Tests.Locks.LockCli;
 
 namespace Ordo.EndToEnd.Tests.Locks;

@@ -1,5 +1,4 @@
 using Ordo.Client;
-using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.Samples.Tests;
 

@@ -143,7 +143,7 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
             "/usr/sbin/haproxy",
             ["-db", "-f", "proxy.conf"]
         );
-        using var probe = new Clusters.MemberHttpClient(1, address);
+        using var probe = new MemberHttpClient(1, address);
         await Eventually.TrueAsync("the proxy forwards requests", probe.IsReadyAsync);
 
         await using var console = await OpenAsync("overview", $"{address}/tools/ordo");

@@ -1,5 +1,4 @@
 using Ordo.Browser;
-using Ordo.EndToEnd.Tests.Clusters;
 using static Microsoft.Playwright.Assertions;
 
 namespace Ordo.EndToEnd.Tests.WebConsole;

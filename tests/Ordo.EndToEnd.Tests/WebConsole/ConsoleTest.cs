@@ -1,6 +1,5 @@
 using System.Text;
 using Ordo.Browser;
-using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests.WebConsole;
 

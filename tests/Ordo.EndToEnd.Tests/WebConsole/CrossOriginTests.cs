@@ -1,5 +1,4 @@
 using Ordo.Browser;
-using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests.WebConsole;
 

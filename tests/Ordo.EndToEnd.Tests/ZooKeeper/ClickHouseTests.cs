@@ -1,4 +1,3 @@
-using Ordo.EndToEnd.Tests.Clusters;
 using static Ordo.EndToEnd.Tests.ZooKeeper.ZooKeeperTesting;
 
 namespace Ordo.EndToEnd.Tests.ZooKeeper;

@@ -1,6 +1,6 @@
-using Ordo.ZooKeeper.TestKit;
+using Ordo.TestKit.ZooKeeper;
 using static Ordo.EndToEnd.Tests.ZooKeeper.ZooKeeperTesting;
-using static Ordo.ZooKeeper.TestKit.ZkRequest;
+using static Ordo.TestKit.ZooKeeper.ZkRequest;
 
 namespace Ordo.EndToEnd.Tests.ZooKeeper;
 

@@ -1,4 +1,4 @@
-using Ordo.ZooKeeper.TestKit;
+using Ordo.TestKit.ZooKeeper;
 using static Ordo.EndToEnd.Tests.ZooKeeper.ZooKeeperTesting;
 
 namespace Ordo.EndToEnd.Tests.ZooKeeper;

@@ -1,5 +1,4 @@
-using Ordo.EndToEnd.Tests.Clusters;
-using Ordo.ZooKeeper.TestKit;
+using Ordo.TestKit.ZooKeeper;
 
 namespace Ordo.EndToEnd.Tests.ZooKeeper;
 

@@ -8,8 +8,8 @@ using Ordo.Server.Tests.Runtime;
 using Ordo.Server.Tests.ZooKeeper.Hosting;
 using Ordo.Server.Tests.ZooKeeper.Wire;
 using Ordo.StateMachine;
-using Ordo.ZooKeeper.TestKit;
-using static Ordo.ZooKeeper.TestKit.ZkRequest;
+using Ordo.TestKit.ZooKeeper;
+using static Ordo.TestKit.ZooKeeper.ZkRequest;
 
 namespace Ordo.Server.Tests.Access;
 

@@ -3,7 +3,7 @@ using Grpc.Net.Client;
 using Ordo.Protocol.V1;
 using Ordo.Server.Tests.Hosting;
 using Ordo.Server.Tests.ZooKeeper.Wire;
-using Ordo.ZooKeeper.TestKit;
+using Ordo.TestKit.ZooKeeper;
 using static Ordo.Server.Tests.Access.TestUsers;
 
 namespace Ordo.Server.Tests.Access;

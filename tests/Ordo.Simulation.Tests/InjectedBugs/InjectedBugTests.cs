@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Ordo.Simulator;
 
 namespace Ordo.Simulation.Tests.InjectedBugs;
@@ -15,16 +14,8 @@ public sealed class InjectedBugTests
     {
         Prerequisite.RequirePrograms("git");
         var patch = InjectedBug.All.Single(bug => bug.Name == name).PatchPath;
-        var startInfo = new ProcessStartInfo("git", ["apply", "--check", patch])
-        {
-            WorkingDirectory = TestSupport.Repository.Root,
-            UseShellExecute = false,
-            RedirectStandardError = true,
-        };
-        using var git = Process.Start(startInfo) ?? throw new InvalidOperationException("Could not start git.");
-        var error = git.StandardError.ReadToEnd();
-        git.WaitForExit();
-        Assert.True(git.ExitCode == 0, $"The patch {name} no longer applies. Regenerate it. {error}");
+        var git = TestChildProcess.Run(Repository.Root, "git", "apply", "--check", patch);
+        Assert.True(git.ExitCode == 0, $"The patch {name} no longer applies. Regenerate it. {git}");
     }
 
     [Fact(Timeout = OrdoTestFramework.LongTimeoutMs)]

@@ -17,6 +17,8 @@ public sealed class OrdoTestFramework : XunitTestFramework
     /// </summary>
     public const int LongTimeoutMs = 2 * 60 * 60 * 1000;
 
+    static OrdoTestFramework() => TestKitHost.Current = new XunitTestKitHost();
+
     /// <summary>Passes the heap limit from <c>tests/Directory.Build.props</c> on to child processes.</summary>
     public OrdoTestFramework() =>
         Environment.SetEnvironmentVariable(

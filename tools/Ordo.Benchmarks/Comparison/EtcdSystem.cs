@@ -3,10 +3,10 @@ using System.Net.Http.Json;
 using System.Text.Json;
 using Google.Protobuf;
 using Grpc.Net.Client;
-using Ordo.Benchmarks.Etcd;
 using Ordo.Benchmarks.Locks;
 using Ordo.Cli.Bench;
 using Ordo.Server.Backends.Etcd;
+using Ordo.TestKit;
 
 namespace Ordo.Benchmarks.Comparison;
 
@@ -19,15 +19,15 @@ internal sealed class EtcdSystem() : ComparedSystem("etcd")
 {
     private static readonly ByteString Value = ByteString.CopyFrom(Payload);
 
-    private EtcdCluster? _cluster;
+    private EtcdTestCluster? _cluster;
     private GrpcChannel? _channel;
     private EtcdLockService? _locks;
 
     public override async Task<string> StartAsync(string directory, CancellationToken stop)
     {
-        _cluster = await EtcdCluster.StartAsync(directory, MemberCount);
-        var leader = await _cluster.FindLeaderAsync(stop);
-        _channel = GrpcChannel.ForAddress(EtcdCluster.GetClientUrl(leader));
+        _cluster = EtcdTestCluster.StartForBenchmark(directory, MemberCount);
+        var leader = await _cluster.WaitForLeaderAsync(stop);
+        _channel = GrpcChannel.ForAddress(leader.ClientUrl);
         _locks = new EtcdLockService([leader]);
         return (await new Maintenance.MaintenanceClient(_channel).StatusAsync(new(), cancellationToken: stop)).Version;
     }
@@ -69,7 +69,7 @@ internal sealed class EtcdSystem() : ComparedSystem("etcd")
             (await store.PutAsync(put, cancellationToken: CancellationToken.None)).Header.Revision - startRevision;
     }
 
-    public override MemberResourceUsage GetResourceUsage() => GetCpuUsage(_cluster!.EtcdProcessIds);
+    public override MemberResourceUsage GetResourceUsage() => GetCpuUsage(_cluster!.ProcessIds);
 
     public override ValueTask DisposeAsync()
     {

@@ -1,11 +1,11 @@
 using System.Net.Http.Json;
 using System.Text.Json;
-using Ordo.Benchmarks.Etcd;
 using Ordo.Benchmarks.Tree;
 using Ordo.Cli.Bench;
 using Ordo.Cli.Local;
 using Ordo.Client;
 using Ordo.Primitives;
+using Ordo.TestKit;
 
 namespace Ordo.Benchmarks.Comparison;
 
@@ -13,7 +13,7 @@ namespace Ordo.Benchmarks.Comparison;
 /// <param name="executable">The build that the members run, or null for this program.</param>
 internal sealed class OrdoSystem(string name, string? executable, bool usesEtcd = false) : ComparedSystem(name)
 {
-    private EtcdCluster? _etcd;
+    private EtcdTestCluster? _etcd;
     private TemporaryCluster? _cluster;
     private OrdoWorkload? _monitor;
     private OrdoClient? _client;
@@ -21,12 +21,12 @@ internal sealed class OrdoSystem(string name, string? executable, bool usesEtcd 
 
     public override async Task<string> StartAsync(string directory, CancellationToken stop)
     {
-        _etcd = usesEtcd ? await EtcdCluster.StartAsync(directory, MemberCount) : null;
+        _etcd = usesEtcd ? EtcdTestCluster.StartForBenchmark(directory, MemberCount) : null;
         _cluster = await TemporaryCluster.StartAsync(
             Path.Combine(directory, "ordo"),
             MemberCount,
             stop,
-            _etcd?.Endpoints,
+            _etcd?.CommaSeparatedClientEndpoints,
             executable
         );
         var members = BenchMember.FromCluster(_cluster);
@@ -76,10 +76,7 @@ internal sealed class OrdoSystem(string name, string? executable, bool usesEtcd 
     public override MemberResourceUsage GetResourceUsage()
     {
         var usage = _monitor!.GetTotalMemberResourceUsage();
-        return usage with
-        {
-            CpuTime = usage.CpuTime + MemberResourceUsage.SumProcessCpuTime(_etcd?.EtcdProcessIds ?? []),
-        };
+        return usage with { CpuTime = usage.CpuTime + MemberResourceUsage.SumProcessCpuTime(_etcd?.ProcessIds ?? []) };
     }
 
     public override async ValueTask DisposeAsync()

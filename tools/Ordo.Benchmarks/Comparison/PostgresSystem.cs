@@ -1,5 +1,6 @@
 using Npgsql;
 using Ordo.Cli.Bench;
+using Ordo.TestKit;
 
 namespace Ordo.Benchmarks.Comparison;
 
@@ -18,7 +19,7 @@ internal sealed class PostgresSystem() : ComparedSystem("postgresql")
 
     public override async Task<string> StartAsync(string directory, CancellationToken stop)
     {
-        _server = await PostgresServer.StartAsync(maxConnections: 100);
+        _server = await PostgresServer.StartForBenchmarkAsync(maxConnections: 100);
         _counterPool = CreatePool(CounterConnections);
         _otherPool = CreatePool(OtherConnections);
         await using var connection = await _otherPool.OpenConnectionAsync(stop);
@@ -79,6 +80,7 @@ internal sealed class PostgresSystem() : ComparedSystem("postgresql")
 
     private NpgsqlDataSource CreatePool(int size) =>
         NpgsqlDataSource.Create(
-            $"{_server!.ConnectionString};Maximum Pool Size={size};Max Auto Prepare=20;No Reset On Close=true;Timeout=60"
+            $"{_server!.GetConnectionString()};Maximum Pool Size={size};"
+                + "Max Auto Prepare=20;No Reset On Close=true;Timeout=60"
         );
 }

@@ -1,7 +1,6 @@
-using System.ComponentModel;
-using System.Diagnostics;
 using Ordo.Cli.Bench;
 using Ordo.CommandLine;
+using Ordo.TestKit;
 using StackExchange.Redis;
 
 namespace Ordo.Benchmarks.Comparison;
@@ -20,30 +19,25 @@ internal sealed class RedisSystem() : ComparedSystem("redis")
 
     private static readonly TimeSpan LockTtl = TimeSpan.FromMinutes(1);
 
-    private Process? _server;
+    private TestChildProcess? _server;
     private ConnectionMultiplexer? _connection;
 
     public override async Task<string> StartAsync(string directory, CancellationToken stop)
     {
-        var port = LocalPorts.FindFreePortRangeStart();
-        var arguments =
-            $"--port {port} --bind 127.0.0.1 --appendonly yes --appendfsync always --save \"\" --logfile log";
+        Prerequisite.RequirePrograms("redis-server");
+        var port = TestPortAllocator.AllocateTcp();
+        string[] durability = ["--appendonly", "yes", "--appendfsync", "always", "--save", ""];
+        string[] arguments = ["--port", $"{port}", "--bind", "127.0.0.1", "--logfile", "log", .. durability];
+        _server = TestChildProcess.Start(directory, "redis-server", arguments);
         try
         {
-            _server = Process.Start(
-                new ProcessStartInfo("redis-server", arguments)
-                {
-                    WorkingDirectory = directory,
-                    UseShellExecute = false,
-                }
-            );
             _connection = await ConnectionMultiplexer.ConnectAsync(
                 $"127.0.0.1:{port},abortConnect=false,asyncTimeout=60000"
             );
             await _connection.GetDatabase().PingAsync();
             return $"{_connection.GetServers()[0].Version}";
         }
-        catch (Exception failure) when (failure is Win32Exception or RedisConnectionException)
+        catch (RedisConnectionException failure)
         {
             throw new CommandException($"redis-server cannot be used (package redis-server): {failure.Message}");
         }
@@ -65,16 +59,15 @@ internal sealed class RedisSystem() : ComparedSystem("redis")
         return Task.FromResult(send);
     }
 
-    public override MemberResourceUsage GetResourceUsage() => GetCpuUsage([_server!.Id]);
+    public override MemberResourceUsage GetResourceUsage() => GetCpuUsage([_server!.ProcessId]);
 
     public override async ValueTask DisposeAsync()
     {
         await (_connection?.DisposeAsync() ?? default);
         if (_server is not null)
         {
-            _server.Kill(entireProcessTree: true);
-            await _server.WaitForExitAsync();
-            _server.Dispose();
+            await _server.KillWithDescendantsAsync();
+            await _server.DisposeAsync();
         }
     }
 

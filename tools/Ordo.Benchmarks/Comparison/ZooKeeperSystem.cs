@@ -1,6 +1,6 @@
 using Ordo.Benchmarks.Tree;
 using Ordo.Cli.Bench;
-using Ordo.ZooKeeper.TestKit;
+using Ordo.TestKit.ZooKeeper;
 
 namespace Ordo.Benchmarks.Comparison;
 

@@ -1,25 +1,21 @@
 using Google.Protobuf;
 using Grpc.Net.Client;
-using Ordo.Benchmarks.Etcd;
 using Ordo.Benchmarks.Locks.V3Lock;
 using Ordo.Server.Backends.Etcd;
-using Ordo.Server.Options;
+using Ordo.TestKit;
 using LockClient = Ordo.Benchmarks.Locks.V3Lock.Lock.LockClient;
 
 namespace Ordo.Benchmarks.Locks;
 
 /// <summary>Uses etcd's lock API, through one connection for each member.</summary>
 /// <remarks>Each caller gets a lease in advance. It outlasts the benchmark, so the caller never renews it.</remarks>
-internal sealed class EtcdLockService(IEnumerable<ClusterFileMember> members) : ILockService, IDisposable
+internal sealed class EtcdLockService(IEnumerable<EtcdServer> members) : ILockService, IDisposable
 {
     private const long LeaseTtlSeconds = 24 * 60 * 60;
 
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(60);
 
-    private readonly GrpcChannel[] _channels =
-    [
-        .. members.Select(member => GrpcChannel.ForAddress(EtcdCluster.GetClientUrl(member))),
-    ];
+    private readonly GrpcChannel[] _channels = [.. members.Select(member => GrpcChannel.ForAddress(member.ClientUrl))];
 
     public string Name => "etcd";
 

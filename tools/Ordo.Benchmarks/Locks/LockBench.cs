@@ -1,6 +1,6 @@
-using Ordo.Benchmarks.Etcd;
 using Ordo.Cli.Bench;
 using Ordo.CommandLine;
+using Ordo.TestKit;
 
 namespace Ordo.Benchmarks.Locks;
 
@@ -51,19 +51,18 @@ internal sealed class LockBench(int rounds, TimeSpan roundDuration)
 
     private async Task RunAsync(LockCluster cluster, int callers, int contenders, CancellationToken stop)
     {
-        await using var etcdCluster = await EtcdCluster.StartAsync(
-            Path.Combine(cluster.Directory, "comparison"),
-            LockCluster.MemberCount
-        );
-        await etcdCluster.FindLeaderAsync(stop);
+        await using var etcdCluster = EtcdTestCluster.StartForBenchmark(cluster.Directory, LockCluster.MemberCount);
+        await etcdCluster.WaitForLeaderAsync(stop);
 
         await using var ordo = new OrdoLockService(cluster.Members);
-        using var etcd = new EtcdLockService(etcdCluster.Members);
+        using var etcd = new EtcdLockService(etcdCluster.Servers);
 
         // No caller has to wait for a connection.
         var connections = Math.Max(100, 2 * Math.Max(callers, contenders));
-        await using var postgresServer = await PostgresServer.StartAsync(connections);
-        var postgres = new PostgresLockService($"{postgresServer.ConnectionString};Maximum Pool Size={connections}");
+        await using var postgresServer = await PostgresServer.StartForBenchmarkAsync(connections);
+        var postgres = new PostgresLockService(
+            $"{postgresServer.GetConnectionString()};Maximum Pool Size={connections}"
+        );
         ILockService[] services = [ordo, etcd, postgres];
 
         Console.Out.WriteLine($"Acquire and release, {callers} callers on different locks:");

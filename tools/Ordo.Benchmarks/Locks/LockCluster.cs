@@ -1,11 +1,11 @@
 using System.CommandLine;
-using Ordo.Benchmarks.Etcd;
 using Ordo.Cli.Bench;
 using Ordo.Cli.Clients;
 using Ordo.Cli.Commands;
 using Ordo.Cli.Local;
 using Ordo.Client;
 using Ordo.CommandLine;
+using Ordo.TestKit;
 
 namespace Ordo.Benchmarks.Locks;
 
@@ -33,12 +33,12 @@ internal sealed record LockCluster(TemporaryCluster Processes, string Directory,
                 var useEtcd = parsed.GetValue(etcdBackend);
                 using var directory = TemporaryDirectory.Create(parsed.GetValue(data), requireDisk: true);
                 HeapProbe.EnableInChildProcesses(directory.Path);
-                await using var etcd = useEtcd ? await EtcdCluster.StartAsync(directory.Path, MemberCount) : null;
+                await using var etcd = useEtcd ? EtcdTestCluster.StartForBenchmark(directory.Path, MemberCount) : null;
                 await using var processes = await TemporaryCluster.StartAsync(
                     Path.Combine(directory.Path, "ordo"),
                     MemberCount,
                     stop,
-                    etcd?.Endpoints
+                    etcd?.CommaSeparatedClientEndpoints
                 );
                 await run(parsed, new LockCluster(processes, directory.Path, useEtcd), stop);
             })

@@ -1,10 +1,9 @@
-using System.ComponentModel;
-using System.Diagnostics;
 using System.Globalization;
 using Ordo.Cli.Local;
 using Ordo.CommandLine;
 using Ordo.Server.Options;
-using Ordo.ZooKeeper.TestKit;
+using Ordo.TestKit;
+using Ordo.TestKit.ZooKeeper;
 
 namespace Ordo.Benchmarks.Tree;
 
@@ -17,7 +16,8 @@ internal sealed class ApacheEnsemble(ApacheZooKeeper servers) : Ensemble
 
     public override IReadOnlyList<int> Ports { get; } = [.. servers.Ports.Select(ports => ports.Client)];
 
-    public override IReadOnlyList<int> ProcessIds { get; } = [.. servers.Processes.Select(process => process.Id)];
+    public override IReadOnlyList<int> ProcessIds { get; } =
+    [.. servers.Processes.Select(process => process.ProcessId)];
 
     public static async Task<ApacheEnsemble> StartAsync(string directory, long heapMebibytes, CancellationToken stop)
     {
@@ -39,23 +39,11 @@ internal sealed class ApacheEnsemble(ApacheZooKeeper servers) : Ensemble
 
     public override async Task<long?> MeasureLiveHeapAsync(int processId, CancellationToken stop)
     {
-        var startInfo = new ProcessStartInfo("jcmd", [$"{processId}", "GC.class_histogram"])
-        {
-            RedirectStandardOutput = true,
-            UseShellExecute = false,
-        };
-        try
-        {
-            using var jcmd = Process.Start(startInfo)!;
-            var histogram = await jcmd.StandardOutput.ReadToEndAsync(stop);
-            return histogram.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries) is [.., "Total", _, var bytes]
-                ? long.Parse(bytes, CultureInfo.InvariantCulture)
-                : null;
-        }
-        catch (Win32Exception failure)
-        {
-            throw new CommandException($"jcmd cannot be started: {failure.Message}. Install a JDK and try again.");
-        }
+        Prerequisite.Require(Prerequisite.IsOnPath("jcmd"), "the program jcmd from a JDK");
+        await using var jcmd = TestChildProcess.Start(".", "jcmd", [$"{processId}", "GC.class_histogram"]);
+        await jcmd.ExitCodeTask.WaitAsync(stop);
+        var words = string.Join(' ', jcmd.OutputLines).Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        return words is [.., "Total", _, var bytes] ? long.Parse(bytes, CultureInfo.InvariantCulture) : null;
     }
 
     public override ValueTask DisposeAsync() => servers.DisposeAsync();

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using Ordo.Cli.Commands;
 using Ordo.Cli.Local;
 using Ordo.CommandLine;
-using Ordo.ZooKeeper.TestKit;
+using Ordo.TestKit.ZooKeeper;
 
 namespace Ordo.Benchmarks.Tree;
 

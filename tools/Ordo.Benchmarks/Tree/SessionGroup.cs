@@ -1,4 +1,4 @@
-using Ordo.ZooKeeper.TestKit;
+using Ordo.TestKit.ZooKeeper;
 
 namespace Ordo.Benchmarks.Tree;
 

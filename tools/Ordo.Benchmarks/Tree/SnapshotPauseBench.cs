@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using Ordo.Cli.Local;
 using Ordo.CommandLine;
-using Ordo.ZooKeeper.TestKit;
+using Ordo.TestKit.ZooKeeper;
 
 namespace Ordo.Benchmarks.Tree;
 

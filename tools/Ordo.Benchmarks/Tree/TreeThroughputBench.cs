@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Ordo.Cli.Bench;
 using Ordo.CommandLine;
-using Ordo.ZooKeeper.TestKit;
+using Ordo.TestKit.ZooKeeper;
 
 namespace Ordo.Benchmarks.Tree;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Ordo.CommandLine;
-using Ordo.ZooKeeper.TestKit;
+using Ordo.TestKit.ZooKeeper;
 
 namespace Ordo.Benchmarks.Tree;
 

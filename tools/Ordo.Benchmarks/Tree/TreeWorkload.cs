@@ -1,5 +1,5 @@
 using Ordo.Cli.Bench;
-using Ordo.ZooKeeper.TestKit;
+using Ordo.TestKit.ZooKeeper;
 
 namespace Ordo.Benchmarks.Tree;
 

@@ -97,7 +97,7 @@ internal static class BackupAndRestore
         var cluster = context.Cluster;
         await cluster.ResetAsync(cluster.Members.Count, bootstrap: false);
         var (id, host) = cluster.Members[0];
-        await Linux.RunAsync(
+        await TestChildProcess.RunCheckedAsync(
             cluster.Executable,
             [
                 "restore",

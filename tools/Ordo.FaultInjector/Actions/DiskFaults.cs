@@ -44,24 +44,23 @@ internal static class DiskFaults
     private static async Task InterceptFlushesAsync(ActionContext context, Host host, string kind, string injection)
     {
         int? processId = null;
-        await host.Server.WithProcessAsync(process => Task.FromResult(processId = process?.Id));
+        await host.Server.WithProcessAsync(process => Task.FromResult(processId = process?.ProcessId));
         if (processId is null)
         {
             return;
         }
 
         var start = context.Now;
-        using var strace = Linux.Start(
+        string[] filter = ["--trace=fsync,fdatasync", $"--inject=fsync,fdatasync:{injection}"];
+        await using var strace = TestChildProcess.Start(
+            ".",
             "strace",
-            "--follow-forks",
-            $"--attach={processId}",
-            "--trace=fsync,fdatasync",
-            $"--inject=fsync,fdatasync:{injection}"
+            ["--follow-forks", $"--attach={processId}", .. filter]
         );
-        var trace = strace.StandardError.ReadToEndAsync();
-        await Task.WhenAny(trace, Task.Delay(context.PickDuration()));
-        strace.Kill();
-        if ((await trace).Contains("sync(", StringComparison.Ordinal))
+        await Task.WhenAny(strace.ExitCodeTask, Task.Delay(context.PickDuration()));
+        strace.Send(Signal.Kill);
+        await strace.ExitCodeTask;
+        if (strace.ErrorLines.Any(line => line.Contains("sync(", StringComparison.Ordinal)))
         {
             context.Record(kind, $"{host}, {injection}", start);
         }

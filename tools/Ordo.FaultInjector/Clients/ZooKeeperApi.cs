@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text;
-using Ordo.ZooKeeper.TestKit;
+using Ordo.TestKit.ZooKeeper;
 
 namespace Ordo.FaultInjector;
 

@@ -1,5 +1,3 @@
-using Ordo.Simulator;
-
 namespace Ordo.FaultInjector;
 
 /// <summary>A patch that puts a bug into code that the simulator does not run.</summary>
@@ -19,5 +17,5 @@ internal sealed record InjectedBug(string Name, string Checker, params string[] 
     ];
 
     public string PatchPath =>
-        Path.Combine(RepositoryPaths.Root, "tools", "Ordo.FaultInjector", "InjectedBugs", $"{Name}.patch");
+        Path.Combine(Repository.Root, "tools", "Ordo.FaultInjector", "InjectedBugs", $"{Name}.patch");
 }

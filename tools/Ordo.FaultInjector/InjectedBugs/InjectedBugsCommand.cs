@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Ordo.Simulator;
 
 namespace Ordo.FaultInjector;
 
@@ -62,7 +61,7 @@ internal static class InjectedBugsCommand
     {
         for (var seed = 1; seed <= MaxRunsPerBug; seed++)
         {
-            var output = RepositoryPaths.CreateArtifactsDirectory($"faults/{bug.Name}-{seed}");
+            var output = Repository.CreateArtifactsDirectory($"faults/{bug.Name}-{seed}");
             Directory.Delete(output, recursive: true);
             var exitCode = Sandbox.Run([
                 $"--ordo={executable}",

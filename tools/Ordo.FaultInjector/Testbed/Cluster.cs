@@ -150,7 +150,7 @@ internal sealed class Cluster
             settings["backend"] = "etcd";
             settings["etcd"] = new
             {
-                Servers = string.Join(',', EtcdHosts.Select(GetEtcdClientUrl)),
+                Servers = string.Join(',', EtcdHosts.Select(etcdHost => GetEtcdServer(etcdHost).ClientUrl)),
                 Prefix = $"ordo{Number}/",
                 Ca = Certificates.ClientCaPath,
             };
@@ -181,22 +181,15 @@ internal sealed class Cluster
         return new OrdoClient(options);
     }
 
-    private static string GetEtcdClientUrl(Host host) => $"https://{host.Address}:2379";
-
-    private static string GetEtcdPeerUrl(Host host) => $"http://{host.Address}:2380";
+    private static EtcdServer GetEtcdServer(Host host) =>
+        new(host.Name, host.GetPath("data"), $"https://{host.Address}:2379", $"http://{host.Address}:2380");
 
     private async Task StartEtcdAsync(Host host)
     {
         host.Server.Command =
         [
             "etcd",
-            $"--name={host.Name}",
-            $"--data-dir={host.GetPath("data")}",
-            $"--listen-client-urls={GetEtcdClientUrl(host)}",
-            $"--advertise-client-urls={GetEtcdClientUrl(host)}",
-            $"--listen-peer-urls={GetEtcdPeerUrl(host)}",
-            $"--initial-advertise-peer-urls={GetEtcdPeerUrl(host)}",
-            $"--initial-cluster={string.Join(',', EtcdHosts.Select(peer => $"{peer.Name}={GetEtcdPeerUrl(peer)}"))}",
+            .. GetEtcdServer(host).GetArguments(EtcdHosts.Select(GetEtcdServer)),
             $"--cert-file={host.GetPath("host.pem")}",
             $"--key-file={host.GetPath("host.pem")}",
             "--auto-compaction-retention=10s",

@@ -1,7 +1,10 @@
+using System.ComponentModel;
+using System.Runtime.InteropServices;
+
 namespace Ordo.FaultInjector;
 
 /// <summary>An ext4 file system on a loop device. Its methods must not be called concurrently.</summary>
-internal sealed class Disk(string directory)
+internal sealed partial class Disk(string directory)
 {
     private const string Size = "1G";
 
@@ -16,7 +19,7 @@ internal sealed class Disk(string directory)
     public async Task CreateAsync()
     {
         Directory.CreateDirectory(_mountPoint);
-        await Linux.RunAsync("mkfs.ext4", "-q", "-m", "0", _image, Size);
+        await TestChildProcess.RunCheckedAsync("mkfs.ext4", "-q", "-m", "0", _image, Size);
         await MountAsync();
         await RemoveFillerAsync();
     }
@@ -24,11 +27,15 @@ internal sealed class Disk(string directory)
     /// <summary>Discards every write that has not reached the device. The server must be down.</summary>
     public async Task LosePowerAsync()
     {
-        Linux.ShutDownFileSystem(FillerPath);
+        ShutDownFileSystem(FillerPath);
 
         // A child process that is just starting can briefly hold a copy of the handle that the shutdown used.
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        await Retry.UntilSuccessAsync("Unmounting", () => Linux.RunAsync("umount", _mountPoint), timeout.Token);
+        await Retry.UntilSuccessAsync(
+            "Unmounting",
+            () => TestChildProcess.RunCheckedAsync("umount", _mountPoint),
+            timeout.Token
+        );
         await MountAsync();
     }
 
@@ -36,24 +43,42 @@ internal sealed class Disk(string directory)
     public Task FillAsync()
     {
         // The allocation fails, but ext4 keeps the blocks that it has allocated up to that point.
-        return Linux.RunAsync(
+        return TestChildProcess.RunCheckedAsync(
             "sh",
             "-ec",
             $"LC_ALL=C fallocate --length {Size} {FillerPath} 2>&1 | grep 'No space left'; sync {FillerPath}"
         );
     }
 
-    public Task RemoveFillerAsync() => Linux.RunAsync("sh", "-ec", $": > {FillerPath}; sync {FillerPath}");
+    public Task RemoveFillerAsync() =>
+        TestChildProcess.RunCheckedAsync("sh", "-ec", $": > {FillerPath}; sync {FillerPath}");
 
     /// <summary>Deletes the data directory. The server must be down.</summary>
     public async Task EraseAsync()
     {
-        await Linux.RunAsync("rm", "-rf", DataDirectory);
-        await Linux.RunAsync("sync", "--file-system", _mountPoint);
+        await TestChildProcess.RunCheckedAsync("rm", "-rf", DataDirectory);
+        await TestChildProcess.RunCheckedAsync("sync", "--file-system", _mountPoint);
     }
 
     /// <summary>
     /// These options keep ext4 from hiding a missing flush by flushing on a timer or before a rename.
     /// </summary>
-    private Task MountAsync() => Linux.RunAsync("mount", "-o", "loop,commit=600,noauto_da_alloc", _image, _mountPoint);
+    private Task MountAsync() =>
+        TestChildProcess.RunCheckedAsync("mount", "-o", "loop,commit=600,noauto_da_alloc", _image, _mountPoint);
+
+    /// <summary>Stops an ext4 file system at once, without writing its dirty pages or its journal.</summary>
+    /// <param name="file">Any file in the file system.</param>
+    private static void ShutDownFileSystem(string file)
+    {
+        const nuint Shutdown = 0x8004587D; // EXT4_IOC_SHUTDOWN
+        const uint NoLogFlush = 2; // EXT4_GOING_FLAGS_NOLOGFLUSH
+        using var handle = File.OpenHandle(file);
+        if (Ioctl(handle, Shutdown, NoLogFlush) != 0)
+        {
+            throw new Win32Exception();
+        }
+    }
+
+    [LibraryImport("libc", EntryPoint = "ioctl", SetLastError = true)]
+    private static partial int Ioctl(SafeHandle file, nuint request, in uint flags);
 }

@@ -10,13 +10,23 @@ internal static class Network
     public static async Task CreateAsync()
     {
         // Without a fixed MAC address, a bridge changes its address when links are added.
-        await Linux.RunAsync("ip", "link", "add", Bridge, "up", "address", "02:00:00:00:00:01", "type", "bridge");
-        await Linux.RunAsync("ip", "address", "add", $"{ClientAddress}/24", "dev", Bridge);
+        await TestChildProcess.RunCheckedAsync(
+            "ip",
+            "link",
+            "add",
+            Bridge,
+            "up",
+            "address",
+            "02:00:00:00:00:01",
+            "type",
+            "bridge"
+        );
+        await TestChildProcess.RunCheckedAsync("ip", "address", "add", $"{ClientAddress}/24", "dev", Bridge);
     }
 
     /// <summary>Creates a network namespace with the given address, and connects it to the bridge.</summary>
     public static Task AddHostAsync(string address, string linkName) =>
-        Linux.RunAsync(
+        TestChildProcess.RunCheckedAsync(
             "sh",
             "-ec",
             $"""
@@ -59,5 +69,5 @@ internal static class Network
     }
 
     private static Task RunNftAsync(string address, string script) =>
-        Linux.RunAsync("nsenter", NamespaceOption(address), "nft", script);
+        TestChildProcess.RunCheckedAsync("nsenter", NamespaceOption(address), "nft", script);
 }

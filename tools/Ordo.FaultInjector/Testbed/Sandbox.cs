@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Ordo.FaultInjector;
 
 /// <summary>Confines a run to its own process, network and mount namespaces.</summary>
@@ -13,6 +11,16 @@ internal static class Sandbox
     public const string ScratchDirectory = "/run/ordo";
 
     private const string InsideVariable = "FAULT_INJECTOR_SANDBOX";
+
+    private static readonly string[] UnshareOptions =
+    [
+        "--fork",
+        "--kill-child",
+        "--pid",
+        "--mount-proc",
+        "--mount",
+        "--net",
+    ];
 
     private static readonly string[] RequiredPrograms =
     [
@@ -38,11 +46,8 @@ internal static class Sandbox
             return "root on Linux, with loop devices";
         }
 
-        var directories = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':');
         string[] programs = backend == Backend.Etcd ? [.. RequiredPrograms, "etcd"] : RequiredPrograms;
-        var missing = programs
-            .Where(program => !directories.Any(directory => File.Exists(Path.Combine(directory, program))))
-            .ToList();
+        var missing = programs.Where(program => !Prerequisite.IsOnPath(program)).ToList();
         if (Host.FakeTimeLibrary is null)
         {
             missing.Add("libfaketime");
@@ -53,17 +58,7 @@ internal static class Sandbox
             return $"{string.Join(", ", missing)} (run eng/install-test-deps)";
         }
 
-        using var probe = Linux.Start(
-            "unshare",
-            "--fork",
-            "--pid",
-            "--mount",
-            "--net",
-            "strace",
-            "--trace=none",
-            "true"
-        );
-        probe.WaitForExit();
+        var probe = TestChildProcess.Run(".", "unshare", [.. UnshareOptions, "strace", "--trace=none", "true"]);
         return probe.ExitCode == 0 ? null : "namespaces and ptrace, which a container has only if it is privileged";
     }
 
@@ -78,44 +73,39 @@ internal static class Sandbox
     /// <summary>Runs this program again in a new sandbox, and returns its exit code.</summary>
     public static int Run(IEnumerable<string> arguments)
     {
-        // The kernel kills unshare when the calling thread ends, and kills the sandbox when unshare ends.
-        string[] unshare = ["unshare", "--fork", "--kill-child", "--pid", "--mount-proc", "--mount", "--net"];
-        var program = Path.Combine(AppContext.BaseDirectory, "Ordo.FaultInjector");
-        var startInfo = new ProcessStartInfo("setpriv", ["--pdeathsig", "KILL", .. unshare, program, .. arguments]);
-        startInfo.Environment[InsideVariable] = "1";
-
-        // A killed .NET process would leave its diagnostics sockets in /tmp.
-        startInfo.Environment["DOTNET_EnableDiagnostics"] = "0";
-
-        // Many processes share few cores, so idle threads should sleep instead of spinning.
-        startInfo.Environment["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit"] = "0";
-
-        // No process needs the machine's CA certificates, and loading them slows down every restart.
-        startInfo.Environment["SSL_CERT_FILE"] = "/dev/null";
-        startInfo.Environment["SSL_CERT_DIR"] = "/nonexistent";
-
-        // The user's own settings must not reach the members, and no proxy is reachable from the sandbox.
-        foreach (var name in startInfo.Environment.Keys.ToList())
+        var environment = new Dictionary<string, string>
         {
-            if (
-                name.StartsWith("ORDO_", StringComparison.Ordinal)
-                || name.EndsWith("_proxy", StringComparison.OrdinalIgnoreCase)
-            )
-            {
-                startInfo.Environment.Remove(name);
-            }
-        }
+            [InsideVariable] = "1",
 
-        using var process = Process.Start(startInfo)!;
-        process.WaitForExit();
-        return process.ExitCode;
+            // A killed .NET process would leave its diagnostics sockets in /tmp.
+            ["DOTNET_EnableDiagnostics"] = "0",
+
+            // Many processes share few cores, so idle threads should sleep instead of spinning.
+            ["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit"] = "0",
+
+            // No process needs the machine's CA certificates, and loading them slows down every restart.
+            ["SSL_CERT_FILE"] = "/dev/null",
+            ["SSL_CERT_DIR"] = "/nonexistent",
+        };
+
+        // No proxy is reachable from the sandbox.
+        var unsetProxies = Environment
+            .GetEnvironmentVariables()
+            .Keys.Cast<string>()
+            .Where(name => name.EndsWith("_proxy", StringComparison.OrdinalIgnoreCase))
+            .Select(name => $"--unset={name}");
+
+        // The kernel kills unshare when this process ends, and kills the sandbox when unshare ends.
+        var program = Path.Combine(AppContext.BaseDirectory, "Ordo.FaultInjector");
+        string[] command = ["unshare", .. UnshareOptions, program, .. arguments];
+        return TestChildProcess.RunInForeground(".", "env", [.. unsetProxies, .. command], environment);
     }
 
     /// <summary>Hides the directories in which <c>ip netns</c> and libfaketime create files.</summary>
     public static async Task MountPrivateDirectoriesAsync()
     {
-        await Linux.RunAsync("mount", "-t", "tmpfs", "none", "/run");
-        await Linux.RunAsync("mount", "-t", "tmpfs", "none", "/dev/shm");
+        await TestChildProcess.RunCheckedAsync("mount", "-t", "tmpfs", "none", "/run");
+        await TestChildProcess.RunCheckedAsync("mount", "-t", "tmpfs", "none", "/dev/shm");
         Directory.CreateDirectory(ScratchDirectory);
     }
 }

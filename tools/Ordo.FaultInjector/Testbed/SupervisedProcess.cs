@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 
 namespace Ordo.FaultInjector;
 
@@ -16,7 +15,7 @@ internal sealed class SupervisedProcess(string name, string address, History his
     private readonly SemaphoreSlim _lock = new(1);
     private readonly TextWriter _log = TextWriter.Synchronized(new StreamWriter(logPath) { AutoFlush = true });
     private readonly ConcurrentQueue<string> _output = new();
-    private Process? _process;
+    private TestChildProcess? _process;
 
     /// <summary>The arguments of <c>env</c> for the next start, or null if the server should stay down.</summary>
     public string[]? Command { get; set; }
@@ -33,7 +32,7 @@ internal sealed class SupervisedProcess(string name, string address, History his
     /// <summary>
     /// Runs an action while no other caller can start or stop the process, which is null if it is down.
     /// </summary>
-    public async Task WithProcessAsync(Func<Process?, Task> action)
+    public async Task WithProcessAsync(Func<TestChildProcess?, Task> action)
     {
         await _lock.WaitAsync();
         try
@@ -78,11 +77,8 @@ internal sealed class SupervisedProcess(string name, string address, History his
 
         _output.Clear();
         Log("--- start");
-        _process = Linux.Start("nsenter", [Network.NamespaceOption(address), "env", .. command]);
-        _process.OutputDataReceived += (_, line) => Log(line.Data);
-        _process.ErrorDataReceived += (_, line) => Log(line.Data);
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
+        string[] arguments = [Network.NamespaceOption(address), "env", .. command];
+        _process = TestChildProcess.Start(".", "nsenter", arguments, onLine: Log);
         _ = RestartAfterExitAsync(_process);
     }
 
@@ -97,16 +93,15 @@ internal sealed class SupervisedProcess(string name, string address, History his
         process.Send(signal);
         try
         {
-            await process.WaitForExitAsync().WaitAsync(ShutdownTimeout);
+            await process.ExitCodeTask.WaitAsync(ShutdownTimeout);
         }
         catch (TimeoutException)
         {
             history.Add(new Crash(history.Now, $"{name} had not exited {ShutdownTimeout} after the signal {signal}."));
-            process.Kill();
-            await process.WaitForExitAsync();
+            process.Send(Signal.Kill);
         }
 
-        var exitCode = process.ExitCode;
+        var exitCode = await process.ExitCodeTask;
         Log($"--- exit code {exitCode}");
         var wasStopped = wasRunning && (exitCode == 0 || exitCode == 128 + (int)signal);
         if (exitCode == ErrorExitCode && ExpectedErrors.FirstOrDefault(HasPrinted) is { } error)
@@ -121,11 +116,11 @@ internal sealed class SupervisedProcess(string name, string address, History his
         _process = null;
     }
 
-    private async Task RestartAfterExitAsync(Process process)
+    private async Task RestartAfterExitAsync(TestChildProcess process)
     {
-        using (process)
+        await using (process)
         {
-            await process.WaitForExitAsync();
+            await process.ExitCodeTask;
             await Task.Delay(RestartDelay);
             await WithProcessAsync(async current =>
             {
@@ -138,12 +133,9 @@ internal sealed class SupervisedProcess(string name, string address, History his
         }
     }
 
-    private void Log(string? line)
+    private void Log(string line)
     {
-        if (line is not null)
-        {
-            _output.Enqueue(line);
-            _log.WriteLine($"{history.Now, 9:F3} {line}");
-        }
+        _output.Enqueue(line);
+        _log.WriteLine($"{history.Now, 9:F3} {line}");
     }
 }

@@ -1,3 +1,5 @@
+using Ordo.TestKit;
+
 namespace Ordo.Simulator;
 
 /// <summary>A deliberate bug that the simulator must detect. Each bug is a patch for Ordo's source code.</summary>
@@ -49,5 +51,5 @@ internal sealed record InjectedBug(string Name, string? FaultThemeName = null)
 
     /// <summary>The patch, a unified diff against the root of the repository.</summary>
     public string PatchPath =>
-        Path.Combine(RepositoryPaths.Root, "tools", "Ordo.Simulator", "InjectedBugs", Name + ".patch");
+        Path.Combine(Repository.Root, "tools", "Ordo.Simulator", "InjectedBugs", Name + ".patch");
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Ordo.Simulation;
+using Ordo.TestKit;
 
 namespace Ordo.Simulator;
 
@@ -79,12 +80,11 @@ internal static partial class InjectedBugsCommand
     {
         var stopwatch = Stopwatch.StartNew();
         string[] theme = bug.FaultThemeName is null ? [] : ["--theme", bug.FaultThemeName];
-        tree.RunProgram(
+        var result = tree.RunProgram(
             tree.GetExecutablePath("Ordo.Simulator", "Ordo.Simulator"),
-            ["simulate", "--seeds", $"{MaxSeedsPerBug}", "--seed", "1", "--stop-at-failure", .. theme],
-            out var lines
+            ["simulate", "--seeds", $"{MaxSeedsPerBug}", "--seed", "1", "--stop-at-failure", .. theme]
         );
-        if (FindFirstDetection(lines) is not var (seed, failure))
+        if (FindFirstDetection(string.Join('\n', result.OutputLines)) is not var (seed, failure))
         {
             return ReportFailure(output, bug, $"NOT CAUGHT in {MaxSeedsPerBug} seeds");
         }

@@ -1,4 +1,5 @@
 using Ordo.Simulation;
+using Ordo.TestKit;
 
 namespace Ordo.Simulator;
 
@@ -104,7 +105,7 @@ internal static class SimulateCommand
 
     private static SimulationResult RunWithTrace(SimulateOptions options, ulong seed, TextWriter output)
     {
-        var file = Path.Combine(RepositoryPaths.CreateArtifactsDirectory("simulator"), $"seed-{seed}.txt");
+        var file = Path.Combine(Repository.CreateArtifactsDirectory("simulator"), $"seed-{seed}.txt");
         using var trace = new StreamWriter(file);
         var run = SimulationResult.RunSeed(seed, options.FaultThemeName, trace);
         TextWriter.Synchronized(output).WriteLine($"  trace: {file}");

@@ -12,7 +12,7 @@ public sealed class PosixDiskTests
     [Fact]
     public void Log_recovers_and_reuses_segments()
     {
-        using var directory = new TempDirectory();
+        using var directory = new TemporaryFolder();
         var disk = new PosixDisk(directory.Path);
         using (var log = WalTestHelpers.OpenLog(disk, MediumSizeWalOptions))
         {
@@ -34,7 +34,7 @@ public sealed class PosixDiskTests
     [Fact]
     public void Log_recovers_without_a_clean_close()
     {
-        using var directory = new TempDirectory();
+        using var directory = new TemporaryFolder();
         var disk = new PosixDisk(directory.Path);
         var abandoned = WalTestHelpers.OpenLog(disk, MediumSizeWalOptions);
         WalTestHelpers.WriteAndFlushRecord(abandoned, WalTestHelpers.CreatePayload(1));
@@ -48,7 +48,7 @@ public sealed class PosixDiskTests
     public async Task Lock_is_released_while_another_thread_starts_processes()
     {
         Prerequisite.RequirePrograms("true");
-        using var directory = new TempDirectory();
+        using var directory = new TemporaryFolder();
         var disk = new PosixDisk(directory.Path);
 
         var processes = Task.Run(StartProcesses, TestContext.Current.CancellationToken);
@@ -64,7 +64,7 @@ public sealed class PosixDiskTests
         {
             for (var count = 0; count < 20; count++)
             {
-                Assert.Equal(0, ExternalProgram.RunAndGetExitCode("true"));
+                Assert.Equal(0, TestChildProcess.Run(".", "true").ExitCode);
             }
         }
     }
@@ -72,7 +72,7 @@ public sealed class PosixDiskTests
     [Fact]
     public void Quarantined_file_moves_to_an_unlisted_folder()
     {
-        using var directory = new TempDirectory();
+        using var directory = new TemporaryFolder();
         foreach (var disk in new IDisk[] { new PosixDisk(directory.Path), new MemoryDisk() })
         {
             AtomicFile.Save(disk, "one", [1]);
@@ -94,7 +94,7 @@ public sealed class PosixDiskTests
     [Fact]
     public void Quarantine_keeps_earlier_files_of_the_same_name()
     {
-        using var directory = new TempDirectory();
+        using var directory = new TemporaryFolder();
         var disk = new PosixDisk(directory.Path);
         for (byte content = 1; content <= 3; content++)
         {
@@ -111,7 +111,7 @@ public sealed class PosixDiskTests
     [Fact]
     public void Snapshots_and_atomic_files_round_trip()
     {
-        using var directory = new TempDirectory();
+        using var directory = new TemporaryFolder();
         var disk = new PosixDisk(directory.Path);
         AtomicFile.Save(disk, "identity", [1]);
         AtomicFile.Save(disk, "identity", [2]);
@@ -131,7 +131,7 @@ public sealed class PosixDiskTests
     [Fact]
     public void Directory_lock_is_exclusive_until_released()
     {
-        using var directory = new TempDirectory();
+        using var directory = new TemporaryFolder();
         var first = StorageLock.Acquire(new PosixDisk(directory.Path));
         var exception = Assert.Throws<DirectoryLockedException>(() =>
             StorageLock.Acquire(new PosixDisk(directory.Path))
@@ -149,25 +149,24 @@ public sealed class PosixDiskTests
     [Tier(TestTier.Integration)]
     public void Directory_lock_is_visible_to_other_processes()
     {
-        using var directory = new TempDirectory();
+        using var directory = new TemporaryFolder();
         var file = Path.Combine(directory.Path, StorageLock.FileName);
         Prerequisite.RequirePrograms("flock");
 
         using (StorageLock.Acquire(new PosixDisk(directory.Path)))
         {
-            Assert.Equal(1, ExternalProgram.RunAndGetExitCode("flock", "--nonblock", file, "true"));
+            Assert.Equal(1, TestChildProcess.Run(".", "flock", "--nonblock", file, "true").ExitCode);
         }
 
-        Assert.Equal(0, ExternalProgram.RunAndGetExitCode("flock", "--nonblock", file, "true"));
+        Assert.Equal(0, TestChildProcess.Run(".", "flock", "--nonblock", file, "true").ExitCode);
     }
 
     [Fact]
     [Tier(TestTier.Integration)]
     public void Log_resumes_on_a_full_file_system_after_segments_are_released()
     {
-        using var directory = new TempDirectory();
-        using var mount = SizeLimitedTmpfsMount.TryMount(directory.Path, "512k");
-        Prerequisite.Require(mount is not null, "permission to mount a file system");
+        using var directory = new TemporaryFolder();
+        using var mount = TmpfsDisk.MountAt(directory.Path, mebibytes: 0.5);
         var disk = new PosixDisk(directory.Path);
         using var log = WalTestHelpers.OpenLog(disk, MediumSizeWalOptions);
         while (log.TryEnsureCapacity(1000))
@@ -190,9 +189,8 @@ public sealed class PosixDiskTests
     [Tier(TestTier.Integration)]
     public void Write_to_a_full_file_system_throws_DiskFullException()
     {
-        using var directory = new TempDirectory();
-        using var mount = SizeLimitedTmpfsMount.TryMount(directory.Path, "64k");
-        Prerequisite.Require(mount is not null, "permission to mount a file system");
+        using var directory = new TemporaryFolder();
+        using var mount = TmpfsDisk.MountAt(directory.Path, mebibytes: 1.0 / 16);
         var disk = new PosixDisk(directory.Path);
         using var file = disk.CreateFile("large");
         Assert.Throws<DiskFullException>(() => file.Write(0, new byte[1_000_000]));
@@ -202,7 +200,7 @@ public sealed class PosixDiskTests
     [Fact]
     public void CreateDirectory_creates_missing_parents()
     {
-        using var directory = new TempDirectory();
+        using var directory = new TemporaryFolder();
         var disk = PosixDisk.CreateDirectory(Path.Combine(directory.Path, "a", "b", "c"));
         disk.CreateFile("file").Dispose();
         disk.FlushDirectory();
@@ -213,7 +211,7 @@ public sealed class PosixDiskTests
     [Fact]
     public void Failures_are_reported_as_IOException()
     {
-        using var directory = new TempDirectory();
+        using var directory = new TemporaryFolder();
         var disk = new PosixDisk(directory.Path);
         Assert.Throws<FileNotFoundException>(() => disk.OpenFile("missing"));
         disk.CreateFile("there").Dispose();
@@ -230,7 +228,7 @@ public sealed class PosixDiskTests
     [Fact]
     public void Rejects_a_file_name_that_contains_a_path()
     {
-        using var directory = new TempDirectory();
+        using var directory = new TemporaryFolder();
         var disk = new PosixDisk(directory.Path);
         foreach (var name in new[] { "", "../up", "a/b" })
         {
@@ -241,7 +239,7 @@ public sealed class PosixDiskTests
     [Fact]
     public void SetLength_truncates_and_extends_with_zeros()
     {
-        using var directory = new TempDirectory();
+        using var directory = new TemporaryFolder();
         using var file = new PosixDisk(directory.Path).CreateFile("file");
         file.Write(0, "hello"u8);
         file.SetLength(3);
@@ -251,15 +249,5 @@ public sealed class PosixDiskTests
         Assert.Equal(5, file.Read(0, bytes));
         Assert.Equal("hel\0\0"u8, bytes.AsSpan(0, 5));
         Assert.Equal(5, file.Length);
-    }
-
-    private sealed class SizeLimitedTmpfsMount(string path) : IDisposable
-    {
-        public static SizeLimitedTmpfsMount? TryMount(string path, string size) =>
-            ExternalProgram.RunAndGetExitCode("mount", "-t", "tmpfs", "-o", $"size={size}", "none", path) == 0
-                ? new SizeLimitedTmpfsMount(path)
-                : null;
-
-        public void Dispose() => ExternalProgram.RunAndGetExitCode("umount", "--lazy", path);
     }
 }

@@ -1,6 +1,6 @@
 using Ordo.Server.Tests.ZooKeeper.Wire;
-using Ordo.ZooKeeper.TestKit;
-using static Ordo.ZooKeeper.TestKit.ZkRequest;
+using Ordo.TestKit.ZooKeeper;
+using static Ordo.TestKit.ZooKeeper.ZkRequest;
 
 namespace Ordo.Server.Tests.ZooKeeper.Differential;
 

@@ -3,8 +3,8 @@ using System.Net.Sockets;
 using Ordo.Server.Tests.Hosting;
 using Ordo.Server.Tests.ZooKeeper.Wire;
 using Ordo.StateMachine;
-using Ordo.ZooKeeper.TestKit;
-using static Ordo.ZooKeeper.TestKit.ZkRequest;
+using Ordo.TestKit.ZooKeeper;
+using static Ordo.TestKit.ZooKeeper.ZkRequest;
 
 namespace Ordo.Server.Tests.ZooKeeper.Hosting;
 

@@ -5,7 +5,7 @@ using Ordo.Server.Tests.Hosting;
 using Ordo.Server.Tests.Runtime;
 using Ordo.Server.Tests.ZooKeeper.Wire;
 using Ordo.StateMachine;
-using Ordo.ZooKeeper.TestKit;
+using Ordo.TestKit.ZooKeeper;
 
 namespace Ordo.Server.Tests.ZooKeeper.Hosting;
 

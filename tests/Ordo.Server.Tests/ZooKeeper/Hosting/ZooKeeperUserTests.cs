@@ -1,8 +1,8 @@
 using System.Net;
 using Ordo.Server.Tests.ZooKeeper.Wire;
 using Ordo.StateMachine;
-using Ordo.ZooKeeper.TestKit;
-using static Ordo.ZooKeeper.TestKit.ZkRequest;
+using Ordo.TestKit.ZooKeeper;
+using static Ordo.TestKit.ZooKeeper.ZkRequest;
 
 namespace Ordo.Server.Tests.ZooKeeper.Hosting;
 

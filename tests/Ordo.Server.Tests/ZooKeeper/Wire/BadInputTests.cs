@@ -1,6 +1,6 @@
 using System.Net.Sockets;
-using Ordo.ZooKeeper.TestKit;
-using static Ordo.ZooKeeper.TestKit.ZkRequest;
+using Ordo.TestKit.ZooKeeper;
+using static Ordo.TestKit.ZooKeeper.ZkRequest;
 
 namespace Ordo.Server.Tests.ZooKeeper.Wire;
 

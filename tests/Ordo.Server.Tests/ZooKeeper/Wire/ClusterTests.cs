@@ -1,7 +1,7 @@
 using Ordo.Server.Options;
 using Ordo.Server.Tests.Hosting;
-using Ordo.ZooKeeper.TestKit;
-using static Ordo.ZooKeeper.TestKit.ZkRequest;
+using Ordo.TestKit.ZooKeeper;
+using static Ordo.TestKit.ZooKeeper.ZkRequest;
 
 namespace Ordo.Server.Tests.ZooKeeper.Wire;
 

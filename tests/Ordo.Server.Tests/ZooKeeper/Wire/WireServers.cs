@@ -1,5 +1,5 @@
 using Ordo.Server.Tests.Hosting;
-using Ordo.ZooKeeper.TestKit;
+using Ordo.TestKit.ZooKeeper;
 
 namespace Ordo.Server.Tests.ZooKeeper.Wire;
 

@@ -1,0 +1,33 @@
+namespace Ordo.TestSupport;
+
+/// <summary>Connects the test kit to the current test.</summary>
+internal sealed class XunitTestKitHost : TestKitHost
+{
+    public override CancellationToken CancellationToken => TestContext.Current.CancellationToken;
+
+    /// <summary>
+    /// Resets SIGINT and SIGHUP to their default handling, because a child would otherwise ignore them when the tests
+    /// run in the background or under <c>nohup</c>.
+    /// </summary>
+    public override IReadOnlyList<string> Launcher =>
+        OperatingSystem.IsLinux() ? ["/usr/bin/env", "--default-signal=INT,HUP"] : [];
+
+    public override void WriteLine(string message) => TestContext.Current.TestOutputHelper?.WriteLine(message);
+
+    public override void Require(bool isAvailable, string description)
+    {
+        Assert.False(
+            TestClassification.Current is { Tier: TestTier.Default },
+            $"This test needs {description}, so it cannot be in the default tier. Add [Tier(TestTier.Integration)]."
+        );
+
+        if (isAvailable)
+        {
+            return;
+        }
+
+        var message = $"This test needs {description}. eng/install-test-deps installs the required packages.";
+        Assert.False(TestRun.IsCi, message);
+        Assert.Skip(message);
+    }
+}

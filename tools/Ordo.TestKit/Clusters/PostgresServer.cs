@@ -1,0 +1,143 @@
+namespace Ordo.TestKit;
+
+/// <summary>
+/// A temporary PostgreSQL server. PostgreSQL cannot run as root, so it runs as the user <c>postgres</c> if this program
+/// runs as root.
+/// </summary>
+public sealed class PostgresServer : IAsyncDisposable
+{
+    private const string UserName = "postgres";
+
+    private readonly TemporaryFolder _folder;
+    private readonly string _host;
+    private readonly int _port = TestPortAllocator.AllocateTcp();
+    private TestChildProcess? _serverProcess;
+
+    private PostgresServer(TemporaryFolder folder, string? host = null)
+    {
+        _folder = folder;
+        _host = host ?? folder.Path;
+    }
+
+    /// <summary>
+    /// The directory with the binaries of the newest installed PostgreSQL version, or null if PostgreSQL is not
+    /// installed.
+    /// </summary>
+    public static string? BinDirectory { get; } =
+        Directory.Exists("/usr/lib/postgresql")
+            ? Directory
+                .GetDirectories("/usr/lib/postgresql")
+                .Select(version => Path.Combine(version, "bin"))
+                .Where(bin => File.Exists(Path.Combine(bin, "postgres")))
+                .Max(StringComparer.Ordinal)
+            : Prerequisite.FindDirectoryOnPath("initdb");
+
+    /// <summary>
+    /// Starts a server that listens on a Unix socket and never flushes. PostgreSQL is a <see cref="Prerequisite"/>.
+    /// </summary>
+    public static Task<PostgresServer> StartAsync()
+    {
+        RequireInstallation();
+        return new PostgresServer(new TemporaryFolder()).InitializeAsync("--listen_addresses=", "--fsync=off");
+    }
+
+    /// <summary>Starts a server that listens on a TCP port and has the durable default settings.</summary>
+    /// <remarks>Its data is always in /var/tmp, which is on a disk and accessible to every user.</remarks>
+    public static Task<PostgresServer> StartForBenchmarkAsync(int maxConnections)
+    {
+        RequireInstallation();
+        var server = new PostgresServer(new TemporaryFolder("/var/tmp"), "127.0.0.1");
+        return server.InitializeAsync($"--listen_addresses={server._host}", $"--max_connections={maxConnections}");
+    }
+
+    /// <summary>Returns an Npgsql connection string for a database on this server.</summary>
+    public string GetConnectionString(string database = "postgres") =>
+        $"Host={_host};Port={_port};Username={UserName};Database={database}";
+
+    /// <summary>Runs a statement and returns its rows, or the error message if it fails.</summary>
+    public async Task<string> QueryAsync(string statement)
+    {
+        var result = await TestChildProcess.RunAsync(
+            _folder.Path,
+            Path.Combine(BinDirectory!, "psql"),
+            ["-h", _host, "-p", $"{_port}", "-U", UserName, "-Atqc", statement, "postgres"]
+        );
+        return string.Join('\n', result.ExitCode == 0 ? result.OutputLines : result.ErrorLines);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        if (_serverProcess is not null)
+        {
+            // A graceful shutdown releases the shared memory. Unlike SIGTERM, SIGINT does not wait for pooled
+            // connections.
+            _serverProcess.Send(Signal.Interrupt);
+            await _serverProcess.ExitCodeTask.WaitAsync(Eventually.DefaultTimeout, CancellationToken.None);
+            await _serverProcess.DisposeAsync();
+        }
+
+        _folder.Dispose();
+    }
+
+    /// <summary>Declares PostgreSQL as a <see cref="Prerequisite"/> of the current test.</summary>
+    public static void RequireInstallation() =>
+        Prerequisite.Require(BinDirectory is not null && File.Exists("/usr/bin/setpriv"), "the package postgresql");
+
+    /// <summary>Returns a command line that runs a command as the user that PostgreSQL runs as.</summary>
+    public static string[] WrapAsPostgresUser(params string[] command) =>
+        Environment.IsPrivilegedProcess
+            ? ["setpriv", "--reuid", UserName, "--regid", UserName, "--clear-groups", "--pdeathsig=keep", .. command]
+            : command;
+
+    /// <summary>Makes a directory writable for the user that PostgreSQL runs as.</summary>
+    public static async Task GrantAccessAsync(string directory)
+    {
+        if (Environment.IsPrivilegedProcess)
+        {
+            await TestChildProcess.RunCheckedAsync("chown", UserName, directory);
+        }
+    }
+
+    /// <summary>
+    /// Starts a program of PostgreSQL that Ctrl+C does not reach. If this process dies, the program gets SIGQUIT, which
+    /// lets it release its shared memory.
+    /// </summary>
+    private TestChildProcess StartProgram(string name, params string[] arguments)
+    {
+        string[] program = [Path.Combine(BinDirectory!, name), "-D", _folder["data"], .. arguments];
+        var command = WrapAsPostgresUser(UnixProcess.WithParentDeathSignal("QUIT", program));
+        return TestChildProcess.StartInNewProcessGroup("/", command[0], command[1..]);
+    }
+
+    private async Task<PostgresServer> InitializeAsync(params string[] settings)
+    {
+        try
+        {
+            await GrantAccessAsync(_folder.Path);
+            await using var initdb = StartProgram(
+                "initdb",
+                "-U",
+                UserName,
+                "-A",
+                "trust",
+                "--no-sync",
+                "--lc-messages=C"
+            );
+            (await initdb.WaitForResultAsync()).AssertSuccess();
+            _serverProcess = StartProgram(
+                "postgres",
+                ["-k", _folder.Path, "-p", $"{_port}", "--logging_collector=off", .. settings]
+            );
+            await _serverProcess.WaitForErrorLineAsync(line =>
+                line.Contains("ready to accept connections", StringComparison.Ordinal)
+            );
+            return this;
+        }
+        catch
+        {
+            await DisposeAsync();
+            throw;
+        }
+    }
+}
