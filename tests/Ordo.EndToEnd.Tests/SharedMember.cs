@@ -1,5 +1,3 @@
-using Ordo.EndToEnd.Tests.Clusters;
-
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>A single-member cluster for all tests that inject no fault. It starts on first use.</summary>

@@ -1,5 +1,3 @@
-using Ordo.EndToEnd.Tests.Clusters;
-
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Tests CLI commands against a member that uses TLS.</summary>
@@ -97,6 +95,7 @@ public sealed class TlsTests
     [Fact]
     public async Task Certificate_of_a_revoked_user_remains_invalid_after_recreating_the_user()
     {
+        Prerequisite.RequirePrograms("curl");
         const string token = "a-token-of-more-than-20";
         using var folder = new TemporaryFolder();
         var port = MemberPorts.AllocateBasePort(1);
@@ -126,7 +125,10 @@ public sealed class TlsTests
         await RunAsync(admin, "certs", "dev");
         await RunAsync(admin, "certs", "dev", "--user", "shop");
         await using var member = TestChildProcess.StartOrdo(folder.Path, "serve", "--member", "1", "--bootstrap");
-        await member.WaitForErrorLineAsync(line => line.Contains("Leader", StringComparison.Ordinal));
+        string[] probe = ["--fail", "--insecure", "--noproxy", "*", $"https://127.0.0.1:{port}/health/ready"];
+        await Eventually.TrueAsync("the member is ready", async () =>
+            (await TestChildProcess.RunAsync(folder.Path, "curl", probe)).ExitCode == 0
+        );
         (await GrantAsync()).AssertSuccess();
         (await RunAsync(shop, "seq", "ls")).AssertSuccess();
 

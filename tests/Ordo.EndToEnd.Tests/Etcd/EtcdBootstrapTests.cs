@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
-using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests.Etcd;
 

@@ -1,5 +1,3 @@
-using Ordo.EndToEnd.Tests.Clusters;
-
 namespace Ordo.EndToEnd.Tests.Etcd;
 
 /// <summary>Tests valid and invalid configurations of the etcd log backend.</summary>

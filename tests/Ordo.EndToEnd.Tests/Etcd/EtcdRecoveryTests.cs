@@ -1,5 +1,3 @@
-using Ordo.EndToEnd.Tests.Clusters;
-
 namespace Ordo.EndToEnd.Tests.Etcd;
 
 /// <summary>Tests that a rollback of etcd or of a data directory is detected, and the recovery from it.</summary>

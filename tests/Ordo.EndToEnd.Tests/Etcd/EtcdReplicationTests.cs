@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Ordo.Client;
-using Ordo.EndToEnd.Tests.Clusters;
 using Ordo.EndToEnd.Tests.ExactlyOnce;
 using Ordo.EndToEnd.Tests.Failover;
 

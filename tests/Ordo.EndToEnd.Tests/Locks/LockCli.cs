@@ -1,6 +1,5 @@
 using System.Globalization;
 using Ordo.Client;
-using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests.Locks;
 
