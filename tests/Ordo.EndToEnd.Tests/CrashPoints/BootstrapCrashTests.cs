@@ -1,10 +1,10 @@
-using Ordo.EndToEnd.Tests.Clusters;
 using static Ordo.EndToEnd.Tests.CrashPoints.CrashTesting;
 
 namespace Ordo.EndToEnd.Tests.CrashPoints;
 
 /// <summary>Kills a process at each crash point of a cluster's first start.</summary>
 [Part(TestPart.CrashPoints)]
+[Kind(TestKind.Exclusive)]
 public sealed class BootstrapCrashTests
 {
     [Theory]

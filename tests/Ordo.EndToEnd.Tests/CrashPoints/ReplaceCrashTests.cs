@@ -1,11 +1,11 @@
 using System.Net;
-using Ordo.EndToEnd.Tests.Clusters;
 using static Ordo.EndToEnd.Tests.CrashPoints.CrashTesting;
 
 namespace Ordo.EndToEnd.Tests.CrashPoints;
 
 /// <summary>Kills a member at each crash point while member 3 of a cluster is replaced.</summary>
 [Part(TestPart.CrashPoints)]
+[Kind(TestKind.Exclusive)]
 public sealed class ReplaceCrashTests
 {
     [Fact]

@@ -1,10 +1,10 @@
-using Ordo.EndToEnd.Tests.Clusters;
 using static Ordo.EndToEnd.Tests.CrashPoints.CrashTesting;
 
 namespace Ordo.EndToEnd.Tests.CrashPoints;
 
 /// <summary>Kills a member at each crash point while it saves or receives a snapshot.</summary>
 [Part(TestPart.CrashPoints)]
+[Kind(TestKind.Exclusive)]
 public sealed class SnapshotCrashTests
 {
     [Fact]

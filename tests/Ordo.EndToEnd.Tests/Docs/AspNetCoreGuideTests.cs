@@ -17,6 +17,7 @@ public sealed class AspNetCoreGuideTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
+    [Kind(TestKind.Deterministic)]
     public void Code_blocks_are_part_of_the_program()
     {
         var program = File.ReadAllText(Path.Combine(ProjectFolder, "Program.cs"));
@@ -28,12 +29,13 @@ public sealed class AspNetCoreGuideTests : IDisposable
     }
 
     [Fact]
+    [Kind(TestKind.Exclusive)]
     [Part(TestPart.Release)]
     public async Task Native_program_is_published_without_warnings_and_works_with_a_member()
     {
         Prerequisite.RequirePrograms("gcc");
         var program = await PublishAsync();
-        var basePort = Clusters.MemberPorts.AllocateBasePort(members: 1);
+        var basePort = MemberPorts.AllocateBasePort(members: 1);
         await using var up = TestChildProcess.StartOrdo(
             _folder.Path,
             "up",

@@ -1,11 +1,11 @@
 using System.Text.RegularExpressions;
-using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests.Docs;
 
 /// <summary>Follows the tutorial in an empty folder, with the packages that <c>eng/release</c> has built.</summary>
 [Part(TestPart.Release)]
 [Collection(nameof(ReleaseFixture))]
+[Kind(TestKind.Exclusive)]
 public sealed partial class InvoiceTutorialTests(ReleaseFixture release) : IAsyncDisposable
 {
     private const int MaxLinesThatMentionOrdo = 10;

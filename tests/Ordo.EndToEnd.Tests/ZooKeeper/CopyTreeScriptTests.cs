@@ -1,10 +1,11 @@
-using Ordo.ZooKeeper.TestKit;
+using Ordo.TestKit.ZooKeeper;
 using static Ordo.EndToEnd.Tests.ZooKeeper.ZooKeeperTesting;
-using static Ordo.ZooKeeper.TestKit.ZkRequest;
+using static Ordo.TestKit.ZooKeeper.ZkRequest;
 
 namespace Ordo.EndToEnd.Tests.ZooKeeper;
 
 /// <summary>Tests <c>deploy/copy-zookeeper-tree.py</c> with a real ZooKeeper as the source.</summary>
+[Part(TestPart.ThirdParty)]
 public sealed class CopyTreeScriptTests
 {
     private const string SuperUser = ApacheZooKeeper.SuperCredentials;

@@ -1,7 +1,6 @@
-using Ordo.EndToEnd.Tests.Clusters;
-using Ordo.ZooKeeper.TestKit;
+using Ordo.TestKit.ZooKeeper;
 using static Ordo.EndToEnd.Tests.ZooKeeper.ZooKeeperTesting;
-using static Ordo.ZooKeeper.TestKit.ZkRequest;
+using static Ordo.TestKit.ZooKeeper.ZkRequest;
 
 namespace Ordo.EndToEnd.Tests.ZooKeeper;
 
@@ -31,6 +30,7 @@ public sealed class TreeRecoveryTests
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
     public async Task Restore_keeps_the_tree_and_ends_the_sessions()
     {
         await using var cluster = await StartClusterAsync(members: 1);
@@ -40,16 +40,20 @@ public sealed class TreeRecoveryTests
         var nodes = await CreateTreeAsync(client);
 
         // After a restore, ephemeral nodes remain for the timeout of their session. A second session has a short
-        // timeout, so that the test can wait for its node. That node is in the backup if it still exists afterward.
-        await Eventually.TrueAsync("a backup finishes before the short session expires", async () =>
+        // timeout, so that the test can wait for its node. Its reads keep it alive until the backup has finished.
+        await using (var owner = await ConnectAsync(member.ZooKeeperPort))
         {
-            await using var owner = await ConnectAsync(member.ZooKeeperPort);
             await owner.ExecuteAsync(Create("/brief", mode: CreateMode.Ephemeral));
             await using var shortened = await ConnectAsync(member.ZooKeeperPort, WithShortTimeout(owner));
-            File.Delete(Path.Combine(folder, "ordo.backup"));
-            await RunOrdoAsync("backup", "ordo.backup", "--server", member.ApiAddress);
-            return (await client.SendAsync(Exists("/brief"))).Error == ZkError.Ok;
-        });
+            var backup = RunOrdoAsync("backup", "ordo.backup", "--server", member.ApiAddress);
+            await Eventually.TrueAsync("the backup has finished", async () =>
+            {
+                await shortened.ExecuteAsync(Exists("/brief"));
+                return backup.IsCompleted;
+            });
+            await backup;
+        }
+
         await using var writer = await ConnectAsync(member.ZooKeeperPort);
         await writer.ExecuteAsync(Enumerable.Range(0, 50).Select(i => Create($"/app/after-backup-{i}")));
 
