@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Time.Testing;
 using Ordo.Olympics.Api;
 using Ordo.Olympics.Core;
 using Ordo.Primitives;
@@ -32,7 +31,7 @@ public sealed class ElectionAndClockTests
     [Fact]
     public void Reading_a_clock_during_a_round_does_not_affect_the_adjustment()
     {
-        var clock = new OffsetClock(new FakeTimeProvider(), offset: 70);
+        var clock = new OffsetClock(new TestClock(), offset: 70);
         Assert.Equal(60, clock.MeasureDifferenceToLeader(leaderOffset: 10));
         clock.MeasureDifferenceToLeader(leaderOffset: 0);
         Assert.Equal(40, clock.AdjustToBerkeleyAverage(average: 30, leaderOffset: 10));
@@ -77,7 +76,7 @@ public sealed class ElectionAndClockTests
                         $"a:{port}",
                         _random.Next(5),
                         new OffsetClock(
-                            new FakeTimeProvider(),
+                            new TestClock(),
                             _random.Next(ElectionAndClockSettings.MaxFrontEndClockOffsetSeconds)
                         )
                     ))

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Time.Testing;
 using Ordo.Client;
 using Ordo.Olympics.Api;
 using Ordo.Olympics.Scores;
@@ -29,7 +28,7 @@ public sealed class ReplicatedScoresTests : IAsyncLifetime
     [Fact]
     public async Task Pull_mode_serves_the_cached_score_until_the_interval_elapses()
     {
-        var time = new FakeTimeProvider();
+        var time = new TestClock();
         var store = new ReplicatedScoreStore(_scoreboardReplica, TimeSpan.FromSeconds(2), time);
         await SetScoreAsync("Luge", 1);
         Assert.Equal(1, (await store.ReadRowAsync("Luge"))!["Gaul"].Value);

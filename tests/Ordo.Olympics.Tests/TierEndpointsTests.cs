@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.Extensions.Time.Testing;
 using Ordo.Client;
 using Ordo.Olympics.Api;
 using Ordo.Olympics.Core;
@@ -22,7 +21,7 @@ public sealed class TierEndpointsTests : IAsyncLifetime
     private readonly List<IAsyncDisposable> _disposables = [];
     private readonly List<string> _frontEndAddresses = [];
     private readonly CancellationTokenSource _teardownTokenSource = new();
-    private readonly FakeTimeProvider _timeProvider = new();
+    private readonly TestClock _timeProvider = new();
     private string _databaseAddress = "";
     private string _dispatcherAddress = "";
 

@@ -46,6 +46,7 @@ public sealed class BackingClusterCliOptionsTests : IDisposable
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Connect_waits_for_the_full_timeout()
     {
         var timeout = TimeSpan.FromSeconds(5);

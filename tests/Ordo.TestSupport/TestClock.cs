@@ -20,7 +20,9 @@ public sealed class TestClock(DateTimeOffset start) : TimeProvider
 
     public DateTimeOffset Start => start;
 
-    public override TimeZoneInfo LocalTimeZone => TimeZoneInfo.Utc;
+    public TimeZoneInfo TimeZone { get; set; } = TimeZoneInfo.Utc;
+
+    public override TimeZoneInfo LocalTimeZone => TimeZone;
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 

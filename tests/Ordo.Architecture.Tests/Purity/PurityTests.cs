@@ -18,7 +18,7 @@ public sealed class PurityTests
     [Fact]
     public void Detects_banned_types_and_assemblies()
     {
-        // The test assembly reads files and starts processes, so the rules must report violations for it.
+        // The test assembly uses files and processes, so the rules must report violations for it.
         var violations = PurityRules
             .FindViolations(AssemblyExternalReferences.FromFile(typeof(PurityTests).Assembly.Location))
             .ToList();

@@ -16,13 +16,16 @@ internal sealed class ScriptSandbox : IDisposable
     private readonly TemporaryFolder _folder = new();
     private readonly string _scriptPath;
 
-    public ScriptSandbox(string script)
+    public ScriptSandbox(string script, params string[] otherFiles)
     {
         _scriptPath = script;
         // The path contains a space to test the script's quoting.
         RootDirectory = _folder["a clone"];
-        Directory.CreateDirectory(Path.GetDirectoryName(GetFullPath(script))!);
-        File.Copy(Repository.GetFullPath(script), GetFullPath(script));
+        foreach (var file in otherFiles.Append(script))
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(GetFullPath(file))!);
+            File.Copy(Repository.GetFullPath(file), GetFullPath(file));
+        }
     }
 
     /// <summary>The directory that acts as the repository root.</summary>

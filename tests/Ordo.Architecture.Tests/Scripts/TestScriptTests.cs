@@ -1,3 +1,5 @@
+using System.Text.Json;
+
 namespace Ordo.Architecture.Tests.Scripts;
 
 /// <summary>
@@ -8,7 +10,11 @@ namespace Ordo.Architecture.Tests.Scripts;
 [Tier(TestTier.Integration)]
 public sealed class TestScriptTests : IDisposable
 {
-    private readonly ScriptSandbox _sandbox = new("test");
+    private readonly ScriptSandbox _sandbox = new(
+        "test",
+        "eng/dotnet-env",
+        "tests/Ordo.TestSupport/Framework/TestPart.cs"
+    );
 
     public TestScriptTests() =>
         _sandbox.EnvironmentVariables["PATH"] =
@@ -21,6 +27,7 @@ public sealed class TestScriptTests : IDisposable
     [InlineData("failed: 2, succeeded: 5, skipped: 0", 2, "5 passed, 2 failed, 0 skipped")]
     [InlineData("failed: 0, succeeded: 5, skipped: 0", 134, "5 passed, 1 failed, 0 skipped")] // A test program crashed.
     [InlineData("failed: 2, succeeded: 5, skipped: 0", 0, "5 passed, 2 failed, 0 skipped")]
+    [InlineData("total: 0, failed: 0, succeeded: 0", 0, "0 passed, 1 failed, 0 skipped")] // No test matched.
     public async Task Summary_line_and_exit_code_reflect_the_test_results(string summary, int exitCode, string lastLine)
     {
         var output = summary.Replace(", ", "\n  ", StringComparison.Ordinal);
@@ -30,6 +37,21 @@ public sealed class TestScriptTests : IDisposable
 
         Assert.Equal(lastLine, result.StandardOutput.TrimEnd().Split('\n')[^1]);
         Assert.Equal(lastLine.Contains(" 0 failed", StringComparison.Ordinal), result.ExitCode == 0);
+    }
+
+    [Fact]
+    public async Task Every_part_is_in_the_help_and_can_be_selected()
+    {
+        _sandbox.WriteBashScript("bin/dotnet", "echo $ORDO_TEST_TIER/$ORDO_TEST_PART");
+        var help = await _sandbox.RunScriptAsync("--help");
+
+        foreach (var part in Enum.GetNames<TestPart>().Select(JsonNamingPolicy.KebabCaseLower.ConvertName))
+        {
+            Assert.Contains(part, help.StandardOutput, StringComparison.Ordinal);
+            Assert.Contains($"all/{part}", (await _sandbox.RunScriptAsync("--part", part)).StandardOutput.Split('\n'));
+        }
+
+        Assert.Equal(2, (await _sandbox.RunScriptAsync("--part", "crash")).ExitCode);
     }
 
     [Fact]

@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace Ordo.Architecture.Tests.Systems.Impure.Core;
 
 /// <summary>Deliberately violates the purity rules, so that tests can check that violations are detected.</summary>
@@ -15,6 +17,8 @@ internal sealed class ImpureSample
     }
 
     public static Dictionary<string, FileInfo[]>? UseFileInfo() => null;
+
+    public static Process? UseProcess() => null;
 
     public static string UseOtherProject() => Repository.Root;
 

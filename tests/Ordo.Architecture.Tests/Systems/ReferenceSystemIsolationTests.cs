@@ -51,6 +51,7 @@ public sealed class ReferenceSystemIsolationTests
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task CLI_references_no_system_when_systems_are_disabled()
     {
         string[] arguments = ["msbuild", "src/Ordo.Cli", "-p:Systems=false", "-getItem:ProjectReference"];

@@ -153,6 +153,7 @@ public sealed class InteractiveClientTests : IDisposable
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Connect_fails_when_the_peer_never_reports_its_type()
     {
         await using var unresponsivePeer = await new FakePeer

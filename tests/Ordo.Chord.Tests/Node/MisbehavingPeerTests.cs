@@ -16,6 +16,7 @@ namespace Ordo.Chord.Tests.Node;
 /// Tests that a node reports the problem and keeps serving when a peer or registry is silent or sends invalid data.
 /// </summary>
 [Kind(TestKind.RealTime)]
+[Tier(TestTier.Integration)]
 public sealed class MisbehavingPeerTests : IAsyncLifetime
 {
     private InProcessRingHarness _ring = null!;

@@ -9,6 +9,7 @@ namespace Ordo.Chord.Tests.Node;
 
 /// <summary>Tests nodes that use Ordo's registry over real connections.</summary>
 [Kind(TestKind.RealTime)]
+[Tier(TestTier.Integration)]
 public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
 {
     private readonly TemporaryFolder _tempFolder = new();

@@ -10,6 +10,7 @@ namespace Ordo.Chord.Tests.Scale;
 /// Runs the simulator's scalability experiments on small rings. The results must meet the same targets as on large
 /// rings, such as the limit on hops per lookup. The generated tables and charts must be well formed.
 /// </summary>
+[Tier(TestTier.Integration)]
 public sealed class ScaleExperimentTests
 {
     private const ulong Seed = 1;

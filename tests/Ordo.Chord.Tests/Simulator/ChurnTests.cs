@@ -25,6 +25,7 @@ public sealed class ChurnTests
     [InlineData(726511465, "Lossy")]
     [InlineData(726511524, "Lossy")]
     [InlineData(726511764, "Lossy")]
+    [Tier(TestTier.Integration)]
     public void Seeds_that_once_failed_violate_no_invariant(int seed, string? mode)
     {
         var run = ChurnRun.Run((ulong)seed, mode is null ? null : Enum.Parse<ChurnMode>(mode));
@@ -42,6 +43,7 @@ public sealed class ChurnTests
     [InlineData(764446612, "Partitioned", true)]
     [InlineData(99640849, null, true)]
     [InlineData(99640936, null, true)]
+    [Tier(TestTier.Integration)]
     public void Seeds_that_once_lost_keys_violate_no_invariant(int seed, string? mode, bool startsWithOneHost)
     {
         var profile = ChurnProfile.CreateRandom((ulong)seed, mode is null ? null : Enum.Parse<ChurnMode>(mode));

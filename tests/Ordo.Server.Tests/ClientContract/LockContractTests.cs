@@ -213,7 +213,6 @@ public abstract class LockContractTests(ClientContractFixture clients, OrdoClien
         Assert.Equal(held.Token, Assert.Single((await RivalLock.GetAsync(TestCancellationToken)).Holders).Token);
     }
 
-
     private static Task<IHeldLock> AcquireAsync(ILock target) =>
         target.AcquireAsync(TestCancellationToken).WaitAsync(Eventually.DefaultTimeout, TestCancellationToken);
 

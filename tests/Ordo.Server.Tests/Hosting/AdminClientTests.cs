@@ -30,6 +30,9 @@ public sealed class AdminClientTests
         Assert.DoesNotContain((await cluster.Clock.RunUntilAsync(second.DescribeClusterAsync(Token))).Members, member =>
             member.Id == removed
         );
+
+        // A client whose member was removed must reconnect to close its session.
+        await cluster.Clock.SkipUntilAsync(observer.DisposeAsync().AsTask());
     }
 
     [Fact]

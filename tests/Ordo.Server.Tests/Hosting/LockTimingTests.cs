@@ -63,7 +63,10 @@ public sealed class LockTimingTests : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(Clients))]
-    public async Task Holder_of_a_revoked_lease_loses_the_lock_before_a_rival_gets_it(Transport transport, bool useSessions)
+    public async Task Holder_of_a_revoked_lease_loses_the_lock_before_a_rival_gets_it(
+        Transport transport,
+        bool useSessions
+    )
     {
         await using var client = CreateClient(transport, useSessions);
         await using var held = await client.Lock("job").AcquireAsync(Cancellation);

@@ -143,10 +143,7 @@ public sealed class RawHttpTests(ListeningMemberFixture member) : IClassFixture<
     public async Task Garbage_on_the_peer_port_gets_a_response_and_a_closed_connection()
     {
         Assert.NotEmpty(
-            await SendRawAndReadUntilClosedAsync(
-                member.PeerPort,
-                "GET / HTTP/1.1\r\n\r\n" + new string('x', 100)
-            )
+            await SendRawAndReadUntilClosedAsync(member.PeerPort, "GET / HTTP/1.1\r\n\r\n" + new string('x', 100))
         );
         Assert.Equal(HttpStatusCode.OK, (await member.Api.PostAsync("/v1/sequences/a/next")).Status);
     }
@@ -168,7 +165,6 @@ public sealed class RawHttpTests(ListeningMemberFixture member) : IClassFixture<
         await AssertGetSucceedsAsync(first);
         await AssertGetSucceedsAsync(second, "/metrics", "\nordo_connections_rejected_total 1\n");
     }
-
 
     private static (string Head, string Body) SplitHeadersAndBody(string response) =>
         response.Split("\r\n\r\n", 2) is [var headers, var body] ? (headers, body) : (response, "");

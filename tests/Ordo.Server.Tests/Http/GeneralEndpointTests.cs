@@ -18,7 +18,7 @@ public sealed class GeneralEndpointTests(SingleMemberFixture member) : IClassFix
         Assert.Equal(Primitives.ProductVersion.InformationalVersion, (string?)clusterMember["version"]);
         clusterMember.AsObject().Remove("version");
         Assert.Equal(
-            """{"id":1,"role":"leader","voter":true,"address":"127.0.0.1:7410","lag":0}""",
+            """{"id":1,"role":"leader","voter":true,"address":"127.0.0.1:7410","flushMs":null,"lag":0}""",
             SerializeWithoutProperty(clusterMember, "applied")
         );
         Assert.True((long)clusterMember["applied"]! > 0);
@@ -28,7 +28,10 @@ public sealed class GeneralEndpointTests(SingleMemberFixture member) : IClassFix
     [Kind(TestKind.RealTime)]
     public async Task Cluster_endpoint_returns_the_time_that_a_flush_takes()
     {
-        await using var cluster = new TestCluster(1) { ConfigureOptions = options => options with { Clock = TimeProvider.System } };
+        await using var cluster = new TestCluster(1)
+        {
+            ConfigureOptions = options => options with { Clock = TimeProvider.System },
+        };
         await cluster.StartMemberAsync(1);
         var status = await cluster.CreateApiClient(1).GetAsync("/v1/cluster");
         Assert.True((double)status.BodyJson["members"]![0]!["flushMs"]! > 0);

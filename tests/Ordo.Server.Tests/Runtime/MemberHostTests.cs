@@ -40,7 +40,13 @@ public sealed class MemberHostTests : IDisposable
         try
         {
             await flushStarted.Task.WaitAsync(MemberInputRecorder.DefaultWaitTimeout, cancellation);
-            await _clock.SkipUntilAsync(host.DisposeAsync().AsTask());
+            var disposal = host.DisposeAsync().AsTask();
+            await Eventually.TrueAsync("the host stops", () =>
+            {
+                // A timer of the member can block behind the hung write, so it must not fire on this thread.
+                _ = Task.Run(() => _clock.Advance(TestClockExtensions.LongStep), cancellation);
+                return disposal.IsCompletedSuccessfully;
+            });
             Assert.NotNull((await pending.WaitAsync(MemberInputRecorder.DefaultWaitTimeout, cancellation)).Failure);
             Assert.Throws<DirectoryLockedException>(() => StorageLock.Acquire(_disk));
         }

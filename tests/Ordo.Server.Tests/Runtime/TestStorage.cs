@@ -18,20 +18,16 @@ internal static class TestStorage
         new MemberId(1)
     );
 
-    public static WalOptions SmallLog { get; } = new()
-            {
-                SegmentBytes = LogSegmentSizeInBytes,
-                MaxPayloadBytes = 1024,
-                DiskFullReserveBytes = 256,
-            };
+    public static WalOptions SmallLog { get; } =
+        new()
+        {
+            SegmentBytes = LogSegmentSizeInBytes,
+            MaxPayloadBytes = 1024,
+            DiskFullReserveBytes = 256,
+        };
 
     public static MemberStorage OpenMemberStorage(IDisk disk) =>
-        MemberStorage.Open(
-            disk,
-            SampleStorageIdentity,
-            SmallLog,
-            random: 0
-        );
+        MemberStorage.Open(disk, SampleStorageIdentity, SmallLog, random: 0);
 
     /// <summary>Creates a record with one entry.</summary>
     public static LogRecord CreateLogRecord(long index) =>

@@ -10,6 +10,7 @@ public sealed class FuzzCorpusTests
 
     [Theory]
     [MemberData(nameof(TargetNames))]
+    [Tier(TestTier.Integration)]
     public void Every_seed_is_well_formed(string name)
     {
         using var target = TargetDefinition.Get(name).Create();

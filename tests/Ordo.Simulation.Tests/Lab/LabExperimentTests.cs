@@ -61,6 +61,7 @@ public sealed class LabExperimentTests
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public void Invariants_hold_under_random_manual_faults()
     {
         foreach (var seed in TestSeed.GetSeeds(0, TestRun.ChooseCount(usual: 2, exhaustive: 12)))

@@ -18,6 +18,7 @@ public sealed class LabTourTests
 
     [Theory]
     [MemberData(nameof(TourNames))]
+    [Tier(TestTier.Integration)]
     public void Member_roles_match_the_tour_at_each_step(string name)
     {
         var tour = ToursJson.RootElement.EnumerateArray().Single(tour => tour.GetProperty("name").GetString() == name);

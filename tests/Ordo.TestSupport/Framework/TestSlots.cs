@@ -10,13 +10,14 @@ namespace Ordo.TestSupport;
 /// <param name="count">How many real-time tests may run at once.</param>
 public sealed class TestSlots(string directory, int count)
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
     public int Count => count;
 
     /// <summary>Waits until a test of this kind may run. Dispose of the result when the test has ended.</summary>
     public async Task<IDisposable> AcquireAsync(TestKind kind, CancellationToken cancellationToken)
     {
+        cancellationToken.ThrowIfCancellationRequested();
         Directory.CreateDirectory(directory);
         return kind switch
         {

@@ -35,6 +35,7 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
     [Theory]
     [InlineData(200)]
     [InlineData(5)]
+    [Tier(TestTier.Integration)]
     public void Recovers_from_an_outage_that_drops_all_packets_in_flight(int rate)
     {
         var path = new NetworkConditions(
@@ -110,6 +111,7 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
     [InlineData(8_883, 20_000_000)]
     [InlineData(1_383, 3_000)]
     [InlineData(1_383, 0)]
+    [Tier(TestTier.Integration)]
     public void Resumes_after_an_outage_of_several_hours(int maxPayloadSize, int pendingBytes)
     {
         var outageDuration = TimeSpan.FromHours(3);
@@ -144,6 +146,7 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
     [InlineData(0, 100)]
     [InlineData(5, 100)]
     [InlineData(20, 100)]
+    [Tier(TestTier.Integration)]
     public void Utilizes_a_bottleneck_link_despite_packet_loss(int lossPercent, int roundTripMs)
     {
         const double Rate = 10;
@@ -168,6 +171,7 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
     [InlineData(20, 1)]
     [InlineData(20, 0.5)]
     [InlineData(100, 1)]
+    [Tier(TestTier.Integration)]
     public void Streams_share_a_bottleneck_link_fairly(int roundTripMs, double queueToBdpRatio)
     {
         const double Rate = 10;

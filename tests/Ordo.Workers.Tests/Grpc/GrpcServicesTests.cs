@@ -100,6 +100,7 @@ public sealed class GrpcServicesTests : IAsyncLifetime
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task IsPrime_streams_100000_responses_in_request_order()
     {
         const int Count = 100_000;

@@ -20,12 +20,7 @@ public sealed class RegistryModeTests
     [InlineData(1500, false)]
     public void Slow_joiner_never_causes_a_false_not_found(int lagMs, bool receivesMessages)
     {
-        foreach (
-            var seed in TestSeed.GetSeeds(
-                TestRun.ChooseCount(usual: 2, exhaustive: 8),
-                variableCount: 0
-            )
-        )
+        foreach (var seed in TestSeed.GetSeeds(TestRun.ChooseCount(usual: 2, exhaustive: 8), variableCount: 0))
         {
             var ring = new SimulatedRingHarness(
                 new ChordOptions(new IdSpace(16, KeyHashAlgorithm.Sha1)) { UsesRegistry = true },

@@ -16,7 +16,12 @@ public sealed class FourLetterCommandTests
     [Kind(TestKind.RealTime)]
     public async Task Commands_and_metrics_describe_sessions_nodes_and_watches()
     {
-        await using var member = await ZooKeeperMember.StartAsync(options => options with { Clock = TimeProvider.System });
+        await using var member = await ZooKeeperMember.StartAsync(options =>
+            options with
+            {
+                Clock = TimeProvider.System,
+            }
+        );
         var client = await member.ConnectAsync(ping: false);
         var id = $"0x{client.Session.SessionId:x}";
         await client.SucceedsAsync(AddWatch("/a"), Create("/a", mode: CreateMode.Ephemeral));
