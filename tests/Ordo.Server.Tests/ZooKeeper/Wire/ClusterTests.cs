@@ -1,4 +1,3 @@
-using Ordo.Server.Options;
 using Ordo.Server.Tests.Hosting;
 using Ordo.TestKit.ZooKeeper;
 using static Ordo.TestKit.ZooKeeper.ZkRequest;
