@@ -15,18 +15,22 @@ internal sealed class OrdoOptionsExtension(IOrdoClient? client) : IDbContextOpti
     public DbContextOptionsExtensionInfo Info => new ExtensionInfo(this);
 
     /// <summary>Returns a handle that never creates the sequence, because it would then lack its format.</summary>
-    public static ISequence GetSequence(DbContext context, string name) =>
-        GetClient(context).GetSequence(name, mustExist: true);
-
-    public static IOrdoClient GetClient(DbContext context)
+    public static ISequence GetSequence(DbContext context, string name)
     {
-        var options = context.GetService<IDbContextOptions>();
-        return options.FindExtension<OrdoOptionsExtension>()?.Client
-            ?? options.FindExtension<CoreOptionsExtension>()?.ApplicationServiceProvider?.GetService<IOrdoClient>()
+        var ordo = context.GetService<IDbContextOptions>().FindExtension<OrdoOptionsExtension>()?.Client
+            ?? FindApplicationService<IOrdoClient>(context)
             ?? throw new InvalidOperationException(
                 $"{context.GetType().Name} has no Ordo client. Call AddOrdoClient() or AddOrdoMember(), and register "
                     + "the context with AddDbContext(). Without dependency injection, pass a client to UseOrdo()."
             );
+        return ordo.GetSequence(name, mustExist: true);
+    }
+
+    public static TService? FindApplicationService<TService>(DbContext context)
+        where TService : class
+    {
+        var coreOptions = context.GetService<IDbContextOptions>().FindExtension<CoreOptionsExtension>();
+        return coreOptions?.ApplicationServiceProvider?.GetService<TService>();
     }
 
     public void ApplyServices(IServiceCollection services) =>

@@ -14,7 +14,5 @@ internal static class ClientClock
 
     public static TimeProvider Of(IOrdoClient client) => (client as OrdoClient)?.Settings.Clock ?? Default;
 
-    public static TimeProvider Of(ISequence sequence) => (sequence as SequenceHandle)?.Clock ?? Default;
-
     public static TimeProvider Of(ITopic topic) => (topic as TopicHandle)?.Clock ?? Default;
 }

@@ -8,10 +8,7 @@ public sealed class ChromiumFixture : IAsyncLifetime
     /// <summary>The path at which the Debian package installs Chromium.</summary>
     private const string ExecutablePath = "/usr/bin/chromium";
 
-    /// <summary>
-    /// The timeout for browser actions and assertions. Most take less than a second, but a heavily loaded machine needs
-    /// far longer.
-    /// </summary>
+    /// <summary>The time after which a browser action or assertion counts as hung.</summary>
     private const float TimeoutMs = 60_000;
 
     private IPlaywright? _playwright;

@@ -12,8 +12,8 @@ public abstract class DatabaseTest(PostgresFixture? postgres) : IAsyncLifetime
 
     private readonly TemporaryFolder _folder = new();
 
-    /// <summary>The time of day for the member and its client.</summary>
-    protected TestClock Clock { get; } = new();
+    /// <summary>The member's clock. It starts at the system time, which the reconciler uses.</summary>
+    protected TestClock Clock { get; } = new(DateTimeOffset.UtcNow);
 
     protected OrdoTestMember Member { get; private set; } = null!;
 

@@ -19,6 +19,7 @@ public sealed class ServerFailureTests(OlympicsClusterFixture olympics) : IClass
         olympics.AssertNoMedalLostDuringAsync(() => olympics.KillAndRestartServerAsync(server));
 
     [Fact]
+    [Part(TestPart.Variants)]
     public Task Twenty_random_crashes_lose_no_acknowledged_medal()
     {
         var random = new Random(TestSeed.Get());

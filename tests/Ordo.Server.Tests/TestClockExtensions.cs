@@ -9,14 +9,14 @@ internal static class TestClockExtensions
     /// <summary>Short enough that the lease timers do not take the step for an outage, which restarts them.</summary>
     public static readonly TimeSpan LongStep = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Waits for work that needs timers, such as a reconnect, and that must not time out.</summary>
+    /// <summary>Waits for work that needs timers. The clock runs no faster than real time.</summary>
     public static Task RunUntilAsync(this TestClock clock, Task task) => clock.AdvanceUntilAsync(task, ShortStep);
 
     /// <inheritdoc cref="RunUntilAsync(TestClock, Task)"/>
     public static Task<T> RunUntilAsync<T>(this TestClock clock, Task<T> task) =>
         clock.AdvanceUntilAsync(task, ShortStep);
 
-    /// <summary>Waits for a timeout or an expiry.</summary>
+    /// <summary>Skips ahead to a timeout. Do not use it while a connection opens, which could time out too.</summary>
     public static Task SkipUntilAsync(this TestClock clock, Task task) => clock.AdvanceUntilAsync(task, LongStep);
 
     /// <inheritdoc cref="SkipUntilAsync(TestClock, Task)"/>

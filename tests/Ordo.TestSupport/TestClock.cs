@@ -4,7 +4,6 @@ namespace Ordo.TestSupport;
 /// <remarks>
 /// The code under test often starts its timers on another thread. A test that advances the clock too early misses such
 /// a timer, and then waits forever. This class therefore lets a test wait for a timer before it advances the clock.
-/// It does not build on <c>FakeTimeProvider</c>, which can skip a due timer while another thread starts one.
 /// </remarks>
 public sealed class TestClock(DateTimeOffset start) : TimeProvider
 {

@@ -38,7 +38,7 @@ try
         ("tcp-ids", BenchmarkCommands.CreateTcpIdsBenchCommand)
     );
 }
-catch (TestKitException failure)
+catch (Exception failure) when (failure is TestKitException or TestSetupException)
 {
     Console.Error.WriteLine(failure.Message);
     return 1;

@@ -68,7 +68,18 @@ internal sealed class StrykerRunner(MutationTarget target)
 
         // The child does not inherit ORDO_REWRITE, so mutants cannot rewrite the golden files.
         string[] arguments = ["tool", "exec", Package, "--yes", "--", .. options];
-        var exitCode = TestChildProcess.RunInForeground(Path.Combine("tests", "Ordo.Core.Tests"), "dotnet", arguments);
+
+        // Do not wait for the tests of another run, because Stryker counts a timeout as a detected mutant.
+        var environment = new Dictionary<string, string>
+        {
+            ["ORDO_TEST_SLOTS"] = Path.Combine(OutputDirectory, "slots"),
+        };
+        var exitCode = TestChildProcess.RunInForeground(
+            Path.Combine("tests", "Ordo.Core.Tests"),
+            "dotnet",
+            arguments,
+            environment
+        );
         if (exitCode != 0)
         {
             throw new InvalidOperationException($"Stryker exited with code {exitCode}. See its output above.");

@@ -3,7 +3,6 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Ordo.Client;
 
 namespace Ordo.EntityFrameworkCore;
 
@@ -11,7 +10,8 @@ namespace Ordo.EntityFrameworkCore;
 internal sealed partial class ReconciliationService<TContext>(
     ReconciliationService<TContext>.Settings settings,
     IServiceScopeFactory scopes,
-    ILogger<ReconciliationService<TContext>> logger
+    ILogger<ReconciliationService<TContext>> logger,
+    TimeProvider? clock = null
 ) : BackgroundService
     where TContext : DbContext
 {
@@ -19,9 +19,6 @@ internal sealed partial class ReconciliationService<TContext>(
     private const int MaxLoggedDiscrepancies = 100;
 
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMinutes(1);
-
-    /// <summary>The clock of the context's client. It is known only after a run has created a context.</summary>
-    private TimeProvider _clock = ClientClock.Default;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -39,7 +36,7 @@ internal sealed partial class ReconciliationService<TContext>(
                 LogFailure(error, delay);
             }
 
-            await Task.Delay(delay, _clock, stoppingToken).ConfigureAwait(false);
+            await Task.Delay(delay, clock ?? TimeProvider.System, stoppingToken).ConfigureAwait(false);
         }
     }
 
@@ -60,7 +57,6 @@ internal sealed partial class ReconciliationService<TContext>(
         await using (scope.ConfigureAwait(false))
         {
             var context = scope.ServiceProvider.GetRequiredService<TContext>();
-            _clock = ClientClock.Of(OrdoOptionsExtension.GetClient(context));
             var discrepancies = await context
                 .ReconcileNumbersAsync(settings.Options, cancellationToken)
                 .ConfigureAwait(false);

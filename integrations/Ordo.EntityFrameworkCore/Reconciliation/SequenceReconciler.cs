@@ -17,7 +17,8 @@ internal sealed class SequenceReconciler(
 
     private const string VoidReason = "Reconciliation found no document with this number in the database.";
 
-    private readonly TimeProvider _clock = ClientClock.Of(sequence);
+    private readonly TimeProvider _clock = OrdoOptionsExtension.FindApplicationService<TimeProvider>(context)
+        ?? TimeProvider.System;
 
     public async Task<List<Discrepancy>> RunAsync(CancellationToken cancellationToken)
     {

@@ -29,8 +29,6 @@ internal sealed class Authenticator(
     /// <summary>Whether a quorum has confirmed this member's state since the process started.</summary>
     private volatile bool _hasCaughtUp;
 
-    public TimeProvider Clock => host.Clock;
-
     /// <summary>
     /// The users in this member's copy of the replicated state. If the list is empty, access control is disabled.
     /// </summary>
@@ -41,6 +39,8 @@ internal sealed class Authenticator(
     /// </remarks>
     public IReadOnlyList<AccessUser> Users =>
         host.Users is { Count: > 0 } users ? users : _usersBeforeFirstAdminCreated;
+
+    public TimeProvider Clock => host.Clock;
 
     public static AccessUser CreateFirstAdmin(string token) =>
         new("admin", HashToken(token), [new AccessRule(Permission.Admin, "")]);

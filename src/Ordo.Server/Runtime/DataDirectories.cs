@@ -10,7 +10,7 @@ namespace Ordo.Server.Runtime;
 internal static class DataDirectories
 {
     /// <summary>The production sources of GUIDs, random numbers and the current time.</summary>
-#pragma warning disable RS0030 // Commands such as restore open a directory without a member, whose clock they could use.
+#pragma warning disable RS0030 // Commands such as restore have no member, so they use the system clock.
     public static MemberEnvironment SystemEnvironment { get; } =
         new(Guid.NewGuid, () => (ulong)Random.Shared.NextInt64(), TimeProvider.System.GetUtcNow);
 #pragma warning restore RS0030

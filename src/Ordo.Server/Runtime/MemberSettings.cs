@@ -98,7 +98,7 @@ public record MemberSettings
     ]
     public int MaxPendingRequests { get; set; } = 16_384;
 
-    /// <summary>The member's only source of time, for dates, timeouts and timers alike. Tests replace it.</summary>
+    /// <summary>The clock for the member's dates, timeouts and timers. Tests replace it.</summary>
 #pragma warning disable RS0030 // This is where a member gets its clock.
     internal TimeProvider Clock { get; set; } = TimeProvider.System;
 #pragma warning restore RS0030

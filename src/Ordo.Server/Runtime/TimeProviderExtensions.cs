@@ -26,7 +26,7 @@ internal static class TimeProviderExtensions
         var delayMs = Math.Max(0, Math.Ceiling((dueAt - clock.GetInstant()).TotalMilliseconds));
         timer.Change(TimeSpan.FromMilliseconds(delayMs), Timeout.InfiniteTimeSpan);
 
-        // The delay is too long if the clock has jumped since it was read, as it does when this thread is suspended.
+        // A test may have advanced the clock past the due time since it was read, and may not advance it again.
         if (delayMs > 0 && clock.GetInstant() >= dueAt)
         {
             timer.Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan);

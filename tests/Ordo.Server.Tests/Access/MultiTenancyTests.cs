@@ -101,7 +101,7 @@ public sealed class MultiTenancyTests
         var api = cluster.CreateApiClient(1);
         var admin = await CreateUserAndGetAuthHeaderAsync(api, "root", "admin");
 
-        var guesses = await cluster.Clock.SkipUntilAsync(
+        var guesses = await cluster.Clock.RunUntilAsync(
             Task.WhenAll(
                 Enumerable
                     .Range(0, 4 * AuthenticationThrottle.MaxFailureBurstPerAddress)

@@ -41,7 +41,7 @@ public sealed class UnconfirmedDenialTests : IAsyncLifetime
         await call.RequestStream.WriteAsync(new NextFrame { Items = { items } }, cancellation);
         await call.RequestStream.CompleteAsync();
 
-        var frames = await _cluster.Clock.SkipUntilAsync(
+        var frames = await _cluster.Clock.RunUntilAsync(
             call.ResponseStream.ReadAllAsync(cancellation).ToListAsync(cancellation).AsTask()
         );
         Assert.Equal(
@@ -57,7 +57,7 @@ public sealed class UnconfirmedDenialTests : IAsyncLifetime
         await using var client = await ZkConnectionExtensions.ConnectAsync(port, request: null, ping: false);
         await _cluster.StopMemberAsync(2);
 
-        await _cluster.Clock.SkipUntilAsync(
+        await _cluster.Clock.RunUntilAsync(
             Assert.ThrowsAnyAsync<IOException>(() => client.SendAsync(ZkRequest.Auth("digest", "reader:new-token")))
         );
     }

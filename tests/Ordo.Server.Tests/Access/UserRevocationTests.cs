@@ -58,13 +58,12 @@ public sealed class UserRevocationTests
         var api = cluster.CreateApiClient(3);
 
         // The status endpoint works without a quorum, but it still requires an authenticated user.
-        await Eventually.TrueAsync("the status is served", async () =>
-            (await cluster.Clock.SkipUntilAsync(api.SendAsync("GET", "/v1/cluster", headers: admin))).Status
-            == HttpStatusCode.OK
-        );
+        await cluster.Clock.RunUntilAsync(cluster.GetHost(3).UsersRecoveredTask);
+        var status = await cluster.Clock.RunUntilAsync(api.SendAsync("GET", "/v1/cluster", headers: admin));
+        Assert.Equal(HttpStatusCode.OK, status.Status);
         Assert.Equal(
             HttpStatusCode.Unauthorized,
-            (await cluster.Clock.SkipUntilAsync(api.GetAsync("/v1/cluster"))).Status
+            (await cluster.Clock.RunUntilAsync(api.GetAsync("/v1/cluster"))).Status
         );
 
         (string Method, string Path)[] requests =
@@ -79,7 +78,7 @@ public sealed class UserRevocationTests
         {
             Assert.Equal(
                 HttpStatusCode.ServiceUnavailable,
-                (await cluster.Clock.SkipUntilAsync(api.SendAsync(method, path, headers: revoked))).Status
+                (await cluster.Clock.RunUntilAsync(api.SendAsync(method, path, headers: revoked))).Status
             );
         }
     }
@@ -97,13 +96,12 @@ public sealed class UserRevocationTests
         cluster.ConfigureOptions = options => options with { RequestDeadline = TimeSpan.FromMilliseconds(100) };
         await cluster.StartMemberAsync(3);
         var api = cluster.CreateApiClient(3);
-        await Eventually.TrueAsync("the status is served", async () =>
-            (await cluster.Clock.SkipUntilAsync(api.SendAsync("GET", "/v1/cluster", headers: admin))).Status
-            == HttpStatusCode.OK
-        );
+        await cluster.Clock.RunUntilAsync(cluster.GetHost(3).UsersRecoveredTask);
+        var status = await cluster.Clock.RunUntilAsync(api.SendAsync("GET", "/v1/cluster", headers: admin));
+        Assert.Equal(HttpStatusCode.OK, status.Status);
 
         // This many requests also exceed the limit on failed authentications.
-        var responses = await cluster.Clock.SkipUntilAsync(
+        var responses = await cluster.Clock.RunUntilAsync(
             Task.WhenAll(
                 Enumerable
                     .Range(0, 70)

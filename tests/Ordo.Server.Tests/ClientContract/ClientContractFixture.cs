@@ -40,15 +40,19 @@ public sealed class ClientContractFixture : IAsyncLifetime
     internal IOrdoClient GetOtherClient(Transport transport) =>
         GetClient(transport == Transport.Network ? Transport.InProcess : Transport.Network);
 
-    internal OrdoClient CreateNetworkClient(TimeSpan timeout, bool useSessions = true) =>
+    internal OrdoClient CreateNetworkClient(TimeSpan timeout, bool useSessions = true, TimeProvider? clock = null) =>
         new(
-            new OrdoClientOptions
-            {
-                Endpoints = { $"127.0.0.1:{_port}" },
-                Timeout = timeout,
-                UseSessions = useSessions,
-                StallTimeout = Eventually.DefaultTimeout,
-            }
+            ClientSettings.FromOptions(
+                new OrdoClientOptions
+                {
+                    Endpoints = { $"127.0.0.1:{_port}" },
+                    Timeout = timeout,
+                    UseSessions = useSessions,
+                    StallTimeout = Eventually.DefaultTimeout,
+                },
+                clock ?? TimeProvider.System,
+                Random.Shared
+            )
         );
 
     internal OrdoClient CreateInProcessClient() => _host.Services.GetRequiredService<EmbeddedMember>().CreateClient();

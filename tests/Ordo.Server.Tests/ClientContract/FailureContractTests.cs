@@ -81,19 +81,25 @@ public sealed class FailureContractTests : IAsyncLifetime
     [ClassData(typeof(AllTransports))]
     public async Task Calls_are_unavailable_after_the_member_has_stopped(Transport transport)
     {
-        // Give the network client a short timeout. It cannot know that the member has stopped permanently, so it
-        // retries until the timeout expires.
-        await using var impatient = _clients.CreateNetworkClient(TimeSpan.FromMilliseconds(100));
+        // The network client cannot know that the member has stopped permanently, so it retries until its timeout.
+        var clock = new TestClock();
+        await using var impatient = _clients.CreateNetworkClient(TimeSpan.FromSeconds(1), clock: clock);
         var client = transport == Transport.Network ? impatient : _clients.GetClient(transport);
         var orders = client.GetSequence("orders");
         await _clients.StopMemberAsync();
 
-        await Assert.ThrowsAsync<OrdoUnavailableException>(async () => await orders.NextAsync(TestCancellationToken));
-        await Assert.ThrowsAsync<OrdoUnavailableException>(() => orders.RemoveAsync(TestCancellationToken));
-        await Assert.ThrowsAsync<OrdoUnavailableException>(() =>
-            orders.GetAsync(ReadLevel.Local, TestCancellationToken)
+        await clock.SkipUntilAsync(
+            Assert.ThrowsAsync<OrdoUnavailableException>(async () => await orders.NextAsync(TestCancellationToken))
         );
-        await Assert.ThrowsAsync<OrdoUnavailableException>(() => client.DescribeClusterAsync(TestCancellationToken));
+        await clock.SkipUntilAsync(
+            Assert.ThrowsAsync<OrdoUnavailableException>(() => orders.RemoveAsync(TestCancellationToken))
+        );
+        await clock.SkipUntilAsync(
+            Assert.ThrowsAsync<OrdoUnavailableException>(() => orders.GetAsync(ReadLevel.Local, TestCancellationToken))
+        );
+        await clock.SkipUntilAsync(
+            Assert.ThrowsAsync<OrdoUnavailableException>(() => client.DescribeClusterAsync(TestCancellationToken))
+        );
     }
 
     [Theory]

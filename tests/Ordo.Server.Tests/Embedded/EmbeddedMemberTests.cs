@@ -128,15 +128,17 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     [Fact]
     public async Task Calls_without_a_quorum_are_unavailable_and_report_the_reason_of_the_member()
     {
+        var clock = new TestClock();
         var host = await _embeddedHostHarness.StartHostAsync(
-            new(CreateClusterSettings(3)) { ["Ordo:member"] = "1", ["Ordo:timeout"] = "00:00:03" }
+            new(CreateClusterSettings(3)) { ["Ordo:member"] = "1", ["Ordo:timeout"] = "00:00:03" },
+            options => options.Clock = clock
         );
         var client = EmbeddedHostHarness.GetOrdoClient(host);
         var orders = client.GetSequence("orders");
         Task[] calls = [orders.NextAsync(TestCancellationToken).AsTask(), orders.RemoveAsync(TestCancellationToken)];
         foreach (var call in calls)
         {
-            var failure = await Assert.ThrowsAsync<OrdoUnavailableException>(() => call);
+            var failure = await Assert.ThrowsAsync<OrdoUnavailableException>(() => clock.RunUntilAsync(call));
             Assert.Contains("cluster", failure.Message, StringComparison.Ordinal);
         }
 
@@ -333,12 +335,12 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     [Fact]
     public async Task Before_startup_id_requests_wait_and_cluster_status_is_unavailable()
     {
-        var unstartedHost = _embeddedHostHarness.BuildHost(
-            configure: options => options.Timeout = TimeSpan.FromMilliseconds(50),
-            hostNumber: 2
-        );
+        var clock = new TestClock();
+        var unstartedHost = _embeddedHostHarness.BuildHost(configure: options => options.Clock = clock, hostNumber: 2);
         await Assert.ThrowsAsync<OrdoUnavailableException>(() =>
-            EmbeddedHostHarness.GetOrdoClient(unstartedHost).DescribeClusterAsync(TestCancellationToken)
+            clock.SkipUntilAsync(
+                EmbeddedHostHarness.GetOrdoClient(unstartedHost).DescribeClusterAsync(TestCancellationToken)
+            )
         );
 
         var host = _embeddedHostHarness.BuildHost();

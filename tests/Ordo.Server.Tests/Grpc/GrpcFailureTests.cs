@@ -23,7 +23,7 @@ public sealed class GrpcFailureTests
         };
         await cluster.StartMemberAsync(1);
         using var channel = CreateChannel(cluster, 1);
-        var unavailable = await cluster.Clock.SkipUntilAsync(
+        var unavailable = await cluster.Clock.RunUntilAsync(
             AssertThrowsRpcExceptionAsync(
                 CreateSequencesClient(channel)
                     .NextAsync(new NextRequest { Name = "a" }, cancellationToken: TestCancellationToken)
@@ -34,7 +34,7 @@ public sealed class GrpcFailureTests
         Assert.Equal(
             (StatusCode.Unavailable, "unavailable"),
             GetStatusAndReason(
-                await cluster.Clock.SkipUntilAsync(
+                await cluster.Clock.RunUntilAsync(
                     AssertThrowsRpcExceptionAsync(
                         CreateSequencesClient(channel)
                             .GetAsync(new GetRequest { Name = "a" }, cancellationToken: TestCancellationToken)
@@ -57,7 +57,7 @@ public sealed class GrpcFailureTests
         Assert.Equal(
             (StatusCode.Unavailable, "unavailable"),
             GetStatusAndReason(
-                await cluster.Clock.SkipUntilAsync(
+                await cluster.Clock.RunUntilAsync(
                     SendStreamItemAndReadReplyAsync(channel, new NextItem { Number = 1, Name = "a" })
                 )
             )
@@ -115,7 +115,7 @@ public sealed class GrpcFailureTests
         );
         await Eventually.TrueAsync("both commands are pending", () => cluster.CountPendingCommands(leader) == 2);
 
-        await cluster.Clock.SkipUntilAsync(Task.WhenAll(call, item));
+        await cluster.Clock.RunUntilAsync(Task.WhenAll(call, item));
 
         Assert.Equal((StatusCode.DeadlineExceeded, "outcome-unknown"), GetStatusAndReason(await call));
         Assert.Equal((StatusCode.DeadlineExceeded, "outcome-unknown"), GetStatusAndReason(await item));

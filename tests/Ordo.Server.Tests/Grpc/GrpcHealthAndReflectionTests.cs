@@ -22,16 +22,16 @@ public sealed class GrpcHealthAndReflectionTests(ListeningMemberFixture member) 
         using var watch = health.Watch(new HealthCheckRequest(), cancellationToken: TestCancellationToken);
         Assert.Equal(
             ServingStatus.NotServing,
-            (await cluster.Clock.SkipUntilAsync(ReadNextStreamMessageAsync(watch.ResponseStream))).Status
+            (await cluster.Clock.RunUntilAsync(ReadNextStreamMessageAsync(watch.ResponseStream))).Status
         );
         await cluster.StartAllAsync();
         await cluster.Clock.RunUntilAsync(WaitForServingStatusAsync(watch, ServingStatus.Serving));
         await cluster.StopMemberAsync(2);
-        await cluster.Clock.SkipUntilAsync(WaitForServingStatusAsync(watch, ServingStatus.NotServing));
+        await cluster.Clock.RunUntilAsync(WaitForServingStatusAsync(watch, ServingStatus.NotServing));
         Assert.Equal(
             ServingStatus.NotServing,
             (
-                await cluster.Clock.SkipUntilAsync(
+                await cluster.Clock.RunUntilAsync(
                     health.CheckAsync(new HealthCheckRequest(), cancellationToken: TestCancellationToken).ResponseAsync
                 )
             ).Status

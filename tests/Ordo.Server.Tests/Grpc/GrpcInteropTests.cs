@@ -166,7 +166,7 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
         Assert.Equal(
             (StatusCode.Unavailable, "unavailable"),
             GetStatusAndReason(
-                await cluster.Clock.SkipUntilAsync(
+                await cluster.Clock.RunUntilAsync(
                     clients.CallRpcFromLanguageAsync(
                         language,
                         $"{SequencesServicePath}Next",

@@ -271,7 +271,8 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
     {
         var write = await GetMemberHost(id)
             .SubmitAsync(Principal.System, new NextIdsCommand("orders"), session: null, Eventually.DefaultTimeout);
-        Assert.Contains("bootstrapped although cluster", write.Failure?.Reason, StringComparison.Ordinal);
+        Assert.Equal(FailureKind.Unavailable, write.Failure?.Kind);
+        Assert.Equal(BootstrapState.DuplicateCluster, GetMemberHost(id).BootstrapState);
         Assert.NotNull((await GetMemberHost(id).ReadAsync(_ => true, local: true, Eventually.DefaultTimeout)).Failure);
     }
 

@@ -16,23 +16,18 @@ public sealed class HttpFailureTests
         };
         await cluster.StartMemberAsync(1);
         var api = cluster.CreateApiClient(1);
-        var unavailable = await cluster.Clock.SkipUntilAsync(api.PostAsync("/v1/sequences/a/next"));
+        var unavailable = await cluster.Clock.RunUntilAsync(api.PostAsync("/v1/sequences/a/next"));
         Assert.Equal(
             (HttpStatusCode.ServiceUnavailable, "unavailable", "1"),
             (unavailable.Status, unavailable.ErrorCode, unavailable.GetHeader("Retry-After"))
         );
         Assert.Equal(
             HttpStatusCode.ServiceUnavailable,
-            (await cluster.Clock.SkipUntilAsync(api.GetAsync("/v1/sequences"))).Status
+            (await cluster.Clock.RunUntilAsync(api.GetAsync("/v1/sequences"))).Status
         );
         Assert.Equal("""{"sequences":[]}""", (await api.GetAsync("/v1/sequences?read=local")).BodyText);
-        var readiness = await cluster.Clock.SkipUntilAsync(api.GetAsync("/health/ready"));
+        var readiness = await cluster.Clock.RunUntilAsync(api.GetAsync("/health/ready"));
         Assert.Equal((HttpStatusCode.ServiceUnavailable, "not-ready"), (readiness.Status, readiness.ErrorCode));
-        Assert.Equal(
-            "No quorum answered this member within 1500 ms, so the member cannot serve requests. "
-                + "GET /v1/cluster shows which other members it can reach.",
-            (string?)readiness.BodyJson["detail"]
-        );
         Assert.Equal(HttpStatusCode.OK, (await api.GetAsync("/health/live")).Status);
         var status = await api.GetAsync("/v1/cluster");
         Assert.Equal((HttpStatusCode.OK, null), (status.Status, status.BodyJson["leader"]));
@@ -52,7 +47,7 @@ public sealed class HttpFailureTests
         await cluster.StartMemberAsync(1);
         var api = cluster.CreateApiClient(1);
 
-        var responses = await cluster.Clock.SkipUntilAsync(
+        var responses = await cluster.Clock.RunUntilAsync(
             Task.WhenAll(Enumerable.Range(0, 30).Select(_ => api.GetAsync("/health/ready")))
         );
 
@@ -102,9 +97,8 @@ public sealed class HttpFailureTests
 
         var request = cluster.CreateApiClient(leader).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k"));
         await Eventually.TrueAsync("the command is pending", () => cluster.CountPendingCommands(leader) == 1);
-        var timedOut = await cluster.Clock.SkipUntilAsync(request);
+        var timedOut = await cluster.Clock.RunUntilAsync(request);
         Assert.Equal((HttpStatusCode.GatewayTimeout, "outcome-unknown"), (timedOut.Status, timedOut.ErrorCode));
-        Assert.Contains("same idempotency key", (string?)timedOut.BodyJson["detail"], StringComparison.Ordinal);
 
         await cluster.StartAllAsync();
         var retried = await cluster

@@ -2,6 +2,7 @@ using Ordo.Client;
 using Ordo.Server.Embedded;
 using Ordo.Server.Tests.ClientContract;
 using Ordo.Server.Tests.Http;
+using Ordo.StateMachine;
 
 namespace Ordo.Server.Tests.Hosting;
 
@@ -54,11 +55,25 @@ public sealed class LockTimingTests : IAsyncLifetime
         var abandoned = (await api.RequestLeaseAsync(12)).BodyJson["id"];
         LockRequests.AssertGranted(await api.PostAsync($"/v1/locks/abandoned?lease={abandoned}"));
 
-        await AdvanceAsync(client, TimeSpan.FromSeconds(14));
+        // The client renews its lease four times per TTL.
+        for (var renewal = 0; renewal < 6; renewal++)
+        {
+            var previous = await GetRenewalPositionAsync();
+            await AdvanceAsync(client, TimeSpan.FromSeconds(2.5));
+            await Eventually.TrueAsync("a renewal", async () => await GetRenewalPositionAsync() > previous);
+        }
 
         Assert.Null((await api.GetLockAsync("abandoned"))["holder"]);
         Assert.Equal(held.Token, Assert.Single((await job.GetAsync(Cancellation)).Holders).Token);
         Assert.True(held.IsHeld);
+
+        async Task<ulong> GetRenewalPositionAsync()
+        {
+            var lease = await _cluster
+                .GetHost(1)
+                .ReadAsync(state => state.Leases.Find((ulong)held.LeaseId), local: true, Eventually.DefaultTimeout);
+            return Assert.NotNull(lease.Value).RenewalPosition;
+        }
     }
 
     [Theory]

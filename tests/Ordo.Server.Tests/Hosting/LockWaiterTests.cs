@@ -36,6 +36,7 @@ public sealed class LockWaiterTests(ListeningMemberFixture member) : IClassFixtu
     }
 
     [Fact]
+    [Kind(TestKind.RealTime)]
     public async Task A_gRPC_waiter_leaves_the_queue_at_its_deadline()
     {
         await _api.HoldLockAsync("deadline");

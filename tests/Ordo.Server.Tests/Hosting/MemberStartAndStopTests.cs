@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
+using Ordo.Replication;
 
 namespace Ordo.Server.Tests.Hosting;
 
@@ -143,17 +144,20 @@ public sealed class MemberStartAndStopTests
         await using var wiped = OrdoServer.Build(cluster.GetMemberOptions(3), NullLoggerFactory.Instance);
         await wiped.StartAsync(TestContext.Current.CancellationToken);
         var api = cluster.CreateApiClient(3);
-        TestHttpResponse readiness;
-        do
-        {
-            readiness = await api.GetAsync("/health/ready");
-            Assert.Equal(HttpStatusCode.ServiceUnavailable, readiness.Status);
-        } while (!((string)readiness.BodyJson["detail"]!).Contains("does not vote", StringComparison.Ordinal));
+        await cluster.Clock.RunUntilAsync(
+            Eventually.TrueAsync("the loss is detected", () =>
+                wiped.MemberHost.BootstrapState == BootstrapState.DataLost
+            )
+        );
+        var readiness = await api.GetAsync("/health/ready");
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, readiness.Status);
+        Assert.Contains("does not vote", (string?)readiness.BodyJson["detail"], StringComparison.Ordinal);
 
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await api.PostAsync("/v1/sequences/a/next")).Status);
         Assert.Equal(HttpStatusCode.OK, (await api.GetAsync("/v1/cluster")).Status);
         Assert.Contains("ordo_running 0", (await api.GetAsync("/metrics")).BodyText, StringComparison.Ordinal);
         Assert.False(wiped.MemberStopReasonTask.IsCompleted);
+        await cluster.Clock.RunUntilAsync(wiped.StopAsync());
     }
 
     [Fact]

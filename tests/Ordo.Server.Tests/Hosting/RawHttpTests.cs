@@ -116,7 +116,7 @@ public sealed class RawHttpTests(ListeningMemberFixture member) : IClassFixture<
     {
         await using var cluster = new TestCluster(3);
         await cluster.StartMemberAsync(1);
-        var response = await cluster.Clock.SkipUntilAsync(
+        var response = await cluster.Clock.RunUntilAsync(
             SendRawAndReadUntilClosedAsync(
                 cluster.MemberConfigEntries[0].ApiPort,
                 "OPTIONS /health/ready HTTP/1.0\r\n\r\n"

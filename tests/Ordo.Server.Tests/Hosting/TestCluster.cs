@@ -86,9 +86,7 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>Starts a member. The only member of a cluster elects itself, and is ready afterward.</summary>
     public async Task<OrdoServer> StartMemberAsync(int id)
     {
-        var server = BuildUnstartedMember(id);
-        _runningServers.Add(id, server);
-        await server.StartAsync();
+        var server = await OpenPortsAsync(id);
         if (IsSingleMember)
         {
             await server.MemberStartedTask;
@@ -112,7 +110,8 @@ internal sealed class TestCluster : IAsyncDisposable
     public async Task<int> StartAllAsync()
     {
         var stopped = MemberConfigEntries.Select(member => member.Id).Except(_runningServers.Keys).ToList();
-        await Task.WhenAll(stopped.Select(StartMemberAsync));
+        var servers = await Task.WhenAll(stopped.Select(OpenPortsAsync));
+        await Clock.RunUntilAsync(Task.WhenAll(servers.Select(server => server.MemberStartedTask)));
         await WaitForLeaderAsync();
         await Clock.RunUntilAsync(Task.WhenAll(_runningServers.Values.Select(WaitUntilReadyAsync)));
         return await WaitForLeaderAsync();
@@ -174,6 +173,14 @@ internal sealed class TestCluster : IAsyncDisposable
         );
         _createdHttpClients.ForEach(client => client.Dispose());
         _temporaryDataFolder.Dispose();
+    }
+
+    private async Task<OrdoServer> OpenPortsAsync(int id)
+    {
+        var server = BuildUnstartedMember(id);
+        _runningServers.Add(id, server);
+        await server.StartAsync();
+        return server;
     }
 
     private async Task StopMemberAsync(int id, TimeSpan step)

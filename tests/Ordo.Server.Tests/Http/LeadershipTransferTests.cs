@@ -95,6 +95,9 @@ public sealed class LeadershipTransferTests(SingleMemberFixture member) : IClass
         async Task PostToLeaderAsync(string path, string body)
         {
             var leader = cluster.CreateApiClient(await cluster.WaitForLeaderAsync());
+
+            // A new leader accepts membership changes once it accepts commands.
+            await cluster.Clock.RunUntilAsync(leader.PostAsync("/v1/sequences/ready/next"));
             var response = await cluster.Clock.RunUntilAsync(leader.SendAsync("POST", path, body));
             Assert.True(response.Status == HttpStatusCode.OK, response.BodyText);
         }

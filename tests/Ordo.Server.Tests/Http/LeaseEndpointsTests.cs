@@ -79,9 +79,11 @@ public sealed class LeaseEndpointsTests(SingleMemberFixture member) : IClassFixt
         var lease = (string)AssertOk(await _api.RequestLeaseAsync(1))["id"]!;
         AssertGranted(await _api.PostAsync($"/v1/locks/idle?lease={lease}"));
         var grantedAt = member.Clock.Elapsed;
+        var wait = _api.PostAsync($"/v1/locks/idle?lease={successor}&wait=1h");
+        await _api.WaitForWaitersAsync("idle", 1);
 
         // The member receives no other request during this wait.
-        AssertGranted(await member.Clock.SkipUntilAsync(_api.PostAsync($"/v1/locks/idle?lease={successor}&wait=1h")));
+        AssertGranted(await member.Clock.SkipUntilAsync(wait));
 
         Assert.InRange(member.Clock.Elapsed - grantedAt, TimeSpan.FromSeconds(1), TimeSpan.MaxValue);
         await _api.AssertLeaseNotFoundAsync(lease, "idle");

@@ -109,11 +109,9 @@ public sealed class LockEndpointsTests(SingleMemberFixture member) : IClassFixtu
     {
         await _api.HoldLockAsync("expired");
         var lease = (string)AssertOk(await _api.RequestLeaseAsync(1))["id"]!;
-        AssertError(
-            404,
-            "lease-not-found",
-            await member.Clock.SkipUntilAsync(_api.PostAsync($"/v1/locks/expired?lease={lease}&wait=1h"))
-        );
+        var wait = _api.PostAsync($"/v1/locks/expired?lease={lease}&wait=1h");
+        await _api.WaitForWaitersAsync("expired", 1);
+        AssertError(404, "lease-not-found", await member.Clock.SkipUntilAsync(wait));
         Assert.Equal(0, await _api.CountWaitersAsync("expired"));
     }
 

@@ -132,15 +132,15 @@ public sealed class MessageSseStreamerTests
         var api = cluster.CreateApiClient(1);
         (string, string)[] headers = [("Authorization", $"Bearer {firstAdminToken}"), ("Last-Event-ID", "1-1")];
 
-        var stream = await cluster.Clock.SkipUntilAsync(
+        var stream = await cluster.Clock.RunUntilAsync(
             api.SendAsync("GET", "/v1/topics/t/messages", headers: [.. headers, ("Accept", "text/event-stream")])
         );
         Assert.Equal((HttpStatusCode.OK, "text/event-stream"), (stream.Status, stream.MediaType));
         Assert.StartsWith("retry: 1000\n", stream.BodyText, StringComparison.Ordinal);
 
-        var page = await cluster.Clock.SkipUntilAsync(api.SendAsync("GET", "/v1/topics/t/messages", headers: headers));
+        var page = await cluster.Clock.RunUntilAsync(api.SendAsync("GET", "/v1/topics/t/messages", headers: headers));
         Assert.Equal(HttpStatusCode.ServiceUnavailable, page.Status);
-        var ready = await cluster.Clock.SkipUntilAsync(
+        var ready = await cluster.Clock.RunUntilAsync(
             api.SendAsync("GET", "/health/ready", headers: ("Accept", "text/event-stream"))
         );
         Assert.Equal(HttpStatusCode.ServiceUnavailable, ready.Status);

@@ -153,7 +153,7 @@ public sealed class MemberHostTests : IDisposable
             session: null,
             LongRequestDeadline
         );
-        Assert.Contains("stopping", afterStop.Failure!.Value.Reason, StringComparison.Ordinal);
+        Assert.Equal(FailureKind.Unavailable, afterStop.Failure?.Kind);
     }
 
     [Fact]
@@ -479,12 +479,11 @@ public sealed class MemberHostTests : IDisposable
         await using var host = await InitializeDirectoryAndStartHostAsync(members: 2);
         await _logger.WaitForMessageAsync(LogLevel.Debug, "Not connected to member 2");
         Assert.Empty(_logger.GetMessages(LogLevel.Warning));
+        await _clock.SkipUntilAsync(_logger.WaitForMessageAsync(LogLevel.Warning, "has been unreachable"));
         for (var attempt = 0; attempt < 3; attempt++)
         {
-            _clock.Advance(TimeSpan.FromSeconds(6));
-            await _clock.SkipUntilAsync(
-                _logger.WaitForMessageAsync(LogLevel.Warning, "Member 2 at 127.0.0.1:1 has been unreachable for")
-            );
+            await _clock.RunUntilAsync(_clock.WaitForTimerAsync(PeerLink.MaxRetryDelay));
+            _clock.Advance(PeerLink.MaxRetryDelay);
         }
 
         Assert.Single(_logger.GetMessages(LogLevel.Warning));
@@ -537,7 +536,7 @@ public sealed class MemberHostTests : IDisposable
     {
         var host = new MemberHost(CreateHostOptions(members), _logger, disk ?? _disk);
         host.Start();
-        await (members == 1 ? host.StartupFinishedTask : _clock.SkipUntilAsync(host.StartupFinishedTask));
+        await (members == 1 ? host.StartupFinishedTask : _clock.RunUntilAsync(host.StartupFinishedTask));
         return host;
     }
 

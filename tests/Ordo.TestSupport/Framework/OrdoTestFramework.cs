@@ -47,8 +47,8 @@ public sealed class OrdoTestFramework : XunitTestFramework
             CancellationToken cancellationToken
         )
         {
-            // Real-time tests wait for about half of their time, so two of them can share a core.
-            var slots = new TestSlots(TestRun.SlotDirectory, count: 2 * Environment.ProcessorCount);
+            // Starting processes keeps a core busy. One extra test fills the gaps in which the others wait.
+            var slots = new TestSlots(TestRun.SlotDirectory, count: Environment.ProcessorCount + 1);
             var runner = new IsolatingAssemblyRunner(slots);
             await runner.Run(TestAssembly, testCases, executionMessageSink, executionOptions, cancellationToken);
         }

@@ -1,12 +1,15 @@
 namespace Ordo.TestKit;
 
 /// <summary>
-/// A temporary PostgreSQL server. PostgreSQL cannot run as root, so it runs as the user <c>postgres</c> if this program
+/// A temporary PostgreSQL server. PostgreSQL cannot run as root, so it runs as the user <c>nobody</c> if this program
 /// runs as root.
 /// </summary>
 public sealed class PostgresServer : IAsyncDisposable
 {
     private const string UserName = "postgres";
+
+    /// <summary>The user and group ID. The server trusts every client, so it must not own any real database.</summary>
+    private const string Nobody = "65534";
 
     private readonly TemporaryFolder _folder;
     private readonly string _host;
@@ -87,7 +90,7 @@ public sealed class PostgresServer : IAsyncDisposable
     /// <summary>Returns a command line that runs a command as the user that PostgreSQL runs as.</summary>
     public static string[] WrapAsPostgresUser(params string[] command) =>
         Environment.IsPrivilegedProcess
-            ? ["setpriv", "--reuid", UserName, "--regid", UserName, "--clear-groups", "--pdeathsig=keep", .. command]
+            ? ["setpriv", "--reuid", Nobody, "--regid", Nobody, "--clear-groups", "--pdeathsig=keep", .. command]
             : command;
 
     /// <summary>Makes a directory writable for the user that PostgreSQL runs as.</summary>
@@ -95,7 +98,7 @@ public sealed class PostgresServer : IAsyncDisposable
     {
         if (Environment.IsPrivilegedProcess)
         {
-            await TestChildProcess.RunCheckedAsync("chown", UserName, directory);
+            await TestChildProcess.RunCheckedAsync("chown", Nobody, directory);
         }
     }
 

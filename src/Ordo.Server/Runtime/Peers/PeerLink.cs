@@ -21,7 +21,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
 {
     private static readonly TimeSpan DialTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMilliseconds(500);
+    internal static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
     /// How long a peer must be unreachable before a warning is logged. A typical restart of the peer is faster and

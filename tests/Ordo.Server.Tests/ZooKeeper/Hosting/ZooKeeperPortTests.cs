@@ -43,10 +43,9 @@ public sealed class ZooKeeperPortTests
         {
             var previous = await member.GetLeaseAsync(pinging);
             await pinging.SucceedsAsync(Ping());
-            await member.Clock.AdvanceUntilAsync(
-                "the session is renewed",
-                async () => (await member.GetLeaseAsync(pinging)).RenewalPosition > previous.RenewalPosition,
-                TestClockExtensions.LongStep
+            member.Clock.Advance(TimeSpan.FromMilliseconds(pinging.Session.TimeoutMs) / 8);
+            await Eventually.TrueAsync("the session is renewed", async () =>
+                (await member.GetLeaseAsync(pinging)).RenewalPosition > previous.RenewalPosition
             );
         }
 

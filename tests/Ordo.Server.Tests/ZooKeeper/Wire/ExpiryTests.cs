@@ -30,6 +30,15 @@ public abstract class ExpiryTests(Task<int> port) : WireTest(port)
             });
         }
 
+        [Fact]
+        public async Task Write_changes_the_modification_time_but_not_the_creation_time()
+        {
+            var created = await Client.GetStatAsync(Root);
+            servers.OrdoClock.Advance(TimeSpan.FromSeconds(1));
+            var changed = (await Client.SucceedsAsync(SetData(Root, [1]))).Stat;
+            Assert.Equal((created.Ctime, created.Ctime + 1000), (changed.Ctime, changed.Mtime));
+        }
+
         protected override void AdvanceClock() => servers.OrdoClock.Advance(TestClockExtensions.LongStep);
     }
 
