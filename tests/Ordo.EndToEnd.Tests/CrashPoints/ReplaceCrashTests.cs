@@ -64,18 +64,17 @@ public sealed class ReplaceCrashTests
         });
     }
 
-    private static Task RequestReplacementAsync(MemberHttpClient member, Workload workload, CancellationToken stop)
+    private static async Task RequestReplacementAsync(
+        MemberHttpClient member,
+        Workload workload,
+        CancellationToken stop
+    )
     {
-        MemberHttpResponse? response = null;
-        return Eventually.TrueAsync(
-            () => $"member 3 is replaced: {response?.Body}",
-            async () =>
-            {
-                var body = new { replace = 3 };
-                response = await workload.SendAsync(member, HttpMethod.Post, "v1/cluster/members", body, stop: stop);
-                return response.StatusCode == HttpStatusCode.OK;
-            }
-        );
+        // A successful read shows that the remaining voters have a leader and reach each other.
+        await workload.SendAsync(member, HttpMethod.Get, "v1/sequences", stop: stop);
+        var body = new { replace = 3 };
+        var response = await workload.SendAsync(member, HttpMethod.Post, "v1/cluster/members", body, stop: stop);
+        Assert.True(response.StatusCode == HttpStatusCode.OK, $"{response.Body}");
     }
 
     /// <summary>Flips a bit in the log, and returns the new content of the file.</summary>
