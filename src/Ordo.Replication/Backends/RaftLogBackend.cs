@@ -404,7 +404,7 @@ internal sealed class RaftLogBackend : ILogBackend
             // batching policy, so that it estimates the number of concurrent callers again.
             _groupCommitPolicy = new GroupCommitPolicy(Now);
         }
-        else
+        else if (_options.UsesGroupCommit)
         {
             var uncommitted = Raft.LastIndex - Raft.CommitIndex;
             _isWaitingForGroupCommit = _groupCommitPolicy.ShouldHoldBatch(Now, uncommitted, waiting);

@@ -94,6 +94,7 @@ internal sealed record MemberHostOptions : MemberSettings
         new()
         {
             LogBackend = LogBackend.Factory,
+            UsesGroupCommit = UsesGroupCommit,
             SnapshotIntervalBytes = SnapshotEveryBytes,
             MaxPendingCommands = MaxPendingRequests,
             MaxPendingReads = MaxPendingRequests,

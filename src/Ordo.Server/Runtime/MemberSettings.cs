@@ -102,4 +102,7 @@ public record MemberSettings
 #pragma warning disable RS0030 // This is where a member gets its clock.
     internal TimeProvider Clock { get; set; } = TimeProvider.System;
 #pragma warning restore RS0030
+
+    /// <summary>Tests with a stopped clock turn group commit off, because it would hold a command forever.</summary>
+    internal bool UsesGroupCommit { get; set; } = true;
 }

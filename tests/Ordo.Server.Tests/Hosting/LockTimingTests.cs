@@ -111,11 +111,10 @@ public sealed class LockTimingTests : IAsyncLifetime
         await _cluster.CreateApiClient(1).WaitForWaitersAsync("job", WaiterCount);
         await AdvanceAsync(client, TimeSpan.FromSeconds(6));
 
-        await _cluster.Clock.RunUntilAsync(held.DisposeAsync().AsTask());
+        await held.DisposeAsync();
 
         Assert.Distinct(await _cluster.Clock.RunUntilAsync(Task.WhenAll(waiters)));
         Assert.True(await job.GetAsync(Cancellation) is { HolderCount: 0, WaiterCount: 0 });
-        await _cluster.Clock.RunUntilAsync(client.DisposeAsync().AsTask());
 
         async Task<long> AcquireAndReleaseAsync()
         {

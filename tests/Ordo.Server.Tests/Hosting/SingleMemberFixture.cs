@@ -42,6 +42,7 @@ public sealed class SingleMemberFixture : IAsyncLifetime
             {
                 MemberId = 1,
                 Clock = Clock,
+                UsesGroupCommit = false,
                 Members = [new ClusterFileMember(1, "127.0.0.1", 7410, 7412, "member-1")],
                 DataDirectory = _temporaryDataFolder.Path,
                 Bootstrap = true,

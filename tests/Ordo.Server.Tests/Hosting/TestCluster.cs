@@ -9,8 +9,6 @@ namespace Ordo.Server.Tests.Hosting;
 /// <summary>A bootstrapped cluster on free ports. The test chooses which members to start.</summary>
 /// <remarks>
 /// The members share a clock that stands still, so nothing times out and the leader stays until the test advances it.
-/// Under the load of eight or more callers, a leader that has seen time pass holds commands to fill a batch. A test that
-/// has both must wait for its commands with <see cref="TestClockExtensions.RunUntilAsync(TestClock, Task)"/>.
 /// </remarks>
 internal sealed class TestCluster : IAsyncDisposable
 {
@@ -70,6 +68,7 @@ internal sealed class TestCluster : IAsyncDisposable
                 Members = [.. MemberConfigEntries],
                 DataDirectory = MemberConfigEntries[id - 1].Data,
                 Clock = Clock,
+                UsesGroupCommit = false,
                 ElectionTimeoutMin = IsSingleMember
                     ? SingleMemberFixture.ElectionTimeoutMin
                     : TimeSpan.FromMilliseconds(1000),
