@@ -92,6 +92,7 @@ public sealed class MixedVersionsTests
         var early = await cluster
             .GetMemberClient(2)
             .SendAsync(HttpMethod.Post, "v1/sequences/branches/next?date=2026-12-31&series=A");
+        Assert.Equal("unavailable", early.BodyJson.GetProperty("code").GetString());
         Assert.Contains("feature level 2", early.BodyJson.GetProperty("detail").GetString(), StringComparison.Ordinal);
 
         await RestartMemberWithExecutableAsync(cluster, member: 1, Repository.OrdoExecutablePath);

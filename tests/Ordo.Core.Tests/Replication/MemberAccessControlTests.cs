@@ -53,6 +53,7 @@ public sealed class MemberAccessControlTests
                 )
             );
             _cluster.RunUntil(() => callback.Failure is not null || callback.Result is not null);
+            Assert.Equal(FailureKind.Rejected, callback.Failure?.Kind);
             Assert.Contains("admin permission", callback.Failure?.Reason, StringComparison.Ordinal);
         }
     }

@@ -70,6 +70,7 @@ public sealed class ReconfigurationTests
             new MembershipChangeInput(second, new MembershipChange.RemoveMember(FollowerIds[1].Value), Principal.System)
         );
         _cluster.RunUntil(() => first.Result is not null && second.Failure is not null);
+        Assert.Equal(FailureKind.Rejected, second.Failure?.Kind);
         Assert.Contains(
             "Another membership change is in progress",
             second.Failure!.Value.Reason,

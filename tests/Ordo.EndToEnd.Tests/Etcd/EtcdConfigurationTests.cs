@@ -52,7 +52,7 @@ public sealed class EtcdConfigurationTests
         );
         Assert.Contains("Edit the member list", Assert.Single(removal.ErrorLines), StringComparison.Ordinal);
         var transfer = await cluster.GetMemberClient(1).SendAsync(HttpMethod.Post, "v1/cluster/transfer-leader");
-        Assert.Contains("A cluster on etcd has no leader", transfer.Body, StringComparison.Ordinal);
+        Assert.Equal("rejected", transfer.BodyJson.GetProperty("code").GetString());
     }
 
     [Fact]

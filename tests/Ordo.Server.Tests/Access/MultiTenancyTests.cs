@@ -86,11 +86,11 @@ public sealed class MultiTenancyTests
             cancellation
         );
 
+        await replica.SubmitAsync<int, int>(1, cancellationToken: cancellation);
+
         await Eventually.TrueAsync("a checkpoint is saved", async () =>
-        {
-            await replica.SubmitAsync<int, int>(1, cancellationToken: cancellation);
-            return (await topic.GetAsync(cancellationToken: cancellation))!.CheckpointOffset > 0;
-        });
+            (await topic.GetAsync(cancellationToken: cancellation))!.CheckpointOffset > 0
+        );
     }
 
     [Fact]

@@ -121,12 +121,9 @@ public sealed class ReplicaContractTests(ClientContractFixture clients) : IClass
         var topic = clients.GetClient(transport).GetTopic($"versions-{transport}");
         await using var replica = await topic.JoinAsync<CounterState>(cancellationToken: TestCancellationToken);
         await topic.PublishAsync("""{"name":"a","by":1,"reason":"new"}""", cancellationToken: TestCancellationToken);
-        await Eventually.TrueAsync("the replica reports the unknown field", async () =>
-            (await Record.ExceptionAsync(() => replica.SyncAsync(TestCancellationToken)))?.Message.Contains(
-                "reason",
-                StringComparison.Ordinal
-            ) == true
-        );
+        var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(() => replica.SyncAsync(TestCancellationToken));
+        Assert.Equal(OrdoErrorCode.InvalidRequest, rejection.ErrorCode);
+        Assert.Contains("reason", rejection.Message, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -250,9 +250,10 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
     public async Task An_offset_beyond_the_end_is_rejected(Transport transport)
     {
         var topic = clients.GetClient(transport).GetTopic($"beyond-{transport}");
-        await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
+        var missing = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
             await topic.ReadAsync(3, TestCancellationToken).FirstAsync(TestCancellationToken)
         );
+        Assert.Equal(OrdoErrorCode.TopicNotFound, missing.ErrorCode);
         await topic.PublishAsync("one", cancellationToken: TestCancellationToken);
         var outOfRange = await Assert.ThrowsAsync<OrdoOffsetOutOfRangeException>(async () =>
             await topic.ReadAsync(3, TestCancellationToken).FirstAsync(TestCancellationToken)

@@ -51,6 +51,9 @@ public sealed class HttpFailureTests
             Task.WhenAll(Enumerable.Range(0, 30).Select(_ => api.GetAsync("/health/ready")))
         );
 
+        Assert.All(responses, response => Assert.Equal("not-ready", response.ErrorCode));
+
+        // A full queue has the same code, so only the message shows the cause.
         Assert.All(responses, response =>
             Assert.StartsWith("No quorum answered", (string?)response.BodyJson["detail"], StringComparison.Ordinal)
         );

@@ -66,7 +66,8 @@ public sealed class RawHttpTests(ListeningMemberFixture member) : IClassFixture<
             + $"10001\r\n{new string(' ', 0x10001)}\r\n0\r\n\r\n";
         var response = await SendRawAndReadUntilClosedAsync(member.ApiPort, request);
         Assert.StartsWith("HTTP/1.1 413 ", response, StringComparison.Ordinal);
-        Assert.Contains("The request body must be at most 65536 bytes.", response, StringComparison.Ordinal);
+        Assert.Contains("\"body-too-large\"", response, StringComparison.Ordinal);
+        Assert.Contains("65536", response, StringComparison.Ordinal);
     }
 
     [Theory]

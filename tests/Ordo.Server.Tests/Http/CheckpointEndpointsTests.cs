@@ -37,6 +37,7 @@ public sealed class CheckpointEndpointsTests
         Assert.Equal(HttpStatusCode.NoContent, await SaveCheckpointAsync(client, "state", 3, []));
 
         var outOfRange = await api.GetAsync("/v1/topics/state/messages?from=1");
+        Assert.Equal("offset-out-of-range", outOfRange.ErrorCode);
         Assert.Equal(
             "The topic 'state' no longer has the messages at the requested offset. Load the checkpoint at offset "
                 + "3, and continue from offset 4.",

@@ -65,18 +65,18 @@ public sealed class LeadershipTransferTests(SingleMemberFixture member) : IClass
         var removed = removesLeader ? leader : (follower % 3) + 1;
         var api = cluster.CreateApiClient(follower);
 
-        Assert.Contains("There is no member 9", await RemoveAsync(9), StringComparison.Ordinal);
-        Assert.Contains("its own removal", await RemoveAsync(follower), StringComparison.Ordinal);
-        Assert.Equal($$"""{"member":{{removed}}}""", await RemoveAsync(removed));
+        var unknownMember = await RemoveAsync(9);
+        Assert.Equal("rejected", unknownMember.ErrorCode);
+        Assert.Contains("no member 9", unknownMember.BodyText, StringComparison.Ordinal);
+        var ownRemoval = await RemoveAsync(follower);
+        Assert.Equal("unavailable", ownRemoval.ErrorCode);
+        Assert.Contains("its own removal", ownRemoval.BodyText, StringComparison.Ordinal);
+        Assert.Equal($$"""{"member":{{removed}}}""", (await RemoveAsync(removed)).BodyText);
         var members = (await api.GetAsync("/v1/cluster")).BodyJson["members"]!.AsArray();
         Assert.Equal(Enumerable.Range(1, 3).Except([removed]), members.Select(entry => (int)entry!["id"]!));
 
-        async Task<string> RemoveAsync(int id) =>
-            (
-                await cluster.Clock.RunUntilAsync(
-                    api.SendAsync("POST", "/v1/cluster/members", $$"""{"remove":{{id}}}""")
-                )
-            ).BodyText;
+        Task<TestHttpResponse> RemoveAsync(int id) =>
+            cluster.Clock.RunUntilAsync(api.SendAsync("POST", "/v1/cluster/members", $$"""{"remove":{{id}}}"""));
     }
 
     [Fact]
@@ -115,18 +115,19 @@ public sealed class LeadershipTransferTests(SingleMemberFixture member) : IClass
     }
 
     [Theory]
-    [InlineData("{}", HttpStatusCode.Conflict, "No other member has taken over")]
-    [InlineData("""{"to":1}""", HttpStatusCode.OK, """{"leader":1}""")]
-    [InlineData("""{"to":2}""", HttpStatusCode.BadRequest, "There is no member 2. Use one of these member IDs: 1.")]
-    [InlineData("""{"to":"one"}""", HttpStatusCode.BadRequest, "Use a whole number from 1 to 255.")]
+    [InlineData("{}", HttpStatusCode.Conflict, "transfer-failed")]
+    [InlineData("""{"to":1}""", HttpStatusCode.OK, null, """{"leader":1}""")]
+    [InlineData("""{"to":2}""", HttpStatusCode.BadRequest, "invalid", "no member 2. Use one of these member IDs: 1.")]
+    [InlineData("""{"to":"one"}""", HttpStatusCode.BadRequest, "invalid", "from 1 to 255")]
     public async Task Single_member_cluster_accepts_only_a_transfer_to_itself(
         string body,
         HttpStatusCode status,
-        string expectedText
+        string? code,
+        string expectedText = ""
     )
     {
         var response = await member.Api.SendAsync("POST", TransferLeaderUrlPath, body);
-        Assert.Equal(status, response.Status);
+        Assert.Equal((status, code), (response.Status, response.ErrorCode));
         Assert.Contains(expectedText, response.BodyText, StringComparison.Ordinal);
     }
 }

@@ -142,10 +142,8 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
             (await api.SendAsync("POST", "/v1/topics/long/messages", new string('x', 1_000_000))).Status
         );
         var rejected = await api.SendAsync("POST", "/v1/topics/long/messages", new string('x', 1_000_001));
-        Assert.Equal(
-            (HttpStatusCode.RequestEntityTooLarge, "The request body must be at most 1000000 bytes."),
-            (rejected.Status, (string?)rejected.BodyJson["detail"])
-        );
+        Assert.Equal((HttpStatusCode.RequestEntityTooLarge, "body-too-large"), (rejected.Status, rejected.ErrorCode));
+        Assert.Contains("1000000 bytes", rejected.BodyText, StringComparison.Ordinal);
         Assert.Equal(
             HttpStatusCode.RequestEntityTooLarge,
             (await api.SendAsync("PUT", "/v1/topics/long", new string(' ', 1025))).Status
@@ -322,6 +320,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
             $"/v1/topics/any/messages?{query}",
             headers: lastEventId is null ? [] : [("Last-Event-ID", lastEventId)]
         );
+        Assert.Equal("invalid", response.ErrorCode);
         Assert.Equal((HttpStatusCode.BadRequest, detail), (response.Status, (string?)response.BodyJson["detail"]));
     }
 

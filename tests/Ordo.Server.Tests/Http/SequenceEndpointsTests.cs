@@ -88,6 +88,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
     public async Task Rejects_a_malformed_create_body(string body, string detail = InvalidBodyMessage)
     {
         var response = await _api.PutAsync("/v1/sequences/shapes", body);
+        Assert.Equal("invalid", response.ErrorCode);
         Assert.Equal((HttpStatusCode.BadRequest, detail), (response.Status, (string?)response.BodyJson["detail"]));
     }
 
@@ -110,6 +111,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
     public async Task Rejects_out_of_range_settings(string body, string detail)
     {
         var response = await _api.PutAsync("/v1/sequences/numbers", body);
+        Assert.Equal("invalid", response.ErrorCode);
         Assert.Equal((HttpStatusCode.BadRequest, detail), (response.Status, (string?)response.BodyJson["detail"]));
     }
 
@@ -216,6 +218,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
     )
     {
         var response = await _api.SendAsync("PATCH", "/v1/sequences/kept", body);
+        Assert.Equal("invalid", response.ErrorCode);
         Assert.Equal((HttpStatusCode.BadRequest, detail), (response.Status, (string?)response.BodyJson["detail"]));
     }
 

@@ -130,6 +130,7 @@ public sealed class SessionEndpointsTests(SingleMemberFixture member) : IClassFi
                 [.. CreateSessionHeaders(session, 1, 1).Where(header => header != omitted)]
             );
             Assert.Equal(HttpStatusCode.BadRequest, response.Status);
+            Assert.Equal("invalid", response.ErrorCode);
             Assert.Equal(
                 "Send Ordo-Session, Ordo-Request and Ordo-Lowest-Awaited together, each as a positive whole number.",
                 (string?)response.BodyJson["detail"]

@@ -56,6 +56,7 @@ public sealed partial class TopicEndpointsTests(SingleMemberFixture member) : IC
     public async Task Rejects_invalid_retention_settings(string body, string detail)
     {
         var response = await _api.PutAsync("/v1/topics/wrong", body);
+        Assert.Equal("invalid", response.ErrorCode);
         Assert.Equal((HttpStatusCode.BadRequest, detail), (response.Status, (string?)response.BodyJson["detail"]));
     }
 
@@ -78,9 +79,11 @@ public sealed partial class TopicEndpointsTests(SingleMemberFixture member) : IC
 
         Assert.Equal(["z:B", "z:a", "z:b"], await ListTopicNamesAsync("?after=z:"));
         Assert.Equal(["z:a"], await ListTopicNamesAsync("?after=z:B&limit=1&read=local"));
+        var rejected = await _api.GetAsync("/v1/topics?after=a%20b");
+        Assert.Equal("invalid", rejected.ErrorCode);
         Assert.Equal(
             "Invalid after 'a b'. A topic name must be 1 to 200 characters out of A-Z a-z 0-9 . _ : -",
-            (string?)(await _api.GetAsync("/v1/topics?after=a%20b")).BodyJson["detail"]
+            (string?)rejected.BodyJson["detail"]
         );
     }
 
@@ -111,8 +114,11 @@ public sealed partial class TopicEndpointsTests(SingleMemberFixture member) : IC
         """{"next":0}""",
         "Invalid next '0'. Use the cursor of an earlier response, or an offset of at least 1."
     )]
-    public async Task Rejects_a_missing_or_invalid_consumer_offset(string body, string detail) =>
-        Assert.Equal(detail, (string?)(await _api.PutAsync("/v1/topics/read/readers/mailer", body)).BodyJson["detail"]);
+    public async Task Rejects_a_missing_or_invalid_consumer_offset(string body, string detail)
+    {
+        var response = await _api.PutAsync("/v1/topics/read/readers/mailer", body);
+        Assert.Equal(("invalid", detail), (response.ErrorCode, (string?)response.BodyJson["detail"]));
+    }
 
     [Theory]
     [InlineData("GET", "/v1/topics/a%20b")]

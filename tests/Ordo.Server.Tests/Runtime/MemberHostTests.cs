@@ -258,14 +258,7 @@ public sealed class MemberHostTests : IDisposable
             );
             Assert.NotNull(host.Peers.HandleHandshake(CreatePeerHandshake(host, acknowledged)));
             Assert.Equal(FailureKind.Unavailable, (await pendingCommand).Failure!.Value.Kind);
-            Assert.Contains(
-                "older copy",
-                (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline))
-                    .Failure!
-                    .Value
-                    .Reason,
-                StringComparison.Ordinal
-            );
+            await AssertUnavailableAsync(host, "older copy");
             Assert.Contains("older copy", Assert.Single(_logger.GetMessages(LogLevel.Error)), StringComparison.Ordinal);
             Assert.Equal(BootstrapState.RolledBack, host.BootstrapState);
             Assert.False(host.StopReasonTask.IsCompleted);
@@ -274,14 +267,7 @@ public sealed class MemberHostTests : IDisposable
         await using (var host = new MemberHost(CreateHostOptions(3), _logger, copy))
         {
             host.Start();
-            Assert.Contains(
-                "older copy",
-                (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline))
-                    .Failure!
-                    .Value
-                    .Reason,
-                StringComparison.Ordinal
-            );
+            await AssertUnavailableAsync(host, "older copy");
         }
 
         await using var upToDateHost = await StartHostOnExistingDirectoryAsync(members: 3);
@@ -297,14 +283,7 @@ public sealed class MemberHostTests : IDisposable
         var corruptHandshake = host.Peers.CreateOutgoingHandshake(new MemberId(2));
         Assert.True(corruptHandshake.IsSenderDirectoryCorrupt);
         Assert.NotNull(host.Peers.HandleHandshake(CreatePeerHandshake(host, default)));
-        Assert.Contains(
-            "is damaged at offset 64",
-            (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline))
-                .Failure!
-                .Value
-                .Reason,
-            StringComparison.Ordinal
-        );
+        await AssertUnavailableAsync(host, "is damaged at offset 64");
         Assert.Contains("wal-0000000000000001.log", _disk.ListFiles());
 
         var nextConfiguration = corruptHandshake.SenderConfiguration!.WithMember(
@@ -521,6 +500,15 @@ public sealed class MemberHostTests : IDisposable
     }
 
     public void Dispose() => _logger.Dispose();
+
+    private static async Task AssertUnavailableAsync(MemberHost host, string cause)
+    {
+        var command = new NextIdsCommand("a");
+        var outcome = await host.SubmitAsync(Principal.System, command, session: null, LongRequestDeadline);
+        var failure = outcome.Failure!.Value;
+        Assert.Equal(FailureKind.Unavailable, failure.Kind);
+        Assert.Contains(cause, failure.Reason, StringComparison.Ordinal);
+    }
 
     private async Task<MemberHost> InitializeDirectoryAndStartHostAsync(int members, IDisk? disk = null)
     {
