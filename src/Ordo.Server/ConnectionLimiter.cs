@@ -8,7 +8,7 @@ internal sealed partial class ConnectionLimiter(
     Func<int> getLimit,
     string advice,
     ILogger<ConnectionLimiter> log,
-    TimeProvider time,
+    TimeProvider clock,
     string kind = "connections"
 )
 {
@@ -24,7 +24,7 @@ internal sealed partial class ConnectionLimiter(
     public void RecordRejection()
     {
         var rejectedCount = Interlocked.Increment(ref _rejectedCount);
-        var (nowMs, dueMs) = ((long)time.GetElapsedTime(0).TotalMilliseconds, Interlocked.Read(ref _nextWarningAtMs));
+        var (nowMs, dueMs) = ((long)clock.GetElapsedTime(0).TotalMilliseconds, Interlocked.Read(ref _nextWarningAtMs));
         if (
             nowMs >= dueMs
             && Interlocked.CompareExchange(ref _nextWarningAtMs, nowMs + (long)WarningInterval.TotalMilliseconds, dueMs)

@@ -7,7 +7,7 @@ using Ordo.Primitives;
 namespace Ordo.Server;
 
 /// <summary>Formats each log entry as one line with the UTC time, the level and the message.</summary>
-internal sealed class LogLineFormatter(TimeProvider time) : ConsoleFormatter(FormatterName)
+internal sealed class LogLineFormatter(TimeProvider clock) : ConsoleFormatter(FormatterName)
 {
     public const string FormatterName = "ordo";
 
@@ -25,7 +25,7 @@ internal sealed class LogLineFormatter(TimeProvider time) : ConsoleFormatter(For
         }
 
         var exceptionText = logEntry.Exception is null ? "" : $" {logEntry.Exception}";
-        textWriter.Write(time.GetUtcNow().ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z' ", CultureInfo.InvariantCulture));
+        textWriter.Write(clock.GetUtcNow().ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z' ", CultureInfo.InvariantCulture));
         textWriter.Write(GetLevelLabel(logEntry.LogLevel));
         textWriter.Write(": ");
         textWriter.WriteLine(LineSanitizer.Sanitize(text + exceptionText));

@@ -20,20 +20,20 @@ internal sealed partial class ReloadingCertificateProvider
 
     private readonly TlsFilePaths _filePaths;
     private readonly ILogger _log;
-    private readonly TimeProvider _time;
+    private readonly TimeProvider _clock;
     private readonly Lock _lock = new();
     private string _loadedFileTimestampsKey;
     private string? _failedFileTimestampsKey;
     private long _reloadFailedAt;
     private MemberCertificates _currentCertificates;
 
-    private ReloadingCertificateProvider(TlsFilePaths files, ILogger log, TimeProvider time)
+    private ReloadingCertificateProvider(TlsFilePaths files, ILogger log, TimeProvider clock)
     {
-        (_filePaths, _log, _time) = (files, log, time);
+        (_filePaths, _log, _clock) = (files, log, clock);
 
         // Read the timestamps first, so that a change during loading causes a reload.
         _loadedFileTimestampsKey = GetFileTimestampsKey(files);
-        _currentCertificates = LoadCertificates(files, time.GetUtcNow());
+        _currentCertificates = LoadCertificates(files, clock.GetUtcNow());
     }
 
     /// <summary>Whether a CA is configured, which enables TLS between members.</summary>
@@ -52,7 +52,7 @@ internal sealed partial class ReloadingCertificateProvider
             {
                 var version = GetFileTimestampsKey(_filePaths);
                 var failedRecently =
-                    version == _failedFileTimestampsKey && _time.GetElapsedTime(_reloadFailedAt) < ReloadRetryInterval;
+                    version == _failedFileTimestampsKey && _clock.GetElapsedTime(_reloadFailedAt) < ReloadRetryInterval;
                 if (version != _loadedFileTimestampsKey && !failedRecently)
                 {
                     Reload(version);
@@ -67,11 +67,11 @@ internal sealed partial class ReloadingCertificateProvider
     public static ReloadingCertificateProvider? Load(
         TlsFilePaths files,
         ILoggerFactory loggerFactory,
-        TimeProvider time
+        TimeProvider clock
     ) =>
         files.CertificatePath.Length == 0
             ? null
-            : new(files, loggerFactory.CreateLogger<ReloadingCertificateProvider>(), time);
+            : new(files, loggerFactory.CreateLogger<ReloadingCertificateProvider>(), clock);
 
     /// <summary>Creates Kestrel options that use the current certificates for each new connection.</summary>
     /// <param name="membersOnly">Whether only members may connect.</param>
@@ -83,7 +83,7 @@ internal sealed partial class ReloadingCertificateProvider
         try
         {
             // Do not dispose the old certificate, because TLS handshakes in progress may still use it.
-            _currentCertificates = LoadCertificates(_filePaths, _time.GetUtcNow());
+            _currentCertificates = LoadCertificates(_filePaths, _clock.GetUtcNow());
             (_loadedFileTimestampsKey, _failedFileTimestampsKey) = (version, null);
             LogReloaded(_filePaths.CertificatePath);
         }
@@ -94,7 +94,7 @@ internal sealed partial class ReloadingCertificateProvider
                 LogReloadFailed(failure.Message);
             }
 
-            (_failedFileTimestampsKey, _reloadFailedAt) = (version, _time.GetTimestamp());
+            (_failedFileTimestampsKey, _reloadFailedAt) = (version, _clock.GetTimestamp());
         }
     }
 

@@ -34,13 +34,13 @@ internal static class SlowClientGuard
     /// Adds middleware that restores the minimum data rate for HTTP/1, and applies the flush timeout to HTTP/2. It must
     /// come before all middleware that writes responses.
     /// </summary>
-    public static void Use(IApplicationBuilder app, TimeProvider time) =>
+    public static void Use(IApplicationBuilder app, TimeProvider clock) =>
         app.Use(next =>
             context =>
             {
                 if (HttpProtocol.IsHttp2(context.Request.Protocol))
                 {
-                    return InvokeWithFlushTimeoutAsync(context, next, time);
+                    return InvokeWithFlushTimeoutAsync(context, next, clock);
                 }
 
                 if (context.Features.Get<IHttpMinResponseDataRateFeature>() is { } rate)
@@ -56,9 +56,9 @@ internal static class SlowClientGuard
     /// <returns>
     /// False if the client disconnected, or if the response was aborted after <see cref="FlushTimeout"/>.
     /// </returns>
-    public static async ValueTask<bool> FlushOrAbortOnTimeoutAsync(HttpContext context, TimeProvider time)
+    public static async ValueTask<bool> FlushOrAbortOnTimeoutAsync(HttpContext context, TimeProvider clock)
     {
-        using var timeoutSource = new CancellationTokenSource(FlushTimeout, time);
+        using var timeoutSource = new CancellationTokenSource(FlushTimeout, clock);
         try
         {
             return await context.Response.BodyWriter.FlushAsync(timeoutSource.Token)
@@ -71,12 +71,12 @@ internal static class SlowClientGuard
         }
     }
 
-    private static async Task InvokeWithFlushTimeoutAsync(HttpContext context, RequestDelegate next, TimeProvider time)
+    private static async Task InvokeWithFlushTimeoutAsync(HttpContext context, RequestDelegate next, TimeProvider clock)
     {
         await next(context);
         if (context.Response.BodyWriter.UnflushedBytes > MaxBytesWithoutFlushTimeout)
         {
-            await FlushOrAbortOnTimeoutAsync(context, time);
+            await FlushOrAbortOnTimeoutAsync(context, clock);
         }
     }
 }

@@ -17,7 +17,7 @@ internal sealed class MetricsHistory : IDisposable
     private const int MaxSamples = 720;
     private static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(5);
 
-    private readonly TimeProvider _time;
+    private readonly TimeProvider _clock;
     private readonly MeterListener _meterListener = new();
     private readonly ITimer _sampleTimer;
     private readonly LatencyHistogram _latencies = new();
@@ -39,9 +39,9 @@ internal sealed class MetricsHistory : IDisposable
     private const string LeaderIdMetricName = "ordo.leader";
     private const string RequestDurationMetricName = "ordo.request.duration";
 
-    public MetricsHistory(Meter meter, TimeProvider time)
+    public MetricsHistory(Meter meter, TimeProvider clock)
     {
-        _time = time;
+        _clock = clock;
         _meterListener.InstrumentPublished = (instrument, listener) =>
         {
             if (
@@ -60,8 +60,8 @@ internal sealed class MetricsHistory : IDisposable
             (instrument, value, _, _) => _latestValueByMetricName[instrument.Name] = value
         );
         _meterListener.Start();
-        _previousCounters.Timestamp = time.GetTimestamp();
-        _sampleTimer = time.CreateTimer(_ => RecordSample(), null, SampleInterval, SampleInterval);
+        _previousCounters.Timestamp = clock.GetTimestamp();
+        _sampleTimer = clock.CreateTimer(_ => RecordSample(), null, SampleInterval, SampleInterval);
     }
 
     /// <summary>The rates and latencies of one interval. The latencies are null if it had no requests.</summary>
@@ -100,8 +100,8 @@ internal sealed class MetricsHistory : IDisposable
             _latestValueByMetricName[LeaderIdMetricName] = 0;
             _meterListener.RecordObservableInstruments();
             var (timestamp, seconds) = (
-                _time.GetTimestamp(),
-                _time.GetElapsedTime(_previousCounters.Timestamp).TotalSeconds
+                _clock.GetTimestamp(),
+                _clock.GetElapsedTime(_previousCounters.Timestamp).TotalSeconds
             );
             var latency = _latencies.GetPercentilesAndReset();
             if (_samples.Count == MaxSamples)

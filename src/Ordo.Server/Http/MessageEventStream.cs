@@ -20,7 +20,7 @@ internal sealed class MessageEventStream(
     IAsyncEnumerable<OperationResult<MessageFrame>> frames,
     Cursor start,
     Action<OperationError?> onStarted,
-    TimeProvider time
+    TimeProvider clock
 ) : IResult
 {
     public const string ContentType = "text/event-stream";
@@ -164,14 +164,14 @@ internal sealed class MessageEventStream(
         var output = context.Response.BodyWriter;
         while (
             TryWriteEvents(output, enumerator.Current)
-            && await SlowClientGuard.FlushOrAbortOnTimeoutAsync(context, time)
+            && await SlowClientGuard.FlushOrAbortOnTimeoutAsync(context, clock)
         )
         {
             var next = enumerator.MoveNextAsync().AsTask();
             while (!await CompletesBeforeKeepAliveAsync(next))
             {
                 output.Write(":\n\n"u8);
-                if (!await SlowClientGuard.FlushOrAbortOnTimeoutAsync(context, time))
+                if (!await SlowClientGuard.FlushOrAbortOnTimeoutAsync(context, clock))
                 {
                     // An enumerator cannot be disposed while MoveNextAsync is pending, so cancel that call and await
                     // it.
@@ -190,7 +190,7 @@ internal sealed class MessageEventStream(
 
     private async Task<bool> CompletesBeforeKeepAliveAsync(Task next)
     {
-        await next.WaitAsync(KeepAliveInterval, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await next.WaitAsync(KeepAliveInterval, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return next.IsCompleted;
     }
 }

@@ -30,20 +30,20 @@ internal static class CleartextRejection
     /// <summary>
     /// Passes a connection to <paramref name="serveTls"/>, or rejects it if it does not start with TLS.
     /// </summary>
-    public static async Task ServeAsync(ConnectionContext connection, ConnectionDelegate serveTls, TimeProvider time)
+    public static async Task ServeAsync(ConnectionContext connection, ConnectionDelegate serveTls, TimeProvider clock)
     {
-        if (await AcceptOrRejectAsync(connection, time))
+        if (await AcceptOrRejectAsync(connection, clock))
         {
             await serveTls(connection);
         }
     }
 
-    private static async Task<bool> AcceptOrRejectAsync(ConnectionContext connection, TimeProvider time)
+    private static async Task<bool> AcceptOrRejectAsync(ConnectionContext connection, TimeProvider clock)
     {
         var lifetime = connection.Features.Get<IConnectionLifetimeNotificationFeature>();
         using var ending = new TimeoutSource(
             ProtocolDetector.DetectionTimeout,
-            time,
+            clock,
             lifetime?.ConnectionClosedRequested ?? default
         );
         var input = connection.Transport.Input;

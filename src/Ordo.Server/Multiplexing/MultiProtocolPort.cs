@@ -13,9 +13,9 @@ namespace Ordo.Server.Multiplexing;
 /// The endpoint that owns the socket then serves HTTP/1.1, and passes connections that start with the HTTP/2 preface to
 /// a <see cref="ConnectionHandoffEndPoint"/>.
 /// </remarks>
-internal sealed class MultiProtocolPort(ConnectionLimiter limiter, ConnectionLimiter pendingLimiter, TimeProvider time)
+internal sealed class MultiProtocolPort(ConnectionLimiter limiter, ConnectionLimiter pendingLimiter, TimeProvider clock)
 {
-    private readonly ProtocolDetector _protocolDetector = new(pendingLimiter, time);
+    private readonly ProtocolDetector _protocolDetector = new(pendingLimiter, clock);
 
     public long ProtocolDetectionTimeoutCount => _protocolDetector.TimedOutCount;
 
@@ -39,7 +39,7 @@ internal sealed class MultiProtocolPort(ConnectionLimiter limiter, ConnectionLim
         kestrel.Listen(port, listen =>
         {
             listen.Protocols = HttpProtocols.Http1AndHttp2;
-            listen.Use(next => connection => CleartextRejection.ServeAsync(connection, next, time));
+            listen.Use(next => connection => CleartextRejection.ServeAsync(connection, next, clock));
             listen.UseHttps(tls);
         });
     }

@@ -10,7 +10,7 @@ namespace Ordo.Server.Multiplexing;
 /// Detection fails if too few bytes arrive within <see cref="DetectionTimeout"/>, if too many connections are already
 /// waiting, or if the server stops.
 /// </remarks>
-internal sealed class ProtocolDetector(ConnectionLimiter limiter, TimeProvider time)
+internal sealed class ProtocolDetector(ConnectionLimiter limiter, TimeProvider clock)
 {
     /// <summary>
     /// How long a new connection may take to send its first bytes. It equals the timeout for request headers. A client
@@ -47,9 +47,9 @@ internal sealed class ProtocolDetector(ConnectionLimiter limiter, TimeProvider t
     /// Ordo's cleartext peer handshake cannot be mistaken for TLS. That handshake starts with a length field, and the
     /// first bytes of a TLS record would decode to a length above the allowed maximum.
     /// </remarks>
-    public static async Task<bool> IsTlsAsync(ConnectionContext connection, TimeProvider time)
+    public static async Task<bool> IsTlsAsync(ConnectionContext connection, TimeProvider clock)
     {
-        using var timeoutSource = new CancellationTokenSource(DetectionTimeout, time);
+        using var timeoutSource = new CancellationTokenSource(DetectionTimeout, clock);
         var input = connection.Transport.Input;
         try
         {
@@ -75,7 +75,7 @@ internal sealed class ProtocolDetector(ConnectionLimiter limiter, TimeProvider t
 
     private async ValueTask<DetectedProtocol> DetectWithinPendingLimitAsync(ConnectionContext connection)
     {
-        using var timeoutSource = new CancellationTokenSource(DetectionTimeout, time);
+        using var timeoutSource = new CancellationTokenSource(DetectionTimeout, clock);
         try
         {
             return limiter.TryAcquireSlot()

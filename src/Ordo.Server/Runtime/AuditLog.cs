@@ -27,7 +27,7 @@ internal sealed record AuditEntry(
 
 /// <summary>Writes one structured log entry for each administrative request that this member has handled.</summary>
 #pragma warning disable CA1001 // The semaphore owns no handle, and requests can end after the member has stopped.
-internal sealed partial class AuditLog(ILogger log, int member, TimeProvider time)
+internal sealed partial class AuditLog(ILogger log, int member, TimeProvider clock)
 #pragma warning restore CA1001
 {
     public const string Category = "Ordo.Audit";
@@ -43,7 +43,7 @@ internal sealed partial class AuditLog(ILogger log, int member, TimeProvider tim
     private readonly SemaphoreSlim _writer = new(1);
 
     private readonly Dictionary<string, int> _rejectionsByUser = [];
-    private long _secondStartedAt = time.GetTimestamp();
+    private long _secondStartedAt = clock.GetTimestamp();
 
     public async Task WriteAsync(AuditEntry entry)
     {
@@ -71,9 +71,9 @@ internal sealed partial class AuditLog(ILogger log, int member, TimeProvider tim
 
     private bool IsRejectionWithinLimit(string user)
     {
-        if (time.GetElapsedTime(_secondStartedAt) >= TimeSpan.FromSeconds(1))
+        if (clock.GetElapsedTime(_secondStartedAt) >= TimeSpan.FromSeconds(1))
         {
-            _secondStartedAt = time.GetTimestamp();
+            _secondStartedAt = clock.GetTimestamp();
             _rejectionsByUser.Clear();
         }
 

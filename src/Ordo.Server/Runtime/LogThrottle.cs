@@ -1,7 +1,7 @@
 namespace Ordo.Server.Runtime;
 
 /// <summary>Limits how often a recurring problem is logged. This class is not thread-safe.</summary>
-internal sealed class LogThrottle(TimeProvider time)
+internal sealed class LogThrottle(TimeProvider clock)
 {
     private static readonly TimeSpan SameMessageInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan NewMessageInterval = TimeSpan.FromSeconds(5);
@@ -14,13 +14,14 @@ internal sealed class LogThrottle(TimeProvider time)
     {
         if (
             _lastMessage is not null
-            && time.GetElapsedTime(_lastLoggedAt) < (message == _lastMessage ? SameMessageInterval : NewMessageInterval)
+            && clock.GetElapsedTime(_lastLoggedAt)
+                < (message == _lastMessage ? SameMessageInterval : NewMessageInterval)
         )
         {
             return false;
         }
 
-        (_lastMessage, _lastLoggedAt) = (message, time.GetTimestamp());
+        (_lastMessage, _lastLoggedAt) = (message, clock.GetTimestamp());
         return true;
     }
 }

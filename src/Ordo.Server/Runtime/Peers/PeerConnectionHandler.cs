@@ -13,7 +13,7 @@ namespace Ordo.Server.Runtime;
 internal sealed partial class PeerConnectionHandler(
     IPeerHost host,
     ILogger<PeerConnectionHandler> log,
-    TimeProvider time
+    TimeProvider clock
 ) : ConnectionHandler
 {
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
@@ -25,7 +25,7 @@ internal sealed partial class PeerConnectionHandler(
 
     private readonly Lock _lock = new();
     private readonly Dictionary<MemberId, ConnectionContext> _connections = [];
-    private readonly LogThrottle _rejectionLogThrottle = new(time);
+    private readonly LogThrottle _rejectionLogThrottle = new(clock);
     private IReadOnlyCollection<MemberId>? _allowedMembers; // Null allows every member.
 
     public override async Task OnConnectedAsync(ConnectionContext connection)
@@ -123,7 +123,7 @@ internal sealed partial class PeerConnectionHandler(
     /// <summary>Exchanges handshakes. Returns the peer's ID, or null if the handshake failed or was rejected.</summary>
     private async Task<MemberId?> AcceptHandshakeAsync(ConnectionContext connection)
     {
-        using var timeout = new CancellationTokenSource(HandshakeTimeout, time);
+        using var timeout = new CancellationTokenSource(HandshakeTimeout, clock);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed, timeout.Token);
         try
         {
@@ -180,7 +180,7 @@ internal sealed partial class PeerConnectionHandler(
     private async Task RunReceiveLoopAsync(MemberId peer, ConnectionContext connection)
     {
         var input = connection.Transport.Input;
-        using var idle = new TimeoutSource(IdleTimeout, time, connection.ConnectionClosed);
+        using var idle = new TimeoutSource(IdleTimeout, clock, connection.ConnectionClosed);
         while (true)
         {
             idle.Restart(IdleTimeout);

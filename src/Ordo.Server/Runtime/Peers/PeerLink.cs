@@ -32,7 +32,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
     private readonly MemberId _peerId;
     private readonly IPeerHost _host;
     private readonly ILogger _log;
-    private readonly TimeProvider _time;
+    private readonly TimeProvider _clock;
     private readonly CancellationTokenSource _disposeTokenSource = new();
     private readonly Task _dialLoopTask;
     private volatile FrameSender? _frameSender;
@@ -42,14 +42,20 @@ internal sealed partial class PeerLink : IAsyncDisposable
     private long _disconnectedAt;
     private bool _hasWarnedUnreachable;
 
-    public PeerLink(MemberId peer, IReadOnlyList<DnsEndPoint> endpoints, IPeerHost host, ILogger log, TimeProvider time)
+    public PeerLink(
+        MemberId peer,
+        IReadOnlyList<DnsEndPoint> endpoints,
+        IPeerHost host,
+        ILogger log,
+        TimeProvider clock
+    )
     {
         _peerId = peer;
         CandidateEndpoints = endpoints;
         _host = host;
         _log = log;
-        _time = time;
-        _disconnectedAt = time.GetTimestamp();
+        _clock = clock;
+        _disconnectedAt = clock.GetTimestamp();
         _dialLoopTask = Task.Run(RunDialLoopAsync);
     }
 
@@ -81,7 +87,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
             try
             {
                 using var socket = CreateSocket();
-                using var timeout = new TimeoutSource(DialTimeout, _time, _disposeTokenSource.Token);
+                using var timeout = new TimeoutSource(DialTimeout, _clock, _disposeTokenSource.Token);
                 await ConnectAsync(socket, CurrentEndpoint, timeout.Token);
                 isReachable = true;
                 if (await OpenStreamAndHandshakeAsync(socket, timeout.Token) is { } stream)
@@ -110,7 +116,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
             }
 
             _endpointIndex++;
-            await Task.Delay(retryDelay, _time, _disposeTokenSource.Token)
+            await Task.Delay(retryDelay, _clock, _disposeTokenSource.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             retryDelay = retryDelay * 2 > MaxRetryDelay ? MaxRetryDelay : retryDelay * 2;
         }
@@ -215,14 +221,14 @@ internal sealed partial class PeerLink : IAsyncDisposable
         DnsEndPoint address,
         Handshake handshake,
         MemberCertificates? certificates,
-        TimeProvider time
+        TimeProvider clock
     )
     {
         var isReachable = false;
         try
         {
             using var socket = CreateSocket();
-            using var timeout = new CancellationTokenSource(DialTimeout, time);
+            using var timeout = new CancellationTokenSource(DialTimeout, clock);
             await ConnectAsync(socket, address, timeout.Token);
             isReachable = true;
             await using Stream plainStream = new NetworkStream(socket);
@@ -287,7 +293,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
         await WaitForCloseAsync(stream, connectionClosed);
         _frameSender = null;
         await sender.CloseAsync();
-        _disconnectedAt = _time.GetTimestamp();
+        _disconnectedAt = _clock.GetTimestamp();
         ReportConnectionError(DescribeError(sender.SendError ?? new OperationCanceledException()));
     }
 
@@ -363,10 +369,10 @@ internal sealed partial class PeerLink : IAsyncDisposable
 
         if (!_host.IsBootstrapped)
         {
-            _disconnectedAt = _time.GetTimestamp();
+            _disconnectedAt = _clock.GetTimestamp();
         }
 
-        var downtime = _time.GetElapsedTime(_disconnectedAt);
+        var downtime = _clock.GetElapsedTime(_disconnectedAt);
         if (!_hasWarnedUnreachable && downtime >= UnreachableWarningDelay)
         {
             _hasWarnedUnreachable = true;

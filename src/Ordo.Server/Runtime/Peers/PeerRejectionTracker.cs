@@ -6,7 +6,7 @@ namespace Ordo.Server.Runtime;
 /// <summary>
 /// Tracks which peers are currently rejected, and throttles the warnings about them. This class is thread-safe.
 /// </summary>
-internal sealed class PeerRejectionTracker(TimeProvider time)
+internal sealed class PeerRejectionTracker(TimeProvider clock)
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<MemberId, LogThrottle> _logThrottles = [];
@@ -48,7 +48,7 @@ internal sealed class PeerRejectionTracker(TimeProvider time)
             _rejectionReasonsByPeer[peer] = rejection.Reason;
             if (!_logThrottles.TryGetValue(peer, out var throttle))
             {
-                _logThrottles[peer] = throttle = new LogThrottle(time);
+                _logThrottles[peer] = throttle = new LogThrottle(clock);
             }
 
             return throttle.TryAcquireLogPermit(rejection.Reason);
