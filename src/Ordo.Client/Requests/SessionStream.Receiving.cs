@@ -440,21 +440,25 @@ internal sealed partial class SessionStream
         }
     }
 
-    private bool HasRequestsInFlight()
+    /// <summary>Returns whether a request has been sent and still awaits its reply.</summary>
+    public bool HasRequestsInFlight()
     {
-        for (
-            var number = _requestWindow.LowestPendingRequestNumber;
-            number < _requestWindow.NextRequestNumber;
-            number++
-        )
+        lock (_lock)
         {
-            if (_requestWindow.Find(number) is { IsAwaitingReply: true })
+            for (
+                var number = _requestWindow.LowestPendingRequestNumber;
+                number < _requestWindow.NextRequestNumber;
+                number++
+            )
             {
-                return true;
+                if (_requestWindow.Find(number) is { IsAwaitingReply: true })
+                {
+                    return true;
+                }
             }
-        }
 
-        return false;
+            return false;
+        }
     }
 
     private void ScheduleRetry(PendingRequest request)

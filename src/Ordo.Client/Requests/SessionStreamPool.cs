@@ -47,6 +47,8 @@ internal sealed class SessionStreamPool
 
     public int PendingRequestCount => _streams.Sum(stream => stream.PendingRequestCount);
 
+    public bool HasRequestsInFlight => _streams.Any(stream => stream.HasRequestsInFlight());
+
     /// <summary>
     /// Adds a request to a stream that has free capacity, and creates a stream if necessary. The request fails if the
     /// client is closed or has reached its limit of pending requests.

@@ -61,12 +61,12 @@ public sealed class OrdoLauncherScriptTests : IDisposable
     {
         var first = await _sandbox.RunScriptAsync("next");
         Assert.Equal(0, first.ExitCode);
-        Assert.StartsWith($"{_sandbox.RootDirectory}|next||", first.StandardOutput, StringComparison.Ordinal);
-        Assert.StartsWith("ordo: building", first.StandardError, StringComparison.Ordinal);
+        Assert.StartsWith($"{_sandbox.RootDirectory}|next||", first.OutputLines[0], StringComparison.Ordinal);
+        Assert.StartsWith("ordo: building", first.ErrorLines[0], StringComparison.Ordinal);
 
         var second = await _sandbox.RunScriptAsync("next");
-        Assert.Equal("", second.StandardError);
-        Assert.Single(second.StandardOutput.TrimEnd().Split('\n'));
+        Assert.Empty(second.ErrorLines);
+        Assert.Single(second.OutputLines);
         Assert.Equal(1, DotnetPublishCallCount);
     }
 
@@ -80,11 +80,13 @@ public sealed class OrdoLauncherScriptTests : IDisposable
 
         foreach (var path in new[] { _sandbox.GetFullPath("ordo"), link })
         {
-            var process = _sandbox.StartScript(path, otherDirectory, "next", "a  b", "--count");
+            await using var process = _sandbox.StartScript(path, otherDirectory, "next", "a  b", "--count");
             var id = process.ProcessId;
             await process.WriteAndCloseInputAsync("typed");
-            var result = await ScriptSandbox.CloseInputAndWaitForResultAsync(process);
-            Assert.Equal(new ScriptResult(42, $"{otherDirectory}|next a  b --count|word|typed|{id}\n", ""), result);
+            var result = await process.WaitForResultAsync();
+            Assert.Equal(42, result.ExitCode);
+            Assert.Equal([$"{otherDirectory}|next a  b --count|word|typed|{id}"], result.OutputLines);
+            Assert.Empty(result.ErrorLines);
         }
 
         Assert.Equal(1, DotnetPublishCallCount);
@@ -106,7 +108,7 @@ public sealed class OrdoLauncherScriptTests : IDisposable
         ApplyFileChange(change);
         var secondRun = await _sandbox.RunScriptAsync();
         Assert.Equal((0, 2), (secondRun.ExitCode, DotnetPublishCallCount));
-        Assert.Equal("", (await _sandbox.RunScriptAsync()).StandardError);
+        Assert.Empty((await _sandbox.RunScriptAsync()).ErrorLines);
         Assert.Equal(2, DotnetPublishCallCount);
     }
 
@@ -116,8 +118,9 @@ public sealed class OrdoLauncherScriptTests : IDisposable
         await _sandbox.RunScriptAsync();
         _sandbox.WriteFile(FakeProgramSourcePath, "broken");
         var result = await _sandbox.RunScriptAsync();
-        Assert.Equal((1, ""), (result.ExitCode, result.StandardOutput));
-        Assert.Contains("Program.cs(1,1): error CS0001: it is broken", result.StandardError, StringComparison.Ordinal);
+        Assert.Equal(1, result.ExitCode);
+        Assert.Empty(result.OutputLines);
+        Assert.Contains("src/Ordo.Cli/Program.cs(1,1): error CS0001: it is broken", result.ErrorLines);
 
         _sandbox.WriteFile(FakeProgramSourcePath, FakeProgramScript);
         Assert.Equal(0, (await _sandbox.RunScriptAsync()).ExitCode);
@@ -130,14 +133,14 @@ public sealed class OrdoLauncherScriptTests : IDisposable
         // The script deletes an old build unless a process has mapped one of the build's files into memory. The fake
         // program must therefore be a real binary. Use cat, which runs until its input is closed.
         File.Copy("/bin/cat", _sandbox.GetFullPath(FakeProgramSourcePath), overwrite: true);
-        var running = _sandbox.StartScript();
+        await using var running = _sandbox.StartScript();
         await running.WriteInputLineAsync("alive");
         Assert.Equal("alive", await running.WaitForOutputLineAsync(_ => true));
 
         await ChangeSourceAndRebuildAsync(3);
         Assert.Equal(["build-1", "build-3", "build-4"], BuildFolderNames);
 
-        await ScriptSandbox.CloseInputAndWaitForResultAsync(running);
+        await running.CloseInputAndWaitAsync();
         await ChangeSourceAndRebuildAsync(1);
         Assert.Equal(["build-4", "build-5"], BuildFolderNames);
     }

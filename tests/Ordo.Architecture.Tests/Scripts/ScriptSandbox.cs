@@ -1,8 +1,5 @@
 namespace Ordo.Architecture.Tests.Scripts;
 
-/// <summary>The exit code and output of a script.</summary>
-internal sealed record ScriptResult(int ExitCode, string StandardOutput, string StandardError);
-
 /// <summary>A temporary directory that acts as the repository and contains a copy of one script.</summary>
 internal sealed class ScriptSandbox : IDisposable
 {
@@ -68,21 +65,11 @@ internal sealed class ScriptSandbox : IDisposable
         TestChildProcess.Start(workingDirectory, path, arguments, EnvironmentVariables);
 
     /// <summary>Runs the script with empty standard input and waits for it to exit.</summary>
-    public Task<ScriptResult> RunScriptAsync(params string[] arguments) =>
-        CloseInputAndWaitForResultAsync(StartScript(arguments));
-
-    /// <summary>
-    /// Closes the standard input of a process, waits for the process to exit, and returns its result.
-    /// </summary>
-    public static async Task<ScriptResult> CloseInputAndWaitForResultAsync(TestChildProcess process)
+    public async Task<ProcessResult> RunScriptAsync(params string[] arguments)
     {
-        await using (process)
-        {
-            var exitCode = await process.CloseInputAndWaitAsync();
-            return new ScriptResult(exitCode, JoinLines(process.OutputLines), JoinLines(process.ErrorLines));
-        }
-
-        static string JoinLines(IEnumerable<string> lines) => string.Concat(lines.Select(line => $"{line}\n"));
+        await using var process = StartScript(arguments);
+        process.CloseInput();
+        return await process.WaitForResultAsync();
     }
 
     public void Dispose() => _folder.Dispose();

@@ -35,7 +35,7 @@ public sealed class TestScriptTests : IDisposable
 
         var result = await _sandbox.RunScriptAsync();
 
-        Assert.Equal(lastLine, result.StandardOutput.TrimEnd().Split('\n')[^1]);
+        Assert.Equal(lastLine, result.OutputLines[^1]);
         Assert.Equal(lastLine.Contains(" 0 failed", StringComparison.Ordinal), result.ExitCode == 0);
     }
 
@@ -47,8 +47,8 @@ public sealed class TestScriptTests : IDisposable
 
         foreach (var part in Enum.GetNames<TestPart>().Select(JsonNamingPolicy.KebabCaseLower.ConvertName))
         {
-            Assert.Contains(part, help.StandardOutput, StringComparison.Ordinal);
-            Assert.Contains($"all/{part}", (await _sandbox.RunScriptAsync("--part", part)).StandardOutput.Split('\n'));
+            Assert.Contains(help.OutputLines, line => line.Contains(part, StringComparison.Ordinal));
+            Assert.Contains($"all/{part}", (await _sandbox.RunScriptAsync("--part", part)).OutputLines);
         }
 
         Assert.Equal(2, (await _sandbox.RunScriptAsync("--part", "crash")).ExitCode);
@@ -63,10 +63,9 @@ public sealed class TestScriptTests : IDisposable
 
         var result = await _sandbox.RunScriptAsync();
 
-        Assert.EndsWith(
-            "Failed tests:\nfailed First (1ms)\n  Values differ\n1 passed, 1 failed, 0 skipped\n",
-            result.StandardOutput,
-            StringComparison.Ordinal
+        Assert.Equal(
+            ["Failed tests:", "failed First (1ms)", "  Values differ", "1 passed, 1 failed, 0 skipped"],
+            result.OutputLines.TakeLast(4)
         );
     }
 
@@ -77,7 +76,7 @@ public sealed class TestScriptTests : IDisposable
 
         var result = await _sandbox.RunScriptAsync();
 
-        Assert.EndsWith("0 passed, 1 failed, 0 skipped\n", result.StandardOutput, StringComparison.Ordinal);
+        Assert.Equal("0 passed, 1 failed, 0 skipped", result.OutputLines[^1]);
         Assert.NotEqual(0, result.ExitCode);
     }
 }

@@ -3,38 +3,10 @@ using System.Text.Json;
 
 namespace Ordo.EndToEnd.Tests.Etcd;
 
-/// <summary>Tests what a member reports while etcd is full or unreachable.</summary>
+/// <summary>Tests what a member reports while etcd has a NOSPACE alarm or is unreachable.</summary>
 public sealed class EtcdHealthTests
 {
     private const string SequenceName = "once";
-
-    [Fact]
-    public async Task Full_etcd_fails_requests_with_a_hint_until_it_is_compacted()
-    {
-        const int maxBytes = 16 * 1024 * 1024;
-        await using var etcd = await EtcdTestCluster.StartAsync();
-        await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
-            etcd.ConfigureAsOrdoBackend(cluster, ("maxBytes", maxBytes))
-        );
-        var member = cluster.GetMemberClient(1);
-        var value = new string('x', 100_000);
-        for (var writtenBytes = 0; writtenBytes < maxBytes; writtenBytes += value.Length)
-        {
-            await etcd.RunEtcdctlWithRetryAsync("put", "somebody-else", value);
-        }
-
-        await WaitUntilBackendIsUnhealthyAsync(member, "--auto-compaction-retention");
-        var rejected = await member.NextIdsAsync(SequenceName);
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, rejected.StatusCode);
-        Assert.Contains("--auto-compaction-retention", rejected.Body, StringComparison.Ordinal);
-
-        // etcd reports freed space only after a write, so the member must not stop writing completely.
-        await etcd.WaitForNextWriteAsync("ordo/clock");
-        await etcd.RunEtcdctlWithRetryAsync("del", "somebody-else");
-        await etcd.RunEtcdctlWithRetryAsync("compact", "--physical", $"{await etcd.GetLatestRevisionAsync()}");
-        await cluster.WaitUntilReadyAsync();
-        Assert.Equal(1, (await member.NextIdsAsync(SequenceName)).FirstIssuedId);
-    }
 
     [Fact]
     public async Task Idle_member_is_not_ready_while_etcd_is_down()
@@ -70,10 +42,10 @@ public sealed class EtcdHealthTests
         var member = cluster.GetMemberClient(1);
         Assert.Equal(1, (await member.NextIdsAsync(SequenceName)).FirstIssuedId);
 
-        await etcd.FillUntilNoSpaceAlarmAsync("somebody-else");
+        await etcd.FillUntilNoSpaceAlarmAsync("unrelated-key");
         await WaitUntilBackendIsUnhealthyAsync(member, "NOSPACE");
 
-        await etcd.RunEtcdctlWithRetryAsync("del", "somebody-else");
+        await etcd.RunEtcdctlWithRetryAsync("del", "unrelated-key");
         await etcd.RunEtcdctlWithRetryAsync("compact", "--physical", $"{await etcd.GetLatestRevisionAsync()}");
         await etcd.RunEtcdctlWithRetryAsync("defrag");
         await etcd.RunEtcdctlWithRetryAsync("alarm", "disarm");

@@ -53,7 +53,7 @@ public sealed class EtcdReplicationTests
                 await cluster.KillMemberAsync(member.MemberId);
                 await etcd.KillServerAsync(member.MemberId - 1); // The loop kills every server, including the leader.
                 await WaitForAllCallersToProgressAsync();
-                await etcd.RunEtcdctlWithRetryAsync("put", "somebody-else", "writes, too");
+                await etcd.RunEtcdctlWithRetryAsync("put", "unrelated-key", "value");
                 await etcd.RunEtcdctlWithRetryAsync("compact", $"{await etcd.GetLatestRevisionAsync()}");
                 etcd.StartServer(member.MemberId - 1);
                 cluster.StartMember(member.MemberId);
@@ -180,7 +180,7 @@ public sealed class EtcdReplicationTests
         );
         var requests = await RequestReplayer.CreateWithNewSessionAsync(cluster.GetMemberClient(1), SequenceName);
         await requests.SendAndRecordNewRequestsAsync(cluster.MemberClients);
-        await etcd.RunEtcdctlWithRetryAsync("put", "somebody-else", "writes, too");
+        await etcd.RunEtcdctlWithRetryAsync("put", "unrelated-key", "value");
         await AllocateIdsUntilLogTrimmedAsync(etcd, cluster);
 
         await cluster.KillMemberAsync(3);

@@ -21,25 +21,41 @@ public sealed class ClickHouseTests
         await using var second = new Replica(cluster);
         await first.CreateTableAsync();
         await second.CreateTableAsync();
+        await WaitUntilWritableAsync();
 
         for (var block = 0; block < Blocks; block++)
         {
             var insert = $"INSERT INTO events SELECT number + {block * RowsPerBlock} FROM numbers({RowsPerBlock})";
-            await first.QueryUntilAsync(insert);
+            await first.ExecuteAsync(insert);
             if (block == Blocks / 2)
             {
                 await cluster.KillMemberAsync(await cluster.WaitForLeaderIdAsync());
+                await cluster.WaitForLeaderIdAsync();
+
+                // A replica rejects writes while it replaces a lost connection, as it does with ZooKeeper.
+                await WaitUntilWritableAsync();
             }
 
-            await second.QueryUntilAsync(insert);
+            await second.ExecuteAsync(insert);
         }
 
         await ExpectOnBothAsync("SELECT count(), uniqExact(id) FROM events", $"{Rows}\t{Rows}");
-        await first.QueryUntilAsync("SET optimize_throw_if_noop = 1; OPTIMIZE TABLE events PARTITION tuple() FINAL");
+        await ExpectOnBothAsync("SELECT queue_size FROM system.replicas", "0");
+        await Eventually.TrueAsync("a replica can assign merges", async () =>
+            await first.IsLeaderAsync() || await second.IsLeaderAsync()
+        );
+        var leader = await first.IsLeaderAsync() ? first : second;
+        await leader.ExecuteAsync("SET optimize_throw_if_noop = 1; OPTIMIZE TABLE events PARTITION tuple() FINAL");
         await ExpectOnBothAsync("SELECT rows FROM system.parts WHERE table = 'events' AND active", $"{Rows}");
 
+        Task WaitUntilWritableAsync() =>
+            ExpectOnBothAsync(
+                "SELECT is_readonly, is_session_expired, active_replicas FROM system.replicas",
+                "0\t0\t2"
+            );
+
         Task ExpectOnBothAsync(string query, string row) =>
-            Task.WhenAll(first.QueryUntilAsync(query, row), second.QueryUntilAsync(query, row));
+            Task.WhenAll(first.WaitForRowAsync(query, row), second.WaitForRowAsync(query, row));
     }
 
     private sealed class Replica : IAsyncDisposable
@@ -80,26 +96,31 @@ public sealed class ClickHouseTests
             _server = TestChildProcess.Start(_folder.Path, ServerPath, [$"--config-file={_folder["config.xml"]}"]);
         }
 
-        public Task CreateTableAsync() =>
-            QueryUntilAsync(
-                $"CREATE TABLE events (id UInt64) ENGINE = ReplicatedMergeTree('/events', '{_port}') ORDER BY id"
-            );
-
-        /// <summary>
-        /// Repeats a query until it succeeds with the given rows. A replica rejects writes while it replaces a lost
-        /// connection, as it does with ZooKeeper.
-        /// </summary>
-        public Task QueryUntilAsync(string query, params string[] rows)
+        /// <summary>Creates the table without background merges, which would compete with the test's merge.</summary>
+        public async Task CreateTableAsync()
         {
-            string[] arguments = ["--host=127.0.0.1", $"--port={_port}", "--multiquery", "--query", query];
-            string[] lastOutput = [];
+            await WaitForRowAsync("SELECT 1", "1");
+            await ExecuteAsync(
+                $"CREATE TABLE events (id UInt64) ENGINE = ReplicatedMergeTree('/events', '{_port}') ORDER BY id "
+                    + "SETTINGS max_replicated_merges_in_queue = 0"
+            );
+        }
+
+        public async Task<bool> IsLeaderAsync() => await ExecuteAsync("SELECT is_leader FROM system.replicas") is ["1"];
+
+        public async Task<IReadOnlyList<string>> ExecuteAsync(string query) =>
+            (await RunClientAsync(query)).AssertSuccess();
+
+        /// <summary>Polls a read-only query until it returns only the given row.</summary>
+        public Task WaitForRowAsync(string query, string row)
+        {
+            ProcessResult? result = null;
             return Eventually.TrueAsync(
-                () => string.Join('\n', [query, .. lastOutput, .. _server.ErrorLines.TakeLast(20)]),
+                () => string.Join('\n', [query, $"{result}", .. _server.ErrorLines.TakeLast(20)]),
                 async () =>
                 {
-                    var result = await TestChildProcess.RunAsync("/", "clickhouse-client", arguments);
-                    lastOutput = [.. result.OutputLines, .. result.ErrorLines];
-                    return result.ExitCode == 0 && result.OutputLines.SequenceEqual(rows);
+                    result = await RunClientAsync(query);
+                    return result.ExitCode == 0 && result.OutputLines.SequenceEqual([row]);
                 }
             );
         }
@@ -109,5 +130,12 @@ public sealed class ClickHouseTests
             await _server.DisposeAsync();
             _folder.Dispose();
         }
+
+        private Task<ProcessResult> RunClientAsync(string query) =>
+            TestChildProcess.RunAsync(
+                "/",
+                "clickhouse-client",
+                ["--host=127.0.0.1", $"--port={_port}", "--multiquery", "--query", query]
+            );
     }
 }

@@ -9,6 +9,7 @@ using static Ordo.Server.Tests.Access.TestUsers;
 namespace Ordo.Server.Tests.Access;
 
 /// <summary>A member without a quorum may have missed a grant, so it must not deny a request for good.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class UnconfirmedDenialTests : IAsyncLifetime
 {
     private readonly TestCluster _cluster = new(2, opensZooKeeperPorts: true)

@@ -6,6 +6,7 @@ using static Ordo.Server.Tests.Access.TestUsers;
 
 namespace Ordo.Server.Tests.Access;
 
+[Kind(TestKind.RealTime)]
 public sealed class UserRevocationTests
 {
     private const string TopicMessagesUrlPath = "/v1/topics/news/messages";

@@ -37,7 +37,7 @@ public sealed class FailureContractTests : IAsyncLifetime
     public async Task Call_that_is_canceled_in_flight_reports_its_IDs_later(Transport transport)
     {
         var orders = _clients.GetClient(transport).GetSequence("orders");
-        var canceled = await CancelInFlightAsync(orders);
+        var canceled = await CancelInFlightAsync(_clients.GetClient(transport));
         Assert.False(canceled.Outcome.IsCompleted);
 
         _unblockMember.SetResult();
@@ -50,7 +50,7 @@ public sealed class FailureContractTests : IAsyncLifetime
     public async Task Disposal_makes_the_outcome_of_a_request_in_flight_unknown(Transport transport)
     {
         var client = _clients.GetClient(transport);
-        var canceled = await CancelInFlightAsync(client.GetSequence("orders"));
+        var canceled = await CancelInFlightAsync(client);
         await client.DisposeAsync();
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => canceled.Outcome);
     }
@@ -121,8 +121,9 @@ public sealed class FailureContractTests : IAsyncLifetime
     /// Gets ID 1 and then blocks the member's event loop. Sends a second request and cancels it before the member can
     /// respond.
     /// </summary>
-    private async Task<OrdoCanceledException> CancelInFlightAsync(ISequence sequence)
+    private async Task<OrdoCanceledException> CancelInFlightAsync(IOrdoClient client)
     {
+        var sequence = client.GetSequence("orders");
         Assert.Equal(1, await sequence.NextAsync(TestCancellationToken));
         var blocked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _ = _clients.Member.ReadAsync(
@@ -136,16 +137,10 @@ public sealed class FailureContractTests : IAsyncLifetime
         );
         await blocked.Task;
 
-        // The cancellation may happen before the client sends the request. Such a request uses no ID, so try again.
-        Exception? failure = null;
-        await Eventually.TrueAsync("a request is canceled in flight", async () =>
-        {
-            using var cancellation = new CancellationTokenSource();
-            var call = sequence.NextAsync(cancellation.Token).AsTask();
-            await cancellation.CancelAsync();
-            failure = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
-            return failure is OrdoCanceledException;
-        });
-        return (OrdoCanceledException)failure!;
+        using var cancellation = new CancellationTokenSource();
+        var call = sequence.NextAsync(cancellation.Token).AsTask();
+        await Eventually.TrueAsync("the request is sent", () => ((OrdoClient)client).StreamPool.HasRequestsInFlight);
+        await cancellation.CancelAsync();
+        return await Assert.ThrowsAsync<OrdoCanceledException>(() => call);
     }
 }

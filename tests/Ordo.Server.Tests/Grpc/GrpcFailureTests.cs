@@ -9,6 +9,7 @@ namespace Ordo.Server.Tests.Grpc;
 /// Tests how real members report "unavailable" and "outcome unknown" over gRPC, and how they handle clients that stop
 /// reading or cancel.
 /// </summary>
+[Kind(TestKind.RealTime)]
 public sealed class GrpcFailureTests
 {
     private static readonly TimeSpan ShortRequestDeadline = TimeSpan.FromMilliseconds(100);

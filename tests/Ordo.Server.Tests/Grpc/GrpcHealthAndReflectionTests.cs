@@ -8,6 +8,7 @@ using ServingStatus = Grpc.Health.V1.HealthCheckResponse.Types.ServingStatus;
 namespace Ordo.Server.Tests.Grpc;
 
 /// <summary>Tests the standard gRPC health and reflection services on the API port.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class GrpcHealthAndReflectionTests(ListeningMemberFixture member) : IClassFixture<ListeningMemberFixture>
 {
     private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;

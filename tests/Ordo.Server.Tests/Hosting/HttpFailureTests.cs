@@ -3,6 +3,7 @@ using System.Net;
 namespace Ordo.Server.Tests.Hosting;
 
 /// <summary>Tests how real members report "unavailable" and "outcome unknown" over HTTP.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class HttpFailureTests
 {
     private static readonly TimeSpan ShortRequestDeadline = TimeSpan.FromMilliseconds(100);

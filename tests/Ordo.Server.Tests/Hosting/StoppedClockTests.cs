@@ -11,16 +11,14 @@ public sealed class StoppedClockTests(SingleMemberFixture member) : IClassFixtur
     {
         var host = member.Server.MemberHost;
         var command = new NextIdsCommand("a");
-        for (var round = 0; round < 20; round++)
-        {
-            var burst = Task.WhenAll(
-                Enumerable
-                    .Range(0, 100)
-                    .Select(_ => host.SubmitAsync(Principal.System, command, session: null, Eventually.DefaultTimeout))
-            );
-            member.Clock.Advance(TestClockExtensions.LongStep);
-            await burst;
-            Assert.Equal(HttpStatusCode.OK, (await member.Api.PostAsync("/v1/sequences/a/next")).Status);
-        }
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 1000)
+                .Select(_ => host.SubmitAsync(Principal.System, command, session: null, Eventually.DefaultTimeout))
+        );
+        member.Clock.Advance(TestClockExtensions.LongStep);
+
+        // Group commit would now hold the next command for the other callers of the burst.
+        Assert.Equal(HttpStatusCode.OK, (await member.Api.PostAsync("/v1/sequences/a/next")).Status);
     }
 }

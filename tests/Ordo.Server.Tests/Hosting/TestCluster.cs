@@ -119,6 +119,11 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>Advances the clock until the running members are connected and agree on a leader.</summary>
     public async Task<int> WaitForLeaderAsync()
     {
+        Assert.True(
+            TestRun.CurrentKind != TestKind.Deterministic,
+            "An election advances the clock while the members use real sockets and files, so a member that gets no "
+                + "CPU time can miss a timeout. Add [Kind(TestKind.RealTime)] to the test."
+        );
         int? leader = null;
         await Clock.AdvanceUntilAsync(
             "a leader",
@@ -149,7 +154,14 @@ internal sealed class TestCluster : IAsyncDisposable
             Timeout = Eventually.DefaultTimeout,
             StallTimeout = Eventually.DefaultTimeout,
         };
-        return new OrdoClient(ClientSettings.FromOptions(options, Clock, Random.Shared));
+
+        // SocketsHttpHandler would measure these two on the system clock.
+        var settings = ClientSettings.FromOptions(options, Clock, Random.Shared) with
+        {
+            ConnectTimeout = Eventually.DefaultTimeout,
+            PingInterval = Timeout.InfiniteTimeSpan,
+        };
+        return new OrdoClient(settings);
     }
 
     /// <summary>Creates a client for the API port of a member.</summary>

@@ -75,7 +75,10 @@ public sealed class DeclarationTests : IAsyncDisposable
 
         using var second = BuildHost(services => Declare(services).AddOrdoClient());
         var failure = await Assert.ThrowsAsync<OrdoRejectedException>(() => second.StartAsync(Cancellation));
-        Assert.Contains("was removed", failure.Message, StringComparison.Ordinal);
+        Assert.Equal(
+            OrdoErrorCode.SequenceRemoved,
+            Assert.IsType<OrdoRejectedException>(failure.InnerException).ErrorCode
+        );
         Assert.Null(await sequence.GetAsync(cancellationToken: Cancellation));
     }
 
@@ -106,27 +109,32 @@ public sealed class DeclarationTests : IAsyncDisposable
     [Tier(TestTier.Integration)]
     public async Task Embedded_members_can_start_one_at_a_time()
     {
+        var clock = new TestClock();
         var members = TestCluster.CreateMemberConfigEntries(_folder, count: 2);
         using var first = BuildHost(services => Declare(AddMember(services, id: 1)));
         using var second = BuildHost(services => AddMember(services, id: 2));
 
-        await first.StartAsync(Cancellation);
+        await clock.SkipUntilAsync(first.StartAsync(Cancellation));
 
         Assert.Equal(HealthStatus.Unhealthy, (await GetHealthAsync(first)).Status);
-        var failure = await Assert.ThrowsAsync<OrdoUnavailableException>(async () =>
-            await GetClient(first).GetSequence("tickets").NextAsync(Cancellation)
+        var failure = await clock.SkipUntilAsync(
+            Assert.ThrowsAsync<OrdoUnavailableException>(async () =>
+                await GetClient(first).GetSequence("tickets").NextAsync(Cancellation)
+            )
         );
         Assert.Contains("has not confirmed the declaration", failure.Message, StringComparison.Ordinal);
 
-        await second.StartAsync(Cancellation);
+        await clock.RunUntilAsync(second.StartAsync(Cancellation));
 
-        await WaitUntilHealthyAsync(first);
-        await AssertDeclaredAsync(GetClient(second));
+        await clock.RunUntilAsync(WaitUntilHealthyAsync(first));
+        await clock.RunUntilAsync(AssertDeclaredAsync(GetClient(second)));
+        await clock.RunUntilAsync(Task.WhenAll(first.StopAsync(Cancellation), second.StopAsync(Cancellation)));
 
         IServiceCollection AddMember(IServiceCollection services, int id) =>
             services.AddOrdoMember(options =>
             {
                 options.MemberId = id;
+                options.Clock = clock;
                 options.Members.Add(members[0]);
                 options.Members.Add(members[1]);
                 options.Timeout = TimeSpan.FromSeconds(id == 1 ? 3 : 60);

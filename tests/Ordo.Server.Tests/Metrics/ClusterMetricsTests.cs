@@ -84,6 +84,7 @@ public sealed class TwoMemberTlsFixture : IAsyncLifetime
         new($"https://127.0.0.1:{_cluster.MemberConfigEntries[memberId - 1].ApiPort}{path}");
 }
 
+[Kind(TestKind.RealTime)]
 public sealed partial class ClusterMetricsTests(TwoMemberTlsFixture fixture) : IClassFixture<TwoMemberTlsFixture>
 {
     [Fact]

@@ -5,6 +5,7 @@ using Ordo.Server.Tests.Hosting;
 namespace Ordo.Server.Tests.Multiplexing;
 
 /// <summary>Tests HTTP/1.1 and HTTP/2 on the API ports of real members.</summary>
+[Kind(TestKind.RealTime)]
 public sealed class ApiPortTests
 {
     [Fact]

@@ -10,8 +10,8 @@ public enum TestKind
     Deterministic,
 
     /// <summary>
-    /// Timeouts on the system clock can change the result, as in any cluster of real processes. Such tests run only
-    /// beside a few others of their kind.
+    /// A timeout can change the result, because it runs on the system clock, or because the test advances its clock
+    /// while members exchange messages. Such tests run only beside a few others of their kind.
     /// </summary>
     RealTime,
 

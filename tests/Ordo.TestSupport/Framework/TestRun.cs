@@ -31,6 +31,9 @@ public static class TestRun
             ? Enum.Parse<TestPart>(name.Replace("-", "", StringComparison.Ordinal), ignoreCase: true)
             : null;
 
+    /// <summary>The kind of the running test. Null outside of any test class.</summary>
+    public static TestKind? CurrentKind => TestClassification.Current?.Kind;
+
     /// <summary>Chooses the size of a test, such as its number of rounds. Only <c>--all</c> is exhaustive.</summary>
     public static int ChooseCount(int usual, int exhaustive) => Tier == TestTier.All ? exhaustive : usual;
 

@@ -8,12 +8,12 @@ using static Ordo.TestKit.ZooKeeper.ZkRequest;
 
 namespace Ordo.Server.Tests.ZooKeeper.Hosting;
 
+[Kind(TestKind.RealTime)]
 public sealed class FourLetterCommandTests
 {
     private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     [Fact]
-    [Kind(TestKind.RealTime)]
     public async Task Commands_and_metrics_describe_sessions_nodes_and_watches()
     {
         await using var member = await ZooKeeperMember.StartAsync(options =>
