@@ -25,9 +25,8 @@ internal static class HttpContextOperationExtensions
         CancellationToken? cancellation = null
     )
     {
-        var call = new OperationCall(host, context.GetCaller())
+        var call = new OperationCall(host, context.GetCaller(), deadline ?? DateTime.MaxValue)
         {
-            Deadline = deadline ?? DateTime.MaxValue,
             Cancellation = cancellation ?? context.RequestAborted,
             Trace = Activity.Current?.Context ?? default,
             Fence = FenceParser.Parse(context.Request.Headers[FenceHeader.Name]),

@@ -147,9 +147,8 @@ internal sealed class InProcessCallInvoker(
             deliversInline,
             async (replies, cancellation) =>
             {
-                using var context = new OperationCall(_host, Caller.System)
+                using var context = new OperationCall(_host, Caller.System, options.Deadline ?? DateTime.MaxValue)
                 {
-                    Deadline = options.Deadline ?? DateTime.MaxValue,
                     Cancellation = cancellation,
                     Trace = trace,
                     Fence = fence,

@@ -35,8 +35,12 @@ internal sealed record OperationHost(
 
 /// <summary>One call of an operation, independent of its transport.</summary>
 /// <remarks>The front end disposes the call after it has sent the reply, which releases the reply's memory.</remarks>
-internal sealed class OperationCall(OperationHost host, Caller caller) : IDisposable
+/// <param name="deadline">The client's deadline in UTC, or <see cref="DateTime.MaxValue"/> if it has none.</param>
+internal sealed class OperationCall(OperationHost host, Caller caller, DateTime deadline) : IDisposable
 {
+    // The deadline is converted once, so that a later change of the wall clock does not affect the call.
+    private readonly TimeSpan _clientTimeout = GrpcDeadline.GetRemainingTime(deadline);
+    private readonly long _startedAt = host.Member.Clock.GetTimestamp();
     private IDisposable? _memoryReservation;
 
     public OperationHost Host => host;
@@ -46,9 +50,6 @@ internal sealed class OperationCall(OperationHost host, Caller caller) : IDispos
     public TimeProvider Clock => Member.Clock;
 
     public Caller Caller => caller;
-
-    /// <summary>The client's deadline in UTC, or <see cref="DateTime.MaxValue"/> if it has none.</summary>
-    public DateTime Deadline { get; init; } = DateTime.MaxValue;
 
     /// <summary>Canceled when the client abandons the call. A command that was already submitted continues.</summary>
     public CancellationToken Cancellation { get; init; }
@@ -63,8 +64,14 @@ internal sealed class OperationCall(OperationHost host, Caller caller) : IDispos
     public Func<IMessage, long> MeasureReply { get; set; } = static reply => reply.CalculateSize();
 
     /// <summary>How long the next command or read may take.</summary>
-    public TimeSpan Timeout =>
-        TimeSpan.FromTicks(Math.Clamp(GrpcDeadline.GetRemainingTime(Deadline).Ticks, 0, host.RequestTimeout.Ticks));
+    public TimeSpan Timeout
+    {
+        get
+        {
+            var remaining = _clientTimeout - Clock.GetElapsedTime(_startedAt);
+            return TimeSpan.FromTicks(Math.Clamp(remaining.Ticks, 0, host.RequestTimeout.Ticks));
+        }
+    }
 
     /// <summary>Validates and submits a command, and waits until this member has applied it.</summary>
     /// <remarks>The state machine authorizes the caller and checks the fence when it applies the command.</remarks>
