@@ -13,6 +13,9 @@ public class TestKitHost
 
     public virtual void WriteLine(string message) => Console.Error.WriteLine(message);
 
+    /// <summary>Receives the standard error of each child process when that process is disposed.</summary>
+    public virtual void RecordErrorLines(string commandLine, IReadOnlyList<string> lines) { }
+
     /// <summary>Implements <see cref="Prerequisite.Require"/>. It must throw if the prerequisite is missing.</summary>
     public virtual void Require(bool isAvailable, string description)
     {

@@ -70,6 +70,18 @@ public sealed class TestScriptTests : IDisposable
     }
 
     [Fact]
+    public async Task Unknown_option_of_dotnet_test_is_repeated_at_the_end_of_the_output()
+    {
+        const string RunOutput = "  Standard output: Unknown option '--filter'\n  total: 0";
+        _sandbox.WriteBashScript("bin/dotnet", $"[[ $1 == test ]] || exit 0\necho \"{RunOutput}\"\nexit 5");
+
+        var result = await _sandbox.RunScriptAsync("--", "--filter", "Name");
+
+        Assert.StartsWith("Unknown option '--filter'.", result.OutputLines[^2], StringComparison.Ordinal);
+        Assert.NotEqual(0, result.ExitCode);
+    }
+
+    [Fact]
     public async Task Build_error_fails_the_run_even_if_the_previous_build_would_pass()
     {
         _sandbox.WriteBashScript("bin/dotnet", "[[ $1 == build ]] && exit 1\necho '  succeeded: 5'");

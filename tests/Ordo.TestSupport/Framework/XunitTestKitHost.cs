@@ -3,6 +3,8 @@ namespace Ordo.TestSupport;
 /// <summary>Connects the test kit to the current test.</summary>
 internal sealed class XunitTestKitHost : TestKitHost
 {
+    private const int MaxErrorLinesPerProcess = 20;
+
     public override CancellationToken CancellationToken => TestContext.Current.CancellationToken;
 
     /// <summary>
@@ -13,6 +15,17 @@ internal sealed class XunitTestKitHost : TestKitHost
         OperatingSystem.IsLinux() ? ["/usr/bin/env", "--default-signal=INT,HUP"] : [];
 
     public override void WriteLine(string message) => TestContext.Current.TestOutputHelper?.WriteLine(message);
+
+    /// <summary>Adds the last lines to the test's output, so that a failure shows what the members logged.</summary>
+    public override void RecordErrorLines(string commandLine, IReadOnlyList<string> lines)
+    {
+        if (lines.Count > 0)
+        {
+            WriteLine(
+                string.Join("\n  ", [$"Standard error of {commandLine}:", .. lines.TakeLast(MaxErrorLinesPerProcess)])
+            );
+        }
+    }
 
     public override void Require(bool isAvailable, string description)
     {

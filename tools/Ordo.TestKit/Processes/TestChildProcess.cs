@@ -283,6 +283,7 @@ public sealed class TestChildProcess : IAsyncDisposable
         }
 
         _process.Dispose();
+        TestKitHost.Current.RecordErrorLines(_commandLine, ErrorLines);
     }
 
     /// <summary>Kills processes at the same time, and waits until all have exited.</summary>
