@@ -131,7 +131,7 @@ public sealed class BenchTests
     [Part(TestPart.Benchmarks)]
     [Kind(TestKind.Exclusive)]
     [InlineData(3, "bench", "next")]
-    [InlineData(9, "compare", "--systems", "ordo", "etcd")] // The count includes one supervising shell per etcd process.
+    [InlineData(6, "compare", "--systems", "ordo", "etcd")]
     public async Task Interrupt_stops_the_members_and_removes_their_data(int expectedProcesses, params string[] command)
     {
         if (command is ["compare", ..])

@@ -27,7 +27,7 @@ public sealed class FullEtcdTests
         var server = BuildMember(member, etcd);
         try
         {
-            await server.StartAsync();
+            await server.StartAsync(TestContext.Current.CancellationToken);
             await _clock.RunUntilAsync(TestCluster.WaitUntilReadyAsync(server));
 
             await FillAsync(etcd);

@@ -80,6 +80,25 @@ public sealed class RaftCheckerTests
     }
 
     [Fact]
+    public void A_leader_elected_by_a_delayed_vote_needs_only_the_entries_of_earlier_terms()
+    {
+        var safety = new StateMachineSafetyChecker();
+        safety.OnEntryApplied(Member1Id, CreateRaftEntry(1, term: 1));
+        safety.OnBecameLeader(Member3Id, new Term(5), snapshotIndex: default, TermInFirstLog);
+        safety.OnEntryApplied(Member3Id, CreateRaftEntry(2, term: 5));
+
+        safety.OnBecameLeader(Member2Id, new Term(3), snapshotIndex: default, TermInFirstLog);
+        AssertViolation(nameof(StateMachineSafetyChecker), () =>
+            safety.OnBecameLeader(Member1Id, new Term(4), snapshotIndex: default, _ => null)
+        );
+        AssertViolation(nameof(StateMachineSafetyChecker), () =>
+            safety.OnBecameLeader(Member2Id, new Term(6), snapshotIndex: default, TermInFirstLog)
+        );
+
+        static Term? TermInFirstLog(LogIndex index) => index.Value == 1 ? new Term(1) : null;
+    }
+
+    [Fact]
     public void Detects_a_commit_that_is_not_flushed_on_a_quorum()
     {
         var durability = new DurabilityChecker();

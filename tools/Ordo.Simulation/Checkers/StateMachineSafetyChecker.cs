@@ -5,11 +5,14 @@ namespace Ordo.Simulation;
 
 /// <summary>
 /// Checks State Machine Safety and Leader Completeness (Raft paper, figure 3). All members apply the same entry at an
-/// index, and every new leader has all committed entries.
+/// index, and every new leader has all entries that were committed in earlier terms.
 /// </summary>
 internal sealed class StateMachineSafetyChecker
 {
     private readonly List<(Term Term, ulong ContentHash)> _committedEntries = [];
+
+    // For each term that was the newest when its leader was elected, the last index that was committed by then.
+    private readonly List<(Term Term, LogIndex CommittedIndex)> _elections = [];
 
     /// <summary>The last index that any member has applied.</summary>
     public LogIndex LastCommittedIndex => new(_committedEntries.Count);
@@ -47,8 +50,8 @@ internal sealed class StateMachineSafetyChecker
     }
 
     /// <summary>
-    /// Checks that a new leader has all committed entries. Comparing terms is enough, because entries with the same
-    /// index and term are equal (see <see cref="LogMatchingChecker"/>).
+    /// Checks that a new leader has all entries that were committed in earlier terms. Comparing terms is enough,
+    /// because entries with the same index and term are equal (see <see cref="LogMatchingChecker"/>).
     /// </summary>
     /// <param name="member">The member.</param>
     /// <param name="term">The term it leads.</param>
@@ -56,11 +59,19 @@ internal sealed class StateMachineSafetyChecker
     /// <param name="termAt">Returns the term of an entry in its log, or null past the end.</param>
     public void OnBecameLeader(MemberId member, Term term, LogIndex snapshotIndex, Func<LogIndex, Term?> termAt)
     {
-        if (LastCommittedIndex > snapshotIndex && termAt(LastCommittedIndex) != TermAt(LastCommittedIndex))
+        if (_elections.Count == 0 || term > _elections[^1].Term)
+        {
+            _elections.Add((term, LastCommittedIndex));
+        }
+
+        // A delayed vote can elect a leader after a later term has begun. Such a leader cannot commit anything, and it
+        // need not have what was committed since the election in the later term.
+        var required = _elections.First(election => election.Term >= term).CommittedIndex;
+        if (required > snapshotIndex && termAt(required) != TermAt(required))
         {
             throw new InvariantViolationException(
                 nameof(StateMachineSafetyChecker),
-                $"M{member} leads term {term} without entry {LastCommittedIndex} of term {TermAt(LastCommittedIndex)}, which is committed"
+                $"M{member} leads term {term} without entry {required} of term {TermAt(required)}, which is committed"
             );
         }
     }

@@ -81,7 +81,7 @@ public sealed class EtcdTestCluster : IAsyncDisposable
     /// <param name="directory">A directory on the disk that should hold the data.</param>
     public static EtcdTestCluster StartForBenchmark(string directory, int serverCount)
     {
-        Prerequisite.RequirePrograms("etcd");
+        Prerequisite.Require(Prerequisite.IsOnPath("etcd"), "the package etcd-server");
         return new EtcdTestCluster(new TemporaryFolder(directory), serverCount, isSecure: false, options: []);
     }
 
