@@ -17,7 +17,6 @@ internal sealed record CatalogEntry(
 /// <summary>Lists the top-level commands, in the order of the help text.</summary>
 internal static class CommandCatalog
 {
-    public const string ReferenceSystems = "Reference systems";
     private const string Data = "Data";
     private const string Operations = "Operations";
     private const string Tools = "Tools";
@@ -50,7 +49,6 @@ internal static class CommandCatalog
             new(Tools, "lab", BrowserLabCommand.Create, []),
             new(Tools, "completion", ShellCompletionCommand.Create, []),
             .. extraTools.Select(tool => new CatalogEntry(Tools, tool.Name, tool.Create, local)),
-            .. SystemCommands.All.Select(system => new CatalogEntry(ReferenceSystems, system.Name, system.Create, [])),
         ];
     }
 }

@@ -31,8 +31,6 @@ internal static class EnvironmentVariableChecker
         ConnectionResolver.CertificateVariable,
         ConnectionResolver.CertificateKeyVariable,
         ContextFile.PathVariable,
-        "ORDO_CHORD_NODE",
-        "ORDO_OLYMPICS_AUTH_ID",
         LockedCommandRunner.TokenVariable,
         LockedCommandRunner.FenceVariable,
     ];

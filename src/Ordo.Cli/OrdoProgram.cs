@@ -1,9 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Completions;
 using System.CommandLine.Help;
-using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
-using System.Net.Sockets;
 using Ordo.Cli.Clients;
 using Ordo.CommandLine;
 
@@ -16,36 +14,20 @@ internal static class OrdoProgram
     /// <summary>
     /// Runs the command that the arguments name. The caller can supply commands in addition to the built-in ones.
     /// </summary>
-    public static int Run(string[] args, params (string Name, Func<CliCommand> Create)[] extraCommands)
-    {
-        StandardOutput.InstallAsConsoleOut();
-        try
+    public static int Run(string[] args, params (string Name, Func<CliCommand> Create)[] extraCommands) =>
+        CommandRunner.ReportFailures(() =>
         {
-            var parsed = Parse(args, extraCommands);
-            WarnAboutUnknownEnvironmentVariables(args);
-
-            // Long-running commands handle signals themselves. A signal terminates the others immediately.
-            return parsed.Invoke(
-                new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null }
-            );
-        }
-        catch (CommandException failure)
-        {
-            return PrintErrorAndReturnExitCode(failure.Message, failure.ExitCode);
-        }
-        catch (OutputClosedException)
-        {
-            return CommandException.FailureExitCode;
-        }
-        catch (Exception failure) when (ClientErrors.IsClientError(failure))
-        {
-            return PrintErrorAndReturnExitCode(ClientErrors.GetMessage(failure), CommandException.FailureExitCode);
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or SocketException)
-        {
-            return PrintErrorAndReturnExitCode(failure.Message, CommandException.FailureExitCode);
-        }
-    }
+            try
+            {
+                var parsed = Parse(args, extraCommands);
+                WarnAboutUnknownEnvironmentVariables(args);
+                return CommandRunner.Invoke(parsed);
+            }
+            catch (Exception failure) when (ClientErrors.IsClientError(failure))
+            {
+                throw new CommandException(ClientErrors.GetMessage(failure));
+            }
+        });
 
     /// <summary>Parses and validates the arguments, but does not run the command.</summary>
     /// <exception cref="CommandException">The arguments are invalid.</exception>
@@ -59,18 +41,11 @@ internal static class OrdoProgram
 
         var commands = CommandCatalog.Create(extraCommands);
         var invoked = commands.Find(command => command.Name == FindCommandName(args));
-        var parsed = CreateRootCommand(invoked, commands)
-            .Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
-        if (parsed.Action is null or ParseErrorAction || NamesUnknownCommand(parsed))
-        {
-            throw new CommandException(FormatUsageError(parsed), CommandException.UsageExitCode);
-        }
-
-        // The reference systems keep the command lines of their originals, and check their own arguments.
-        if (invoked?.Group != CommandCatalog.ReferenceSystems && FindUnknownOption(parsed) is { } option)
+        var parsed = CommandRunner.Parse(CreateRootCommand(invoked, commands), args);
+        if (FindUnknownOption(parsed) is { } option)
         {
             throw new CommandException(
-                $"Unknown option '{option}'. See '{GetCommandPath(parsed.CommandResult)} --help'. "
+                $"Unknown option '{option}'. See '{CommandRunner.GetCommandPath(parsed.CommandResult)} --help'. "
                     + "Anything after '--' is not read as an option.",
                 CommandException.UsageExitCode
             );
@@ -138,10 +113,6 @@ internal static class OrdoProgram
         return null;
     }
 
-    /// <summary>Detects a request such as <c>ordo help typo</c>, for which the parser reports no error.</summary>
-    private static bool NamesUnknownCommand(ParseResult parsed) =>
-        parsed is { Action: HelpWithExamplesAction, CommandResult.Command.Action: null, UnmatchedTokens.Count: > 0 };
-
     /// <remarks>Only the invoked command is constructed, which shortens startup.</remarks>
     private static RootCommand CreateRootCommand(CatalogEntry? invoked, List<CatalogEntry> commands)
     {
@@ -161,32 +132,5 @@ internal static class OrdoProgram
         var help = root.Options.OfType<HelpOption>().Single();
         help.Action = new HelpWithExamplesAction(new GroupedHelpAction((HelpAction)help.Action!, commands));
         return root;
-    }
-
-    /// <summary>Formats a usage error as one line that refers to the help.</summary>
-    private static string FormatUsageError(ParseResult parsed)
-    {
-        var path = GetCommandPath(parsed.CommandResult);
-        var error = parsed.Errors.Count > 0 ? parsed.Errors[0].Message : "Required command was not provided.";
-        if (parsed.CommandResult.Command is { Action: null, Subcommands.Count: > 0 })
-        {
-            error =
-                parsed.UnmatchedTokens.Count > 0
-                    ? $"there is no '{path} {parsed.UnmatchedTokens[0]}'"
-                    : "a command is missing";
-        }
-
-        return $"{error.ReplaceLineEndings(" ").TrimEnd('.')}; see '{path} --help'.";
-    }
-
-    private static string GetCommandPath(CommandResult command) =>
-        command.Parent is CommandResult parent
-            ? $"{GetCommandPath(parent)} {command.Command.Name}"
-            : command.Command.Name;
-
-    private static int PrintErrorAndReturnExitCode(string message, int exitCode)
-    {
-        StandardError.WriteLine(message);
-        return exitCode;
     }
 }

@@ -120,13 +120,6 @@ internal sealed class FollowerProgress(MemberId member)
         BecomeProbe(lastIndex + 1);
     }
 
-    /// <summary>Restarts replication from index 1 for a follower that has lost acknowledged entries.</summary>
-    public void ResetMatchIndexAndProbe()
-    {
-        MatchIndex = default;
-        BecomeProbe(new LogIndex(1));
-    }
-
     public void StartNewQuorumCheckPeriod()
     {
         _wasActiveInPreviousQuorumCheck = IsRecentlyActive;

@@ -200,11 +200,7 @@ public sealed partial class RaftMachine
         }
 
         ResetReadsAndHeartbeatRound();
-        if (!_options.SkipNoOpWhenLogIsFullyCommitted || CommitIndex < _log.LastIndex)
-        {
-            _log.Append(new RaftEntry(_log.LastIndex + 1, Term, EntryKind.NoOp, default));
-        }
-
+        _log.Append(new RaftEntry(_log.LastIndex + 1, Term, EntryKind.NoOp, default));
         _termStartIndex = _log.LastIndex;
     }
 

@@ -338,12 +338,6 @@ public sealed partial class RaftMachine
         }
 
         progress.IsRecentlyActive = true;
-        if (_options.AllowFollowerLogLoss && reply.RejectedIndex <= progress.MatchIndex)
-        {
-            progress.ResetMatchIndexAndProbe();
-            return;
-        }
-
         var stale = progress.Mode switch
         {
             ReplicationMode.Probe => reply.RejectedIndex != progress.NextIndex - 1,

@@ -51,22 +51,6 @@ public sealed record RaftOptions
     /// </summary>
     public bool UseConflictHints { get; init; } = true;
 
-    /// <summary>Whether the leader resends the whole log to a follower that has lost acknowledged entries.</summary>
-    /// <remarks>
-    /// Use this only for members without a disk. Such a member can help elect a leader that lacks committed entries.
-    /// </remarks>
-    public bool AllowFollowerLogLoss { get; init; }
-
-    /// <summary>
-    /// Whether a new leader skips the no-op entry if it knows that its whole log is committed. The default is false.
-    /// </summary>
-    /// <remarks>
-    /// The no-op commits the entries of earlier terms (paper §5.4.2 and §8), which is unnecessary if they are already
-    /// committed. Use this option only if the voters never change, because a configuration change is safe only after
-    /// the leader has committed an entry of its own term.
-    /// </remarks>
-    public bool SkipNoOpWhenLogIsFullyCommitted { get; init; }
-
     /// <summary>The maximum size of the entries in one append message. A larger entry is sent alone.</summary>
     public int MaxAppendBytes { get; init; } = 512 * 1024;
 

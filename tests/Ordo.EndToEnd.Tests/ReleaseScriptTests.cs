@@ -65,25 +65,17 @@ public sealed class ReleaseScriptTests(ReleaseFixture release) : IDisposable
             release.Folder
         );
 
-        await VerifyProgramAsync(_folder["bin/ordo"], hasReferenceSystems: false);
+        await VerifyProgramAsync(_folder["bin/ordo"]);
         VerifySbom($"Ordo.Cli.{Version}", runtimePacks: []);
     }
 
     [Fact]
     public async Task Native_program_passes_end_to_end_tests()
     {
-        var ordo = await ExtractAndVerifyArchiveAsync("ordo", "linux-x64", runtime: "Runtime.NativeAOT");
+        var ordo = await ExtractAndVerifyArchiveAsync("linux-x64", runtime: "Runtime.NativeAOT");
 
-        await VerifyProgramAsync(ordo, hasReferenceSystems: false);
+        await VerifyProgramAsync(ordo);
         await RunEndToEndTestsAsync(ordo);
-    }
-
-    [Fact]
-    public async Task Full_program_includes_the_reference_systems()
-    {
-        var ordo = await ExtractAndVerifyArchiveAsync("ordo-full", "linux-x64");
-
-        await VerifyProgramAsync(ordo, hasReferenceSystems: true);
     }
 
     /// <summary>These programs cannot run here, so the test reads the processor type from their headers.</summary>
@@ -93,7 +85,7 @@ public sealed class ReleaseScriptTests(ReleaseFixture release) : IDisposable
     [InlineData("osx-x64", "^CFFAEDFE07000001")] // Mach-O, CPU_TYPE_X86_64
     public async Task Unix_archive_contains_a_program_for_its_platform(string platform, string headerPattern)
     {
-        await using var program = File.OpenRead(await ExtractAndVerifyArchiveAsync("ordo", platform));
+        await using var program = File.OpenRead(await ExtractAndVerifyArchiveAsync(platform));
 
         var header = new byte[20];
         await program.ReadExactlyAsync(header, TestContext.Current.CancellationToken);
@@ -103,7 +95,7 @@ public sealed class ReleaseScriptTests(ReleaseFixture release) : IDisposable
     [Fact]
     public async Task Windows_archive_contains_a_console_program_for_x64()
     {
-        await using var program = File.OpenRead(await ExtractAndVerifyArchiveAsync("ordo", "win-x64"));
+        await using var program = File.OpenRead(await ExtractAndVerifyArchiveAsync("win-x64"));
 
         var headers = new PEHeaders(program);
         Assert.True(headers.IsConsoleApplication);
@@ -145,9 +137,9 @@ public sealed class ReleaseScriptTests(ReleaseFixture release) : IDisposable
     }
 
     /// <summary>Checks the files that accompany a program, and returns the path of the program.</summary>
-    private async Task<string> ExtractAndVerifyArchiveAsync(string edition, string platform, string runtime = "Runtime")
+    private async Task<string> ExtractAndVerifyArchiveAsync(string platform, string runtime = "Runtime")
     {
-        var name = $"{edition}-{Version}-{platform}";
+        var name = $"ordo-{Version}-{platform}";
         var wasSkipped = release.Log.Any(line => line.Contains($"skipped {name}", StringComparison.Ordinal));
         Assert.SkipWhen(wasSkipped && platform != "linux-x64", $"The .NET runtime for {platform} cannot be restored.");
 
@@ -196,11 +188,9 @@ public sealed class ReleaseScriptTests(ReleaseFixture release) : IDisposable
         Assert.DoesNotContain("Microsoft.NET.ILLink.Tasks", namesByType["library"]);
     }
 
-    private async Task VerifyProgramAsync(string ordo, bool hasReferenceSystems)
+    private async Task VerifyProgramAsync(string ordo)
     {
         Assert.StartsWith(Version, Assert.Single(await RunProgramAsync(ordo, "--version")), StringComparison.Ordinal);
-        var help = await RunProgramAsync(ordo, "--help");
-        Assert.Equal(hasReferenceSystems, help.Any(line => line.StartsWith("  chord ", StringComparison.Ordinal)));
 
         var basePort = MemberPorts.AllocateBasePort(members: 1);
         await using var up = TestChildProcess.Start(

@@ -38,7 +38,6 @@ public sealed class ShellCompletionTests
     [Fact]
     public async Task Bash_offers_all_top_level_commands()
     {
-        // Allow extra completions, because reference systems such as Chord add their own commands.
         var completions = Assert.Single(await GetBashCompletionsAsync("ordo ")).Split(' ');
         Assert.Superset(
             new HashSet<string>([

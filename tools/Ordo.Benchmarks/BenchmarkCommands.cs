@@ -1,4 +1,3 @@
-using System.CommandLine;
 using Ordo.Benchmarks.Registers;
 using Ordo.Benchmarks.Topics;
 using Ordo.Cli;
@@ -171,47 +170,6 @@ internal static class BenchmarkCommands
                     stop
                 );
             })
-        );
-        return command;
-    }
-
-    public static CliCommand CreateTcpIdsBenchCommand()
-    {
-        var servers = CliOptions.IntegerOption("--servers", "The number of servers. Default 5.", 1, 1000);
-        var processes = new Option<bool>("--processes") { Description = "Run each server in its own process." };
-        var callers = CliOptions.IntegerOption("--callers", "The number of concurrent clients. Default 64.", 1, 10_000);
-        var seconds = CliOptions.SecondsOption("--seconds", "The duration of the load. Default 5.", 0.1, 3600);
-        var command = new CliCommand(
-            "tcp-ids",
-            "Starts the fixed sequencer, measures its start-up time and throughput, and checks that no ID is repeated.",
-            $"{CommandLinePrefix} tcp-ids --servers 5 --callers 64",
-            $"{CommandLinePrefix} tcp-ids --servers 48 --processes"
-        )
-        {
-            servers,
-            processes,
-            callers,
-            seconds,
-        };
-        command.SetAction(
-            async (parsed, stop) =>
-            {
-                var serverCount = (int)(parsed.GetValue(servers) ?? 5);
-                await using var sequencer = new SequencerProcess(serverCount, parsed.GetValue(processes));
-                var startup = await sequencer.WaitUntilReadyAsync(stop);
-                Console.Out.WriteLine($"Ready with {serverCount} servers after {startup.TotalSeconds:F2} s.");
-                var (ids, perSecond) = await TcpIdsBench.RunAsync(
-                    sequencer.Address,
-                    (int)(parsed.GetValue(callers) ?? 64),
-                    parsed.GetValue(seconds) ?? TimeSpan.FromSeconds(5),
-                    stop
-                );
-                Console.Out.WriteLine(
-                    $"{ids} distinct IDs, {perSecond:F0} per second. "
-                        + $"Servers were skipped {sequencer.SkippedServerCount} times."
-                );
-                return 0;
-            }
         );
         return command;
     }

@@ -2,8 +2,15 @@ using Ordo.Benchmarks;
 using Ordo.Benchmarks.Capacity;
 using Ordo.Benchmarks.Comparison;
 using Ordo.Benchmarks.Locks;
-using Ordo.Benchmarks.Primary;
 using Ordo.Benchmarks.Scaling;
+using Ordo.Benchmarks.Systems.Broker;
+using Ordo.Benchmarks.Systems.Chord;
+using Ordo.Benchmarks.Systems.FileSystem;
+using Ordo.Benchmarks.Systems.Olympics;
+using Ordo.Benchmarks.Systems.PrimarySequencer;
+using Ordo.Benchmarks.Systems.Primes;
+using Ordo.Benchmarks.Systems.Sequencer;
+using Ordo.Benchmarks.Systems.Transfer;
 using Ordo.Benchmarks.Tree;
 using Ordo.Cli;
 using Ordo.TestKit;
@@ -20,9 +27,7 @@ try
         ("embedded", BenchmarkCommands.CreateEmbeddedBenchCommand),
         ("restart", BenchmarkCommands.CreateRestartBenchCommand),
         ("members", BenchmarkCommands.CreateMembershipChangeBenchCommand),
-        ("files-failover", FileServerFailoverBench.CreateCommand),
         ("readers", BenchmarkCommands.CreateTopicReadersBenchCommand),
-        ("primary", PrimaryBackupBench.CreateCommand),
         ("numbers", BenchmarkCommands.CreateRegisterNumberBenchCommand),
         ("register-memory", BenchmarkCommands.CreateRegisterMemoryBenchCommand),
         ("compare-locks", LockBench.CreateCommand),
@@ -35,7 +40,14 @@ try
         (KeyCapacityBench.CommandName, KeyCapacityBench.CreateCommand),
         (TopicCapacityBench.CommandName, TopicCapacityBench.CreateCommand),
         (LeaderProcess.CommandName, LeaderProcess.CreateCommand),
-        ("tcp-ids", BenchmarkCommands.CreateTcpIdsBenchCommand)
+        (SequencerBench.CommandName, SequencerBench.CreateCommand),
+        (PrimarySequencerBench.CommandName, PrimarySequencerBench.CreateCommand),
+        (FileSystemBench.CommandName, FileSystemBench.CreateCommand),
+        (TransferBench.CommandName, TransferBench.CreateCommand),
+        (PrimesBench.CommandName, PrimesBench.CreateCommand),
+        (BrokerBench.CommandName, BrokerBench.CreateCommand),
+        (ChordBench.CommandName, ChordBench.CreateCommand),
+        (OlympicsBench.CommandName, OlympicsBench.CreateCommand)
     );
 }
 catch (Exception failure) when (failure is TestKitException or TestSetupException)

@@ -28,23 +28,20 @@ internal sealed record TargetDefinition(string Name, string[] Namespaces, Func<F
             new TargetGroup(new MemberFileTarget(), new SnapshotFileTarget(), new BackupFileTarget())
         ),
         new("zookeeper", ["Ordo.StateMachine", "Ordo.Server.ZooKeeper"], () => new ZooKeeperTarget()),
-        new("systems-binary", ["Ordo.Primitives", "Ordo.Chord", "Ordo.Transfer"], () =>
-            new TargetGroup(new ChordMessageTarget(), new TransferDatagramTarget(), new TransferRecordTarget())
+        new("systems-binary", ["Ordo.Primitives", "Ordo.Systems"], () =>
+            new TargetGroup(new PrimaryFrameTarget(), new ChordMessageTarget())
         ),
-        new(
-            "systems-text",
-            ["Ordo.Chord", "Ordo.Classics", "Ordo.CommandLine", "Ordo.Olympics", "Ordo.Transfer", "Ordo.Workers"],
-            () =>
-                new TargetGroup(
-                    new FilesMessageTarget(),
-                    new XmlRpcTarget(),
-                    new SequencerTarget(),
-                    new StopAndWaitTarget(),
-                    new PrimeFramingTarget(),
-                    new BrokerTarget(),
-                    new ChordNodeEntryTarget(),
-                    new OlympicsArgumentTarget()
-                )
+        new("systems-text", ["Ordo.CommandLine", "Ordo.Systems"], () =>
+            new TargetGroup(
+                new FilesMessageTarget(),
+                new XmlRpcTarget(),
+                new SequencerTarget(),
+                new StopAndWaitTarget(),
+                new PrimeFramingTarget(),
+                new BrokerTarget(),
+                new ChordNodeEntryTarget(),
+                new OlympicsArgumentTarget()
+            )
         ),
     ];
 

@@ -19,6 +19,9 @@ public static class Repository
             ? Path.GetFullPath(overridePath)
             : GetExecutablePath("Ordo.Cli", "ordo");
 
+    /// <summary>The path of the program that <c>./ordo systems</c> starts.</summary>
+    public static string SystemsExecutablePath => GetExecutablePath("Ordo.Systems", "Ordo.Systems");
+
     /// <summary>Returns the executable's path for a project that was built with this program.</summary>
     public static string GetExecutablePath(string project, string program)
     {

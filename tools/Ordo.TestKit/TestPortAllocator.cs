@@ -44,8 +44,6 @@ public static class TestPortAllocator
 
     private static int _nextPort;
     private static int _portBlockEnd;
-    private static int _nextPairedPort;
-    private static int _pairedPortBlockEnd;
 
     public static int AllocateTcp() => AllocateTcpRange(1);
 
@@ -53,32 +51,6 @@ public static class TestPortAllocator
 
     /// <summary>Allocates up to 500 consecutive TCP ports and returns the first.</summary>
     public static int AllocateTcpRange(int count) => Allocate(count, IsUsable);
-
-    /// <summary>
-    /// Allocates two ranges of TCP ports that are <paramref name="distance"/> apart, for servers that derive one port
-    /// from another. Returns the first port of the higher range.
-    /// </summary>
-    public static int AllocateTwoTcpRangesAtDistance(int count, int distance)
-    {
-        lock (AllocationLock)
-        {
-            while (true)
-            {
-                if (_nextPairedPort + count > _pairedPortBlockEnd)
-                {
-                    _nextPairedPort = ClaimPortBlockPair(distance);
-                    _pairedPortBlockEnd = _nextPairedPort + PortsPerBlock;
-                }
-
-                var first = _nextPairedPort;
-                _nextPairedPort += count;
-                if (Enumerable.Range(first, count).All(port => IsUsable(port) && IsUsable(port - distance)))
-                {
-                    return first;
-                }
-            }
-        }
-    }
 
     /// <summary>Returns whether a TCP port is free on all local addresses.</summary>
     public static bool IsTcpPortFree(int port) => CanBind(SocketType.Stream, ProtocolType.Tcp, port);
@@ -109,10 +81,6 @@ public static class TestPortAllocator
     }
 
     /// <summary>Reserves the lowest free block, and returns its first port.</summary>
-    /// <remarks>
-    /// Single blocks are reserved from the bottom of the range, and pairs from the top. If single blocks were scattered
-    /// over the range, no two of the free blocks might have the distance that a pair needs.
-    /// </remarks>
     private static int ClaimPortBlock()
     {
         for (var first = MinPort; first < MaxPortExclusive; first += PortsPerBlock)
@@ -122,24 +90,6 @@ public static class TestPortAllocator
                 PortBlockLockFiles.Add(lockFile);
                 return first;
             }
-        }
-
-        throw CreateNoFreeBlockException();
-    }
-
-    /// <summary>Reserves two blocks at a distance, and returns the first port of the higher one.</summary>
-    private static int ClaimPortBlockPair(int distance)
-    {
-        for (var first = MaxPortExclusive - PortsPerBlock; first - distance >= MinPort; first -= PortsPerBlock)
-        {
-            var higher = TryLockPortBlock(first);
-            if (higher is not null && TryLockPortBlock(first - distance) is { } lower)
-            {
-                PortBlockLockFiles.AddRange(higher, lower);
-                return first;
-            }
-
-            higher?.Dispose();
         }
 
         throw CreateNoFreeBlockException();
@@ -162,7 +112,7 @@ public static class TestPortAllocator
 
     private static InvalidOperationException CreateNoFreeBlockException() =>
         new(
-            $"No suitable port block from {MinPort} to {MaxPortExclusive} is free. "
+            $"No port block from {MinPort} to {MaxPortExclusive} is free. "
                 + $"Check which processes hold the lock files in {PortBlockLockDirectory}."
         );
 

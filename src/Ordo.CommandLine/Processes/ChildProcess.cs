@@ -78,7 +78,7 @@ public sealed class ChildProcess : IDisposable
         {
             var program = Environment.ProcessPath!;
             return Path.GetFileNameWithoutExtension(program) == "dotnet"
-                ? [program, Path.Combine(AppContext.BaseDirectory, "ordo.dll")]
+                ? [program, Path.Combine(AppContext.BaseDirectory, $"{AppDomain.CurrentDomain.FriendlyName}.dll")]
                 : [program];
         }
     }

@@ -33,7 +33,9 @@ public sealed class DocsTests
         Assert.NotEmpty(listed);
         var documented = MarkdownParser.GetOrdoCommandNames(DocumentedShellCommands).ToList();
         Assert.NotEmpty(documented);
-        Assert.Empty(documented.Except(listed));
+
+        // The ./ordo script passes `systems` to another program.
+        Assert.Equal(["systems"], documented.Except(listed));
     }
 
     [Fact]

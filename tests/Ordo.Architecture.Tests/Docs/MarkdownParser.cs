@@ -49,7 +49,7 @@ internal static partial class MarkdownParser
     private static partial Regex OrdoCommandRegex();
 
     [GeneratedRegex(
-        @"^(Data|Operations|Tools|Reference systems):\n(?<body>( .*\n?)*)",
+        @"^(Data|Operations|Tools):\n(?<body>( .*\n?)*)",
         RegexOptions.Multiline | RegexOptions.ExplicitCapture,
         RegexDefaults.TimeoutMs
     )]

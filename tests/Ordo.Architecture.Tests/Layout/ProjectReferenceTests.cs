@@ -33,24 +33,10 @@ public sealed class ProjectReferenceTests
     private static IEnumerable<string> GetAllowedReferences(ProjectFile project) =>
         project.TopLevelDirectory switch
         {
-            "src" when project.Name == "Ordo.Cli" =>
-            [
-                .. AllowedLibraryReferences.Keys,
-                "Ordo.Systems",
-                .. ProjectFile.ReferenceSystemProjects.Select(system => system.Name),
-            ],
+            "src" when project.Name == "Ordo.Cli" => AllowedLibraryReferences.Keys,
             "src" => AllowedLibraryReferences.GetValueOrDefault(project.Name, []),
             "integrations" => ["Ordo.Client"],
-            "systems" =>
-            [
-                "Ordo.Primitives",
-                "Ordo.Raft",
-                "Ordo.Storage",
-                "Ordo.CommandLine",
-                "Ordo.Client",
-                "Ordo.Server",
-                "Ordo.Systems",
-            ],
+            "systems" => ["Ordo.Primitives", "Ordo.Storage", "Ordo.CommandLine", "Ordo.Client", "Ordo.Server"],
             "tools" when project.Name is "Ordo.Simulation" or "Ordo.Lab" =>
             [
                 .. MemberCoreProjectNames,
@@ -76,9 +62,9 @@ public sealed class ProjectReferenceTests
     [InlineData("src/Ordo.StateMachine/Ordo.StateMachine.csproj", "Ordo.Raft")]
     [InlineData("src/Ordo.Client/Ordo.Client.csproj", "Ordo.Server")]
     [InlineData("src/Ordo.New/Ordo.New.csproj", "Ordo.Primitives")]
-    [InlineData("src/Ordo.Cli/Ordo.Cli.csproj", "Ordo.Simulator")]
+    [InlineData("src/Ordo.Cli/Ordo.Cli.csproj", "Ordo.Systems")]
     [InlineData("integrations/Ordo.DistributedLock/Ordo.DistributedLock.csproj", "Ordo.Server")]
-    [InlineData("systems/Ordo.Chord/Ordo.Chord.csproj", "Ordo.Replication")]
+    [InlineData("systems/Ordo.Systems.csproj", "Ordo.Replication")]
     [InlineData("tests/Ordo.Server.Tests/Ordo.Server.Tests.csproj", "Ordo.Core.Tests")]
     public void Detects_a_forbidden_reference(string path, string reference)
     {

@@ -18,11 +18,12 @@ public sealed class OrdoLauncherScriptTests : IDisposable
           echo 'src/Ordo.Cli/Program.cs(1,1): error CS0001: it is broken'
           exit 1
         fi
+        [[ $2 == systems/* ]] && program=Ordo.Systems || program=ordo
         while [[ $1 != -o ]]; do shift; done
         mkdir -p "$2"
-        cp src/Ordo.Cli/Program.cs "$2/ordo"
-        : > "$2/ordo.dll"
-        chmod +x "$2/ordo"
+        cp src/Ordo.Cli/Program.cs "$2/$program"
+        : > "$2/$program.dll"
+        chmod +x "$2/$program"
         """;
 
     private const string FakeProgramScript = """
@@ -100,7 +101,6 @@ public sealed class OrdoLauncherScriptTests : IDisposable
     [InlineData("changed with an old time")]
     [InlineData("changed beside src")]
     [InlineData("first proto")]
-    [InlineData("first system")]
     [InlineData("build gone")]
     public async Task Rebuilds_after_a_change(string change)
     {
@@ -110,6 +110,22 @@ public sealed class OrdoLauncherScriptTests : IDisposable
         Assert.Equal((0, 2), (secondRun.ExitCode, DotnetPublishCallCount));
         Assert.Empty((await _sandbox.RunScriptAsync()).ErrorLines);
         Assert.Equal(2, DotnetPublishCallCount);
+    }
+
+    [Fact]
+    public async Task Builds_the_reference_systems_separately_and_only_when_they_are_used()
+    {
+        await _sandbox.RunScriptAsync("next");
+        var systems = await _sandbox.RunScriptAsync("systems", "demo");
+        Assert.Contains("|systems demo|", systems.OutputLines[0], StringComparison.Ordinal);
+        await _sandbox.RunScriptAsync("systems");
+        Assert.Equal(2, DotnetPublishCallCount);
+
+        _sandbox.WriteFile("systems/Program.cs", "changed");
+        await _sandbox.RunScriptAsync("next");
+        Assert.Equal(2, DotnetPublishCallCount);
+        await _sandbox.RunScriptAsync("systems");
+        Assert.Equal(3, DotnetPublishCallCount);
     }
 
     [Fact]
@@ -171,9 +187,6 @@ public sealed class OrdoLauncherScriptTests : IDisposable
                 break;
             case "first proto":
                 _sandbox.WriteFile("proto/ordo/v1/ordo.proto", "");
-                break;
-            case "first system":
-                _sandbox.WriteFile("systems/Ordo.Jigsaw/SystemCommand.cs", "");
                 break;
             case "build gone":
                 Directory.Delete(_sandbox.GetFullPath("artifacts/run/build-1"), recursive: true);

@@ -5,11 +5,11 @@ namespace Ordo.Architecture.Tests.Systems;
 
 /// <summary>
 /// The rules for the <c>Core</c> folder of a reference system. The simulator runs the code in this folder. The code
-/// must therefore follow <see cref="PurityRules"/>, and must not reference the rest of its project.
+/// must therefore follow <see cref="PurityRules"/>, and must not reference the rest of its system.
 /// </summary>
 internal static class ReferenceSystemPurityRules
 {
-    private static readonly string[] PureNamespaces = ["Ordo.Primitives", "Ordo.Raft", "Ordo.Systems.Core"];
+    private static readonly string[] PureNamespaces = ["Ordo.Primitives", "Ordo.Systems.Shared.Core"];
 
     /// <summary>
     /// Returns the forbidden references in <paramref name="coreNamespace"/> and its child namespaces.

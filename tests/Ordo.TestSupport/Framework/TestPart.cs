@@ -21,7 +21,7 @@ public enum TestPart
     /// <summary>Runs of the fuzzer.</summary>
     Fuzzing,
 
-    /// <summary>The deliberate bugs that the simulator must catch.</summary>
+    /// <summary>The deliberate bugs that the simulator and the demos must catch.</summary>
     InjectedBugs,
 
     /// <summary>The simulator in the browser.</summary>

@@ -37,7 +37,6 @@ public static class NativeBuild
             "--self-contained",
             "--disable-build-servers",
             "-p:Native=true",
-            "-p:Systems=false",
             "-p:RunAnalyzers=false",
             $"--artifacts-path={directory}",
             $"--output={directory}/native"

@@ -17,6 +17,7 @@ public sealed class TemporarySourceTree : IDisposable
         "eng",
         "proto",
         "src",
+        "systems",
         "tools/Ordo.Simulation",
         "tools/Ordo.Simulator",
         "tools/Ordo.TestKit",

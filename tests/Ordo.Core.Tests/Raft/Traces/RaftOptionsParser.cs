@@ -33,7 +33,6 @@ internal static class RaftOptionsParser
             "pre-vote" => options with { PreVote = value == "on" },
             "check-quorum" => options with { CheckQuorum = value == "on" },
             "hints" => options with { UseConflictHints = value == "on" },
-            "allow-log-loss" => options with { AllowFollowerLogLoss = value == "on" },
             "election-stagger" => options with
             {
                 LeaderDisconnectElectionStagger = TimeSpan.FromMilliseconds(ParseNumber(value)),

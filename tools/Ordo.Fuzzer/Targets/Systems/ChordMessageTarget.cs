@@ -1,10 +1,10 @@
 using System.Collections;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
-using Ordo.Chord.Core;
-using Ordo.Chord.Core.Messages;
-using Ordo.Chord.Transport;
-using Wire = Ordo.Chord.V1;
+using Ordo.Systems.Labs.Chord.Core;
+using Ordo.Systems.Labs.Chord.Core.Messages;
+using Ordo.Systems.Labs.Chord.Transport;
+using Wire = Ordo.Systems.Labs.Chord.V1;
 
 namespace Ordo.Fuzzer.Targets.Systems;
 

@@ -1,9 +1,9 @@
 using System.Text;
-using Ordo.Chord.Legacy;
+using Ordo.Systems.Labs.Chord.Protocol;
 
 namespace Ordo.Fuzzer.Targets.Systems;
 
-/// <summary>Checks that a table entry of Chord's classic protocol has a stable text.</summary>
+/// <summary>Checks that a table entry of the Chord registry has a stable text.</summary>
 internal sealed class ChordNodeEntryTarget : FuzzTarget
 {
     public override IEnumerable<byte[]> CreateSeeds() =>
@@ -12,7 +12,7 @@ internal sealed class ChordNodeEntryTarget : FuzzTarget
     protected override bool Execute(byte[] input) =>
         CheckStableEncoding(
             input,
-            bytes => LegacyNodeEntry.TryParse(Encoding.UTF8.GetString(bytes), out var entry) ? entry : null,
+            bytes => NodeEntry.TryParse(Encoding.UTF8.GetString(bytes), out var entry) ? entry : null,
             entry => Encoding.UTF8.GetBytes(entry.ToString())
         );
 }

@@ -1,6 +1,6 @@
 using System.Text;
-using Ordo.Classics.Core.Files;
-using Ordo.Classics.Files;
+using Ordo.Systems.FileSystem;
+using Ordo.Systems.FileSystem.Core;
 
 namespace Ordo.Fuzzer.Targets.Systems;
 
@@ -12,10 +12,10 @@ internal sealed class FilesMessageTarget : FuzzTarget
 {
     public override IEnumerable<byte[]> CreateSeeds() =>
         FuzzInput.FromTexts(
-            "election,1,2,3",
+            "election,1,2,3,0",
             "higher_id,1,2,3,4",
-            "lower_id,1,2,3",
-            "coordinator,1,2,3,1,4,5",
+            "lower_id,1,2,3,4",
+            "coordinator,1,2,3,4,1,5",
             "follower_info,1,2,3,4,5,6,7,8",
             "leader_info,1",
             "history_conflict",
@@ -25,10 +25,10 @@ internal sealed class FilesMessageTarget : FuzzTarget
             "new_leader,1,2",
             "new_leader_acknowledge",
             "new_leader_commit,1",
-            "transaction_request,create a,,,1,2",
-            "transaction_proposal,append a b  c,1,2,-1,3",
-            "transaction_acknowledge,delete a,1,2,3,4",
-            "transaction_commit,create a,1,2,3,4",
+            "transaction_request,create a,1",
+            "transaction_proposal,append a b  c,1,2,3",
+            "transaction_acknowledge,1,2",
+            "transaction_commit,create a,1,2,3",
             "heartbeat_acknowledge,1",
             Base64StringListCodec.Encode("heartbeat", "1")
         );

@@ -1,6 +1,6 @@
 using System.Text;
-using Ordo.Olympics.Api;
-using Ordo.Olympics.Core;
+using Ordo.Systems.Olympics.Api;
+using Ordo.Systems.Olympics.Core;
 
 namespace Ordo.Fuzzer.Targets.Systems;
 

@@ -1,5 +1,4 @@
-using System.Buffers;
-using Ordo.Workers.Core.Framing;
+using Ordo.Systems.Labs.Primes.Core;
 
 namespace Ordo.Fuzzer.Targets.Systems;
 
@@ -7,35 +6,29 @@ namespace Ordo.Fuzzer.Targets.Systems;
 internal sealed class PrimeFramingTarget : FuzzTarget
 {
     public override IEnumerable<byte[]> CreateSeeds() =>
-        FuzzInput.FromTexts("7 +008\r\n-9223372036854775808", "\0\0\0\a");
+        FuzzInput.FromTexts("7 +008\r\n-9223372036854775808", "15492781");
 
     protected override bool Execute(byte[] input)
     {
-        Func<IRequestFraming>[] framings = [() => new TextFraming(), () => new BinaryFraming()];
-        foreach (var create in framings)
-        {
-            Check(Serve(create(), [input]).SequenceEqual(Serve(create(), input.Chunk(3))), "The responses differ.");
-        }
-
+        Check(Serve([input]).SequenceEqual(Serve(input.Chunk(3))), "The responses differ.");
         return input.Length > 0;
     }
 
-    private static byte[] Serve(IRequestFraming framing, IEnumerable<byte[]> chunks)
+    private static List<string> Serve(IEnumerable<byte[]> chunks)
     {
+        var framing = new TextFraming();
         foreach (var chunk in chunks)
         {
             framing.AppendBytes(chunk, now: default);
         }
 
         framing.CompleteInput();
-        var output = new ArrayBufferWriter<byte>();
+        List<string> responses = [];
         while (framing.TryDequeueRequest(out var request))
         {
-            var start = output.WrittenCount;
-            PrimeResponseWriter.TestPrimalityAndWrite(request, new(IncludeNumber: true, AppendNewline: true), output);
-            Check(output.WrittenCount - start <= PrimeResponseWriter.MaxResponseLength, "A response is too long.");
+            responses.Add($"{request.Number} {PrimeResponse.For(request)}");
         }
 
-        return output.WrittenSpan.ToArray();
+        return responses;
     }
 }

@@ -1,28 +1,25 @@
-using Ordo.Classics.Sequencer;
+using Ordo.Systems.Sequencer;
+using Ordo.Systems.Sequencer.Core;
 
 namespace Ordo.Fuzzer.Targets.Systems;
 
-/// <summary>Reads the input as an ID and as an acknowledgment of the Sequencer system.</summary>
+/// <summary>Reads the input as a frame between the fixed sequencer and a server.</summary>
 internal sealed class SequencerTarget : FuzzTarget
 {
-    private const long SentId = 9;
-
-    public override IEnumerable<byte[]> CreateSeeds() => FuzzInput.FromTexts("91011", " 9223372036854775807\n");
+    public override IEnumerable<byte[]> CreateSeeds() =>
+        [
+            SequencerWireFormat.Encode(SequencerMessage.Broadcast(9, 11)),
+            SequencerWireFormat.Encode(SequencerMessage.Acknowledgment(11)),
+        ];
 
     protected override bool Execute(byte[] input)
     {
-        Check(!SequencerWireFormat.FormatForDisplay(input).Any(char.IsControl), "A control character is printed.");
-        Check(
-            SequencerWireFormat.ParseAcknowledgment(input, SentId) is null or >= SentId,
-            "An earlier ID is acknowledged."
-        );
-        if (SequencerWireFormat.ParseId(input) is not { } id)
+        if (SequencerWireFormat.Decode(input) is not { } message)
         {
             return false;
         }
 
-        var acknowledged = SequencerWireFormat.ParseAcknowledgment(SequencerWireFormat.EncodeId(id), id);
-        Check(id > 0 && acknowledged == id, $"The ID {id} cannot be acknowledged.");
+        Check(SequencerWireFormat.Encode(message).AsSpan().SequenceEqual(input), "The frame changes in a round trip.");
         return true;
     }
 }

@@ -1,0 +1,155 @@
+using System.Buffers;
+using System.Buffers.Text;
+using System.IO.Pipelines;
+using System.Text;
+using Microsoft.AspNetCore.Connections;
+using Ordo.Systems.FileSystem.Core;
+using Ordo.Systems.Shared.Hosting;
+
+namespace Ordo.Systems.FileSystem;
+
+/// <summary>The client port. Each connection carries one command and its response.</summary>
+internal sealed class ClientConnectionHandler(NodeEventLoop<Message> loop, Action<string> print, CancellationToken stop)
+{
+    /// <summary>
+    /// A request that starts with this character ends only at a line feed, so that neither a pause nor a closed
+    /// connection can truncate it. The base64 decoder skips both characters.
+    /// </summary>
+    public const char TerminatedRequestPrefix = ' ';
+
+    /// <summary>The length of the longest command in base64, with the optional prefix and CR LF.</summary>
+    private const int MaxRequestBytes = (FileCommand.MaxCommandLineLength / 3 * 4) + 3;
+
+    /// <summary>A long response is encoded and sent in chunks of this many characters.</summary>
+    private const int ResponseChunkLength = 16 * 1024;
+
+    /// <summary>
+    /// How long a client may take to send its whole request, or to receive one chunk of the response.
+    /// </summary>
+    private static readonly TimeSpan ClientTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// How long the server waits for more bytes once it has received valid base64. A request needs no terminator, so a
+    /// pause of this length marks its end.
+    /// </summary>
+    private static readonly TimeSpan EndOfRequestSilence = TimeSpan.FromMilliseconds(30);
+
+    public async Task ServeAsync(ConnectionContext client)
+    {
+        print($"CLIENT_LISTENER: GOT CONNECTION FROM {client.RemoteEndPoint}");
+        try
+        {
+            if (await ReadRequestAsync(client.Transport.Input, stop) is { } line)
+            {
+                KestrelHost.MarkConnectionActive(client);
+                await WriteResponseAsync(client.Transport.Output, await ParseAndSubmitCommandAsync(line));
+                await DrainUntilClientClosesAsync(client);
+            }
+        }
+        catch (Exception error) when (error is IOException or OperationCanceledException)
+        {
+            client.Abort(); // The client has left or timed out, or the server is stopping.
+        }
+    }
+
+    /// <summary>
+    /// Reads and decodes the client's command. Returns an empty string if the request is invalid, and null if the
+    /// client sent nothing.
+    /// </summary>
+    internal static async Task<string?> ReadRequestAsync(PipeReader input, CancellationToken stop)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        timeout.CancelAfter(ClientTimeout);
+        string? line = null;
+        while (true)
+        {
+            using var idleTimeout = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token);
+            if (line is not null)
+            {
+                idleTimeout.CancelAfter(EndOfRequestSilence);
+            }
+
+            ReadResult read;
+            try
+            {
+                read = await input.ReadAsync(idleTimeout.Token);
+            }
+            catch (OperationCanceledException)
+                when (idleTimeout.IsCancellationRequested && !timeout.IsCancellationRequested)
+            {
+                return line;
+            }
+
+            var buffer = read.Buffer;
+            var isEmpty = buffer.IsEmpty;
+            var isTooLong = buffer.Length > MaxRequestBytes;
+            var hasLineFeed = buffer.PositionOf((byte)'\n') is not null;
+            var isIncomplete = buffer.FirstSpan is [(byte)TerminatedRequestPrefix, ..] && !hasLineFeed;
+            var hasEnded = read.IsCompleted || isTooLong || hasLineFeed;
+            line =
+                isTooLong || isIncomplete ? null : Base64StringListCodec.Decode(Encoding.ASCII.GetString(buffer))?[0];
+            input.AdvanceTo(hasEnded ? buffer.End : buffer.Start, buffer.End);
+            if (hasEnded)
+            {
+                return isEmpty ? null : line ?? "";
+            }
+        }
+    }
+
+    /// <summary>
+    /// Sends a response in base64. A short response is sent in a single write, because the original project's client
+    /// reads from its socket only once.
+    /// </summary>
+    private async Task WriteResponseAsync(PipeWriter output, string response)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var encoder = Encoding.UTF8.GetEncoder();
+        var bytes = new byte[Encoding.UTF8.GetMaxByteCount(Math.Min(response.Length, ResponseChunkLength)) + 2];
+        var leftoverCount = 0;
+        for (var start = 0; start < response.Length; start += ResponseChunkLength)
+        {
+            var chunk = response.AsSpan(start, Math.Min(response.Length - start, ResponseChunkLength));
+            var isLast = start + chunk.Length == response.Length;
+            var count = leftoverCount + encoder.GetBytes(chunk, bytes.AsSpan(leftoverCount), flush: isLast);
+            var destination = output.GetSpan(Base64.GetMaxEncodedToUtf8Length(count));
+            Base64.EncodeToUtf8(bytes.AsSpan(0, count), destination, out var consumed, out var written, isLast);
+            output.Advance(written);
+
+            // Base64 encodes groups of three bytes. Carry any leftover bytes over to the next chunk.
+            leftoverCount = count - consumed;
+            bytes.AsSpan(consumed, leftoverCount).CopyTo(bytes);
+            timeout.CancelAfter(ClientTimeout);
+            await output.FlushAsync(timeout.Token);
+        }
+    }
+
+    private async Task<string> ParseAndSubmitCommandAsync(string line)
+    {
+        if (!FileCommand.TryParse(line, out var command))
+        {
+            return $"    SERVER: ERROR: INVALID COMMAND '{line}'\n";
+        }
+
+        print($"MAIN_WORKER: CARRYING OUT TASK: {line}");
+        var response = await loop.SubmitRequestAsync(new ClientRequest(command), stop);
+        return ((ClientResponse)response).Text;
+    }
+
+    /// <summary>Waits briefly for the client to close. Closing with unread data could discard the response.</summary>
+    private static async Task DrainUntilClientClosesAsync(ConnectionContext client)
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(1));
+        try
+        {
+            while (await client.Transport.Input.ReadAsync(timeout.Token) is { IsCompleted: false } unread)
+            {
+                client.Transport.Input.AdvanceTo(unread.Buffer.End);
+            }
+        }
+        catch (Exception error) when (error is OperationCanceledException or IOException)
+        {
+            // The client did not close in time, or the connection broke. Neither needs handling, because the response
+            // has already been sent and the connection is about to be closed.
+        }
+    }
+}

@@ -1,4 +1,0 @@
-namespace Ordo.Olympics.Core;
-
-/// <summary>A request has failed. The message is sent to the client.</summary>
-internal sealed class RequestFailedException(string reason) : Exception(reason);

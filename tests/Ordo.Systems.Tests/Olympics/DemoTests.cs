@@ -1,0 +1,8 @@
+namespace Ordo.Systems.Tests.Olympics;
+
+[Kind(TestKind.RealTime)]
+public sealed class DemoTests
+{
+    [Fact]
+    public Task The_demo_passes() => SystemsProcess.AssertDemoPassesAsync("olympics");
+}

@@ -1,3 +1,0 @@
-using Ordo.Transfer.Benchmarks;
-
-return BenchCommand.Create().Parse(args).Invoke();
