@@ -29,7 +29,7 @@ internal sealed record TargetDefinition(string Name, string[] Namespaces, Func<F
         ),
         new("zookeeper", ["Ordo.StateMachine", "Ordo.Server.ZooKeeper"], () => new ZooKeeperTarget()),
         new("systems-binary", ["Ordo.Primitives", "Ordo.Systems"], () =>
-            new TargetGroup(new PrimaryFrameTarget(), new ChordMessageTarget())
+            new TargetGroup(new ChordMessageTarget(), new PrimaryFrameTarget())
         ),
         new("systems-text", ["Ordo.CommandLine", "Ordo.Systems"], () =>
             new TargetGroup(
