@@ -10,6 +10,8 @@
   href: simulator.md
 - name: Fault injection
   href: fault-injection.md
+- name: Hostile clients
+  href: hostile-clients.md
 - name: Mutation testing
   href: mutation-testing.md
 - name: Testing

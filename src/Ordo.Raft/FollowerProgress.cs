@@ -24,7 +24,7 @@ internal enum ReplicationMode
 /// </summary>
 internal sealed class FollowerProgress(MemberId member)
 {
-    private readonly Queue<LogIndex> _inflightAppendLastIndexes = new();
+    private readonly Queue<(LogIndex LastIndex, long Bytes)> _inflightAppends = new();
     private bool _wasActiveInPreviousQuorumCheck;
 
     public MemberId Member { get; } = member;
@@ -104,7 +104,10 @@ internal sealed class FollowerProgress(MemberId member)
     /// </summary>
     public long HeartbeatRoundAtLastProbeOrChunk { get; set; }
 
-    public int InflightAppendCount => _inflightAppendLastIndexes.Count;
+    public int InflightAppendCount => _inflightAppends.Count;
+
+    /// <summary>The total size of the entries in the unacknowledged append messages.</summary>
+    public long InflightBytes { get; private set; }
 
     /// <summary>Resets the state, and starts probing at the end of the leader's log.</summary>
     public void ResetForNewTerm(LogIndex lastIndex)
@@ -148,7 +151,7 @@ internal sealed class FollowerProgress(MemberId member)
         IsProbeInFlight = false;
         ProbeLastIndex = default;
         ClearSnapshotBuffer();
-        _inflightAppendLastIndexes.Clear();
+        ClearInflightAppends();
     }
 
     public void BecomeSnapshot()
@@ -159,22 +162,23 @@ internal sealed class FollowerProgress(MemberId member)
         IsSnapshotSendPaused = false;
         IsSendingOneChunkAtATime = false;
         ClearSnapshotBuffer();
-        _inflightAppendLastIndexes.Clear();
+        ClearInflightAppends();
     }
 
     /// <summary>Records an in-flight message whose last entry is <paramref name="lastIndex"/>.</summary>
-    public void OnEntriesSent(LogIndex lastIndex)
+    public void OnEntriesSent(LogIndex lastIndex, long bytes)
     {
         NextIndex = lastIndex + 1;
-        _inflightAppendLastIndexes.Enqueue(lastIndex);
+        _inflightAppends.Enqueue((lastIndex, bytes));
+        InflightBytes += bytes;
     }
 
     /// <summary>Records an acknowledgment, and returns whether the match index advanced.</summary>
     public bool TryAdvanceMatchIndex(LogIndex matchIndex)
     {
-        while (_inflightAppendLastIndexes.TryPeek(out var sent) && sent <= matchIndex)
+        while (_inflightAppends.TryPeek(out var sent) && sent.LastIndex <= matchIndex)
         {
-            _inflightAppendLastIndexes.Dequeue();
+            InflightBytes -= _inflightAppends.Dequeue().Bytes;
         }
 
         if (matchIndex <= MatchIndex)
@@ -196,7 +200,13 @@ internal sealed class FollowerProgress(MemberId member)
         Mode = ReplicationMode.Pipeline;
         NextIndex = LogIndex.Max(MatchIndex, receivedIndex) + 1;
         ClearSnapshotBuffer();
-        _inflightAppendLastIndexes.Clear();
+        ClearInflightAppends();
+    }
+
+    private void ClearInflightAppends()
+    {
+        _inflightAppends.Clear();
+        InflightBytes = 0;
     }
 
     private void ClearSnapshotBuffer()

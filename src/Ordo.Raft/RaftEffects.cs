@@ -16,7 +16,10 @@ public sealed class RaftEffects
     /// <summary>Messages to send now. Any term, vote or acknowledgment in them is already durable.</summary>
     public List<(MemberId To, ConsensusMessage Message)> MessagesToSend { get; } = [];
 
-    /// <summary>Entries to apply, in log order. Each is committed, flushed locally, and returned only once.</summary>
+    /// <summary>
+    /// Entries to apply, in log order. Each is committed and flushed locally. It is returned only once, unless the
+    /// caller defers it with <see cref="RaftMachine.DeferCommittedEntries"/>.
+    /// </summary>
     public List<RaftEntry> CommittedEntries { get; } = [];
 
     /// <summary>

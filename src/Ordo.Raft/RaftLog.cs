@@ -39,6 +39,9 @@ public sealed class RaftLog
     /// <summary>The last index returned by <see cref="TakeUnwrittenEntries"/>. It may not be flushed yet.</summary>
     public LogIndex LastIndexTakenForWrite { get; private set; }
 
+    /// <summary>The size of all entries that were ever appended, including those that have been removed.</summary>
+    public long TotalAppendedBytes { get; private set; }
+
     public bool HasUnwrittenEntries => LastIndexTakenForWrite < LastIndex;
 
     public RaftEntry this[LogIndex index] => _entries[checked((int)(index - LastCompactedIndex - 1))];
@@ -71,6 +74,7 @@ public sealed class RaftLog
         }
 
         _entries.Add(entry);
+        TotalAppendedBytes += entry.EstimatedBytes;
     }
 
     /// <summary>
@@ -114,6 +118,18 @@ public sealed class RaftLog
         }
 
         return index;
+    }
+
+    /// <summary>Returns the total size of the entries in a range that includes both ends.</summary>
+    public long MeasureEntries(LogIndex first, LogIndex last)
+    {
+        long bytes = 0;
+        for (var index = first; index <= last; index += 1)
+        {
+            bytes += this[index].EstimatedBytes;
+        }
+
+        return bytes;
     }
 
     /// <summary>Drops the entries up to an index. They must be durable, in the log or in a snapshot.</summary>

@@ -139,10 +139,13 @@ public sealed partial class RaftMachine
                 break;
             case ReplicationMode.Pipeline:
                 while (
-                    follower.NextIndex <= _log.LastIndex && follower.InflightAppendCount < _options.MaxInflightAppends
+                    follower.NextIndex <= _log.LastIndex
+                    && follower.InflightAppendCount < _options.MaxInflightAppends
+                    && follower.InflightBytes < _options.MaxInflightBytes
                 )
                 {
-                    follower.OnEntriesSent(SendAppendEntries(follower));
+                    var last = SendAppendEntries(follower);
+                    follower.OnEntriesSent(last, _log.MeasureEntries(follower.NextIndex, last));
                 }
 
                 break;

@@ -12,6 +12,8 @@ public sealed partial class RaftMachine
     // The index up to which all members have the log. The leader computes it and sends it to the followers.
     private LogIndex _replicatedIndex;
 
+    private long _appendedBytesAtLastLimitCheck;
+
     // On a leader, the metadata of the snapshot that is being sent.
     private SnapshotPart? _outgoingSnapshot;
     private bool _isSnapshotOpenPending;
@@ -26,7 +28,8 @@ public sealed partial class RaftMachine
 
     /// <summary>
     /// Whether a follower needs a newer snapshot than this member has. The caller must then save one and call
-    /// <see cref="CompactLog"/>. This happens only after <see cref="DiscardReplicatedEntries"/>.
+    /// <see cref="CompactLog"/>. This happens only after <see cref="DiscardReplicatedEntries"/> or
+    /// <see cref="DiscardEntriesOverLimit"/>.
     /// </summary>
     public bool NeedsNewSnapshot => Role == RaftRole.Leader && IsSnapshotBehindLog && IsSendingSnapshot();
 
@@ -48,6 +51,24 @@ public sealed partial class RaftMachine
         }
     }
 
+    /// <summary>
+    /// Removes the oldest applied entries from memory to keep <see cref="RaftOptions.MaxRetainedLogBytes"/>, even if a
+    /// follower still needs them. They must stay on disk.
+    /// </summary>
+    public void DiscardEntriesOverLimit()
+    {
+        // The check visits every retained entry. Running it rarely keeps the cost per entry constant.
+        var intervalBytes = _options.MaxRetainedLogBytes / 4;
+        if (_log.TotalAppendedBytes - _appendedBytesAtLastLimitCheck < intervalBytes)
+        {
+            return;
+        }
+
+        _appendedBytesAtLastLimitCheck = _log.TotalAppendedBytes;
+        var last = LogIndex.Min(_lastApplied, _log.FlushedIndex);
+        _log.CompactTo(_log.FindCompactionIndex(last, int.MaxValue, _options.MaxRetainedLogBytes - intervalBytes));
+    }
+
     /// <summary>Discards entries that a durable local snapshot includes.</summary>
     /// <remarks>
     /// The newest of those entries are kept, so that a follower that lags slightly can catch up without a snapshot.
@@ -60,15 +81,9 @@ public sealed partial class RaftMachine
         var limit = _log.FindCompactionIndex(covered, retainEntries, retainBytes);
         if (_outgoingSnapshot is { } sending && IsSendingSnapshot())
         {
-            // Keep the entries after the snapshot that is being sent, up to a limit. Without them, the follower would
-            // immediately need another snapshot.
-            limit = LogIndex.Min(
-                limit,
-                LogIndex.Max(
-                    sending.Index,
-                    _log.FindCompactionIndex(covered, int.MaxValue, _options.MaxLogBytesDuringSnapshotTransfer)
-                )
-            );
+            // Keep the entries after the snapshot that is being sent. Without them, the follower would immediately need
+            // another snapshot.
+            limit = LogIndex.Min(limit, sending.Index);
         }
 
         _log.CompactTo(limit);

@@ -302,6 +302,16 @@ public sealed partial class RaftMachine
         return _effects;
     }
 
+    /// <summary>
+    /// Takes back the last <paramref name="count"/> of this step's <see cref="RaftEffects.CommittedEntries"/>, which
+    /// the caller has not applied. The next step emits them again. Call this before <see cref="ClearEffects"/>.
+    /// </summary>
+    public void DeferCommittedEntries(int count)
+    {
+        _effects.CommittedEntries.RemoveRange(_effects.CommittedEntries.Count - count, count);
+        _lastApplied -= count;
+    }
+
     /// <summary>Clears the effects returned by <see cref="EndStepAndCollectEffects"/>.</summary>
     public void ClearEffects() => _effects.Clear();
 

@@ -60,6 +60,12 @@ public sealed record RaftOptions
     public int MaxInflightAppends { get; init; } = 64;
 
     /// <summary>
+    /// The total size of unacknowledged entries at which the leader stops sending to a follower. It bounds the send
+    /// buffer for a follower that is slow or frozen.
+    /// </summary>
+    public int MaxInflightBytes { get; init; } = 6 * 1024 * 1024;
+
+    /// <summary>
     /// The maximum size of the entries in one write-ahead log record. The sum of this value and the size of the largest
     /// entry must stay below the record limit of 8 MiB.
     /// </summary>
@@ -83,10 +89,10 @@ public sealed record RaftOptions
     public int SnapshotChunkBytes { get; init; } = 64 * 1024;
 
     /// <summary>
-    /// How many bytes of log entries the leader keeps while a follower receives or installs a snapshot. The follower
-    /// needs those entries afterward. The default is 1 GiB.
+    /// About how many bytes of applied entries may stay in memory for followers that lag behind or are receiving a
+    /// snapshot. A follower that needs older entries gets a new snapshot. The default is 1 GiB.
     /// </summary>
-    public long MaxLogBytesDuringSnapshotTransfer { get; init; } = 1024L * 1024 * 1024;
+    public long MaxRetainedLogBytes { get; init; } = 1024L * 1024 * 1024;
 
     /// <summary>The maximum number of unacknowledged snapshot chunks per follower.</summary>
     public int MaxInflightSnapshotChunks { get; init; } = 32;

@@ -16,18 +16,10 @@ namespace Ordo.Replication;
 /// that the quorum was lost or this process was paused. Clients may have been unable to renew, so all timers restart.
 /// </para>
 /// </remarks>
-internal sealed class LeaseExpirer(ProposalQueue proposals, LinearizableReadQueue reads)
-    : IStateReadCallback,
-        ICommandCallback
+internal sealed class LeaseExpirer(ProposalQueue proposals, LinearizableReadQueue reads) : IStateReadCallback
 {
-    /// <summary>The most expiries that are proposed at once, which leaves the proposal queue open to clients.</summary>
+    /// <summary>The most expiries that are pending for the leases of one user.</summary>
     private const int MaxPendingExpiries = 1000;
-
-    /// <summary>
-    /// A batch of expiries ends once it deletes this many ephemeral nodes. The members apply a batch without a
-    /// pause, and a long pause would cause an election.
-    /// </summary>
-    private const int MaxEphemeralsPerBatch = 1000;
 
     /// <summary>The time between probes while no lease is due.</summary>
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(200);
@@ -38,11 +30,16 @@ internal sealed class LeaseExpirer(ProposalQueue proposals, LinearizableReadQueu
     /// <summary>The gap between successful probes that counts as an outage. It equals the shortest TTL.</summary>
     private static readonly TimeSpan OutageThreshold = TimeSpan.FromMilliseconds(LeaseRules.MinTtlMs);
 
-    private readonly Dictionary<ulong, LeaseTimer> _timersByLease = [];
-    private readonly SortedSet<LeaseTimer> _timersByDeadline = [];
+    private readonly Dictionary<ulong, (Instant Deadline, OwnerTimers Owner)> _timersByLease = [];
+    private readonly SortedDictionary<ulong, OwnerTimers> _timersByOwner = [];
     private bool _isProbePending;
     private Instant _probeStartedAt = Instant.DistantPast;
-    private int _pendingExpiryCount;
+
+    /// <summary>
+    /// The earliest deadline as of the last successful probe. A timer that has started since then cannot be due before
+    /// the next probe, because every TTL is longer than <see cref="ProbeInterval"/>.
+    /// </summary>
+    private Instant _firstDeadline = Instant.DistantPast;
 
     /// <summary>When the last probe succeeded, or null while the timers are stopped.</summary>
     private Instant? _probeSucceededAt;
@@ -56,7 +53,7 @@ internal sealed class LeaseExpirer(ProposalQueue proposals, LinearizableReadQueu
     /// <param name="isEnabled">
     /// Whether this member should expire leases now. When this becomes true again, every lease gets a full TTL.
     /// </param>
-    public void EndStep(Instant now, bool isEnabled, IStateView state, MemberEffects effects)
+    public void EndStep(Instant now, bool isEnabled, OrdoState state, MemberEffects effects)
     {
         var leases = state.Leases;
 
@@ -84,7 +81,7 @@ internal sealed class LeaseExpirer(ProposalQueue proposals, LinearizableReadQueu
             }
 
             _probeSucceededAt = now;
-            ProposeDueExpiries(now, state);
+            CheckTimers(now, state);
         }
 
         StartOrScheduleProbe(now);
@@ -96,10 +93,6 @@ internal sealed class LeaseExpirer(ProposalQueue proposals, LinearizableReadQueu
     }
 
     void IStateReadCallback.OnFailed(in Failure failure) => _isProbePending = false;
-
-    void ICommandCallback.OnCompleted(in CommandResult result, ulong position) => _pendingExpiryCount--;
-
-    void ICommandCallback.OnFailed(in Failure failure) => _pendingExpiryCount--;
 
     private void UpdateTimers(Instant now, ILeasesView leases, List<StateEvent> events)
     {
@@ -120,33 +113,48 @@ internal sealed class LeaseExpirer(ProposalQueue proposals, LinearizableReadQueu
         }
     }
 
-    /// <remarks>A timer stays due until its lease changes, so an expiry that fails is proposed again.</remarks>
-    private void ProposeDueExpiries(Instant now, IStateView state)
+    /// <remarks>Each user has separate timers, so that one user's many due leases do not delay another's.</remarks>
+    private void CheckTimers(Instant now, OrdoState state)
     {
-        if (_pendingExpiryCount > 0)
+        _firstDeadline = Instant.DistantFuture;
+        foreach (var (userId, owner) in _timersByOwner.ToArray())
+        {
+            if (owner.Timers.Count == 0)
+            {
+                _timersByOwner.Remove(userId);
+                continue;
+            }
+
+            _firstDeadline = Instant.Min(_firstDeadline, owner.Timers.Min.Deadline);
+            ProposeDueExpiries(now, owner, state);
+        }
+    }
+
+    /// <remarks>A timer stays due until its lease changes, so an expiry that fails is proposed again.</remarks>
+    private void ProposeDueExpiries(Instant now, OwnerTimers owner, OrdoState state)
+    {
+        if (owner.PendingExpiryCount > 0)
         {
             return;
         }
 
-        var ephemeralCount = 0;
-        foreach (var timer in _timersByDeadline.TakeWhile(timer => timer.Deadline <= now).Take(MaxPendingExpiries))
+        foreach (var timer in owner.Timers.TakeWhile(timer => timer.Deadline <= now).Take(MaxPendingExpiries))
         {
             var lease = state.Leases.Find(timer.LeaseId)!.Value;
             var command = new ExpireLeaseCommand(lease.Id, lease.RenewalPosition);
             var input = new SubmitCommandInput(
-                this,
+                owner,
                 command,
                 SessionRequestId: null,
                 now + OutageThreshold,
                 Principal.System
             );
-            if (ephemeralCount >= MaxEphemeralsPerBatch || proposals.EnqueueOrReject(input) is not null)
+            if (proposals.EnqueueOrReject(input, state) is not null)
             {
                 return;
             }
 
-            _pendingExpiryCount++;
-            ephemeralCount += state.Tree.GetEphemerals(lease.Id).Count;
+            owner.PendingExpiryCount++;
         }
     }
 
@@ -157,8 +165,7 @@ internal sealed class LeaseExpirer(ProposalQueue proposals, LinearizableReadQueu
             return;
         }
 
-        var firstDeadline = _timersByDeadline.Count > 0 ? _timersByDeadline.Min.Deadline : now;
-        var wantedAt = Instant.Min(firstDeadline, _probeStartedAt + ProbeInterval);
+        var wantedAt = Instant.Min(_firstDeadline, _probeStartedAt + ProbeInterval);
         var dueAt = Instant.Max(wantedAt, _probeStartedAt + MinProbeInterval);
         if (now < dueAt)
         {
@@ -168,7 +175,7 @@ internal sealed class LeaseExpirer(ProposalQueue proposals, LinearizableReadQueu
 
         _probeStartedAt = now;
         _isProbePending = true;
-        reads.AddIgnoringLimit(new ReadInput(this, IsLocal: false, now + OutageThreshold));
+        reads.Add(new ReadInput(this, IsLocal: false, now + OutageThreshold));
     }
 
     private void StartAllTimers(Instant now, ILeasesView leases)
@@ -182,15 +189,21 @@ internal sealed class LeaseExpirer(ProposalQueue proposals, LinearizableReadQueu
     private void StartTimer(Instant now, in LeaseState lease)
     {
         var timer = new LeaseTimer(now + TimeSpan.FromMilliseconds(lease.TtlMs), lease.Id);
-        _timersByLease.Add(lease.Id, timer);
-        _timersByDeadline.Add(timer);
+        if (!_timersByOwner.TryGetValue(lease.OwnerUserId, out var owner))
+        {
+            owner = new OwnerTimers();
+            _timersByOwner.Add(lease.OwnerUserId, owner);
+        }
+
+        _timersByLease.Add(lease.Id, (timer.Deadline, owner));
+        owner.Timers.Add(timer);
     }
 
     private void StopTimer(ulong leaseId)
     {
         if (_timersByLease.Remove(leaseId, out var timer))
         {
-            _timersByDeadline.Remove(timer);
+            timer.Owner.Timers.Remove(new LeaseTimer(timer.Deadline, leaseId));
         }
     }
 
@@ -198,7 +211,20 @@ internal sealed class LeaseExpirer(ProposalQueue proposals, LinearizableReadQueu
     {
         _probeSucceededAt = null;
         _timersByLease.Clear();
-        _timersByDeadline.Clear();
+        _timersByOwner.Clear();
+        _firstDeadline = Instant.DistantPast;
+    }
+
+    /// <summary>The timers of one user's leases. It also receives the outcomes of their expiries.</summary>
+    private sealed class OwnerTimers : ICommandCallback
+    {
+        public SortedSet<LeaseTimer> Timers { get; } = [];
+
+        public int PendingExpiryCount { get; set; }
+
+        public void OnCompleted(in CommandResult result, ulong position) => PendingExpiryCount--;
+
+        public void OnFailed(in Failure failure) => PendingExpiryCount--;
     }
 
     private readonly record struct LeaseTimer(Instant Deadline, ulong LeaseId) : IComparable<LeaseTimer>

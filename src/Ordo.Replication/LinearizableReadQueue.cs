@@ -38,19 +38,12 @@ public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions optio
             ? Instant.Min(_nextDeadline, _inFlightBatches[0].RequestedAt + options.ResendTimeout)
             : _nextDeadline;
 
-    public bool TryAdd(ReadInput read)
-    {
-        if (Count >= options.MaxPendingReads)
-        {
-            return false;
-        }
-
-        AddIgnoringLimit(read);
-        return true;
-    }
-
-    /// <summary>Adds a read that the member makes itself. Clients cannot block it by filling the queue.</summary>
-    internal void AddIgnoringLimit(ReadInput read)
+    /// <summary>Adds a read, which stays until its deadline at the latest.</summary>
+    /// <remarks>
+    /// The queue has no limit of its own. Admission control limits the calls that arrive over the network. A program
+    /// that embeds the member must limit its own concurrent calls.
+    /// </remarks>
+    public void Add(ReadInput read)
     {
         Count++;
         _readsAwaitingBarrierRequest.Add(read);

@@ -131,6 +131,9 @@ public sealed class Member
 
     public ConsensusRole Role => LogBackend.Status.Role;
 
+    /// <inheritdoc cref="ProposalQueue.BusyRejectionCount"/>
+    public long BusyRejectionCount => _proposals.BusyRejectionCount;
+
     /// <summary>
     /// Processes the inputs, and returns the records to write and the messages to send. The caller starts that I/O and
     /// then calls <see cref="EndStep"/>.
@@ -148,6 +151,7 @@ public sealed class Member
         ProcessedInputCount = 0;
         _stepTime = time;
         LogBackend.BeginStep(time);
+        Pacer.BeginStep(Now, Configuration);
 
         // Propose the quotas before handling the inputs, so that they apply even to the first client command.
         ProposeQuotas();
@@ -173,7 +177,7 @@ public sealed class Member
     }
 
     /// <summary>
-    /// Applies the committed entries while the step's I/O is in progress, and adds the results to the step's effects.
+    /// Applies committed entries while the step's I/O is in progress, and adds the results to the step's effects.
     /// </summary>
     public void EndStep()
     {
@@ -182,12 +186,8 @@ public sealed class Member
             throw new MemberInvariantException("Member.EndStep was called without a matching call to Member.Step.");
         }
 
-        foreach (var entry in LogBackend.CommittedEntries)
-        {
-            ApplyEntry(entry);
-        }
-
-        LogBackend.EndStep(_effects);
+        var appliedCount = ApplyCommittedEntries();
+        LogBackend.EndStep(appliedCount, _effects);
         _isInStep = false;
         _reads.ReleaseReadsUpToAppliedIndex(AppliedIndex, _effects);
         var shouldExpireLeases = LogBackend.ShouldExpireLeases && LogBackend.Health.Problem is null && !_isDraining;
@@ -201,7 +201,8 @@ public sealed class Member
             _proposedFeatureLevel = 0;
         }
 
-        _proposals.HandleResendAndDeadlineTimeouts(Now, LogBackend.Health.Outage, _effects);
+        _proposals.HandleResendAndDeadlineTimeouts(Now, LogBackend.Health.Outage, State, _effects);
+        _proposals.ResumeHeldCommands(State);
         _reads.HandleBarrierAndDeadlineTimeouts(Now, _effects);
         if (LogBackend.ShouldPublishStatus)
         {
@@ -299,6 +300,8 @@ public sealed class Member
 
     private Instant Now => _stepTime.Now;
 
+    private CommandPacer Pacer => _proposals.Pacer;
+
     /// <summary>
     /// The number of members that compare their state hashes. These are the voters, or all members if the log backend
     /// uses no voters.
@@ -338,6 +341,7 @@ public sealed class Member
             case PeerDisconnectedInput connection:
                 LogBackend.HandleInput(input);
                 _stateHashChecker.RemovePeer(connection.Peer);
+                Pacer.Lag.RemovePeer(connection.Peer);
                 _membershipManager.OnPeerDisconnected(connection.Peer);
                 break;
             case HandshakeReceivedInput received:
@@ -411,7 +415,10 @@ public sealed class Member
             _effects.CommandResults.Add((submit.Callback, CommandResult.FromStatus(status), State.Position));
         }
         else if (
-            (ProposeFeatureLevelIfNeeded(submit.Command.RequiredFeatureLevel) ?? _proposals.EnqueueOrReject(submit)) is
+            (
+                ProposeFeatureLevelIfNeeded(submit.Command.RequiredFeatureLevel)
+                ?? _proposals.EnqueueOrReject(submit, State)
+            ) is
             { } failure
         )
         {
@@ -438,7 +445,8 @@ public sealed class Member
                     SessionRequestId: null,
                     Instant.DistantFuture,
                     Principal.System
-                )
+                ),
+                State
             ) is
             { } failure
         )
@@ -483,13 +491,9 @@ public sealed class Member
         {
             _effects.ReadFailures.Add((read.Callback, new Failure(FailureKind.Unavailable, reason)));
         }
-        else if (!_reads.TryAdd(read))
+        else
         {
-            var busy = new Failure(
-                FailureKind.Unavailable,
-                "Busy: too many reads are pending on this member. Retry after a moment."
-            );
-            _effects.ReadFailures.Add((read.Callback, busy));
+            _reads.Add(read);
         }
     }
 
@@ -503,6 +507,7 @@ public sealed class Member
 
         _peerStatuses[from] = (status, Now);
         _appliedIndexAtPeerStatus[from] = AppliedIndex;
+        Pacer.Lag.OnPeerStatus(from, status.AppliedIndex, Now);
         _membershipManager.RecordMemberSeen(from, Now);
         if (entry.IsVoter || Configuration.Voters.Count == 0)
         {
@@ -510,28 +515,55 @@ public sealed class Member
         }
     }
 
-    private void ApplyEntry(RaftEntry entry)
+    /// <summary>
+    /// Applies entries until the step has done <see cref="MemberOptions.MaxWorkPerStep"/>, and returns their number.
+    /// </summary>
+    private int ApplyCommittedEntries()
     {
-        AppliedIndex = entry.Index;
-        _appliedTerm = entry.Term;
-        _appliedBytesSinceSnapshot += entry.EstimatedBytes;
+        var entries = LogBackend.CommittedEntries;
+        var workBefore = State.WorkDone;
+        var workLimit = workBefore + _options.MaxWorkPerStep;
+        var count = 0;
+        while (count < entries.Count && State.WorkDone < workLimit && TryApplyEntry(entries[count], workLimit))
+        {
+            count++;
+        }
+
+        if (Pacer.Lag.CountWork(State.WorkDone - workBefore, AppliedIndex, Now, LogBackend.StatusDelay))
+        {
+            // Under load, the peers must learn quickly whether this member keeps up.
+            _nextStatusBroadcastAt = Now;
+        }
+
+        return count;
+    }
+
+    /// <summary>Returns false if the entry needs another step. It has then had no visible effect yet.</summary>
+    private bool TryApplyEntry(RaftEntry entry, long workLimit)
+    {
         if (entry.Kind == EntryKind.NoOp)
         {
-            _stateHashChecker.OnApplied(AppliedIndex, State);
+            RecordApplied(entry);
             LogBackend.OnNoOpApplied(entry.Term, State);
-            return;
+            return true;
         }
 
         if (entry.Kind == EntryKind.ConfigurationChange)
         {
             State.ApplyClusterConfiguration(entry.Command.Span);
             UpdateClusterConfiguration();
-            _stateHashChecker.OnApplied(AppliedIndex, State);
-            return;
+            RecordApplied(entry);
+            return true;
         }
 
         var users = State.AccessControl.Users;
-        var applied = State.Apply(entry.Command.Span, _effects.Events);
+        var workBefore = State.WorkDone;
+        if (State.TryApply(entry.Command.Span, workLimit, _effects.Events) is not { } applied)
+        {
+            Pacer.OnApplyPaused(State.WorkDone - workBefore);
+            return false;
+        }
+
         if (!ReferenceEquals(users, State.AccessControl.Users))
         {
             // The users have changed. Save the commit index, so that a restarted member can apply the change without a
@@ -539,8 +571,19 @@ public sealed class Member
             LogBackend.PersistCommitIndex();
         }
 
-        _stateHashChecker.OnApplied(AppliedIndex, State);
+        RecordApplied(entry);
+        _proposals.LogSpace.OnApplied(entry.Command.Span, State);
+        Pacer.OnApplied(State.WorkDone - workBefore, applied.Origin.Member);
         CompleteOwnCommand(applied);
+        return true;
+    }
+
+    private void RecordApplied(in RaftEntry entry)
+    {
+        AppliedIndex = entry.Index;
+        _appliedTerm = entry.Term;
+        _appliedBytesSinceSnapshot += entry.EstimatedBytes;
+        _stateHashChecker.OnApplied(AppliedIndex, State);
     }
 
     /// <summary>
@@ -585,6 +628,7 @@ public sealed class Member
             _peerStatuses.Remove(removed);
             _appliedIndexAtPeerStatus.Remove(removed);
             _stateHashChecker.RemovePeer(removed);
+            Pacer.Lag.RemovePeer(removed);
         }
     }
 
@@ -606,6 +650,7 @@ public sealed class Member
         var isDue =
             isRepair
             || _appliedBytesSinceSnapshot >= GetSnapshotIntervalBytes()
+            || _proposals.LogSpace.ShouldSaveSnapshot(_appliedBytesSinceSnapshot)
             || (LogBackend.NeedsNewSnapshot && Now >= _snapshotRetryAt)
             || State.ClusterFeatureLevel > _snapshotFeatureLevel;
         if (_isSavingSnapshot || !isDue)
@@ -680,6 +725,7 @@ public sealed class Member
         _snapshotFeatureLevel = State.ClusterFeatureLevel;
         AppliedIndex = installed.Index;
         _appliedTerm = installed.Term;
+        Pacer.OnSnapshotInstalled();
         _appliedBytesSinceSnapshot = 0;
         UpdateClusterConfiguration();
     }
@@ -751,9 +797,10 @@ public sealed class Member
                 SessionRequestId: null,
                 Instant.DistantFuture,
                 Principal.System
-            )
+            ),
+            State
         );
-        // A member's commands are applied in order, so later commands can already rely on the new level.
+        // No later command of this member overtakes this one, so they can already rely on the new level.
         _proposedFeatureLevel = failure is null ? level : _proposedFeatureLevel;
         return failure;
     }

@@ -6,7 +6,10 @@ namespace Ordo.Replication;
 /// <summary>The options of a member, used by both the server and the simulator.</summary>
 public sealed record MemberOptions
 {
-    public const long DefaultMaxPendingCommandBytes = 64L * 1024 * 1024;
+    public const long DefaultMaxWorkInFlight = 25_000_000;
+
+    /// <summary>About 10 milliseconds, which is well below the interval between heartbeats.</summary>
+    public const long DefaultMaxWorkPerStep = 10_000_000;
 
     public required RaftOptions RaftOptions { get; init; }
 
@@ -16,15 +19,20 @@ public sealed record MemberOptions
     public bool SupportsPeerTls { get; init; }
 
     /// <summary>
-    /// The maximum number of pending commands. Further commands fail as unavailable. The default is four times the
-    /// largest benchmark load.
+    /// The maximum number of pending commands of one user. Further commands fail as unavailable. Renewals,
+    /// administrative commands and cleanups are each counted separately. The default is four times the largest
+    /// benchmark load.
     /// </summary>
     public int MaxPendingCommands { get; init; } = 16_384;
 
-    /// <summary>The maximum total size of the pending commands.</summary>
-    public long MaxPendingCommandBytes { get; init; } = DefaultMaxPendingCommandBytes;
+    /// <summary>The payload of one user's waiting commands at which further commands fail as unavailable.</summary>
+    public long MaxWaitingBytes { get; init; } = 256L * 1024 * 1024;
 
-    public int MaxPendingReads { get; init; } = 16_384;
+    /// <summary>
+    /// The window for the commands that this member has proposed but not yet applied, in the units of
+    /// <see cref="CommandWork"/>. The default holds 5,000 simple commands, or three messages of 1 MB.
+    /// </summary>
+    public long MaxWorkInFlight { get; init; } = DefaultMaxWorkInFlight;
 
     /// <summary>
     /// The cluster configuration to use until the replicated state contains one. It must already include each member's
@@ -76,9 +84,18 @@ public sealed record MemberOptions
     /// </summary>
     public TimeSpan ResendTimeout { get; init; } = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>How often a member sends its status to its peers.</summary>
+    /// <summary>
+    /// The work after which a step stops applying entries, in the units of <see cref="CommandWork"/>. It must be
+    /// positive. Members may use different values.
+    /// </summary>
+    public long MaxWorkPerStep { get; init; } = DefaultMaxWorkPerStep;
+
+    /// <summary>How often a member sends its status to its peers. A busy member sends it more often.</summary>
     public TimeSpan StatusBroadcastInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Whether the leader may hold commands for a few milliseconds, so that they share a flush.</summary>
     public bool UsesGroupCommit { get; init; } = true;
+
+    /// <summary>Whether costly commands may be held back. Like group commit, this needs a running clock.</summary>
+    public bool PacesCommands { get; init; } = true;
 }

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Ordo.Primitives;
 using Ordo.StateMachine;
 
@@ -5,32 +6,48 @@ namespace Ordo.Replication;
 
 /// <summary>Holds the commands that were submitted to this member until it has applied them.</summary>
 /// <remarks>
+/// <para>
+/// Commands wait in a <see cref="FairCommandQueue"/>. They leave it only while the estimated work of this member's
+/// commands in the log that are not applied yet fits in a window. A flood therefore waits here, where other users can
+/// overtake it, and not in the log, where they cannot. The <see cref="CommandPacer"/> also spaces out costly commands.
+/// </para>
+/// <para>
 /// The member numbers its commands consecutively. It assigns the number when it first sends the command to the log. If
 /// the member stops waiting before that, the command had no effect, and the caller gets "unavailable". If it stops
 /// waiting later, the caller gets "outcome unknown". In that case, the member keeps resending the command until it has
 /// applied it, because the state machine accepts no gaps in a member's command numbers.
+/// </para>
 /// </remarks>
 public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOptions options)
 {
-    private const double UrgentLimitFactor = 1.125;
+    /// <summary>The shortest time between two searches for expired commands, which visit every command.</summary>
+    private static readonly TimeSpan MinDeadlineCheckInterval = TimeSpan.FromMilliseconds(10);
 
-    private readonly Queue<SubmitCommandInput> _unnumberedCommands = new();
+    private readonly FairCommandQueue _unnumberedCommands = new(options, new CommandPacer(self, options.PacesCommands));
     private readonly List<Proposal> _numberedProposals = [];
     private readonly ByteWriter _commandBuffer = new(4096);
     private readonly List<int> _commandEndOffsets = [];
-    private readonly Dictionary<Principal, (int Count, long Bytes)> _queueUsageByUser = [];
+    private readonly Failure _busyFailure = new(
+        FailureKind.Unavailable,
+        $"Busy: this user already has {options.MaxPendingCommands} commands waiting to complete on this member, "
+            + $"or {options.MaxWaitingBytes} bytes of them. Retry after a moment."
+    );
 
     private int _firstPendingProposalIndex;
     private ulong _nextCommandNumber = 1;
     private ulong _lastSentCommandNumber;
-    private long _numberedCommandBytes;
-    private long _unnumberedCommandBytes;
+    private long _workInFlight;
     private Instant _nextDeadline = Instant.DistantFuture;
+    private Instant _nextResumeAt = Instant.DistantFuture;
+    private Instant _lastDeadlineCheckAt = Instant.DistantPast;
     private Instant _lastProgressAt = Instant.DistantPast;
     private string? _leaderRejectionReason;
 
-    private sealed record Proposal(ulong CommandNumber, SubmitCommandInput Input, ReadOnlyMemory<byte> EncodedCommand)
+    /// <param name="Work">How much of the window the command occupies.</param>
+    private record struct Proposal(ulong CommandNumber, SubmitCommandInput Input, SourceQueue Queue, long Work)
     {
+        public ReadOnlyMemory<byte> EncodedCommand { get; set; }
+
         /// <summary>
         /// Whether the caller has already received a failure. The command stays queued to avoid a gap in the numbers.
         /// </summary>
@@ -39,12 +56,21 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
 
     public int Count => _unnumberedCommands.Count + _numberedProposals.Count - _firstPendingProposalIndex;
 
-    /// <summary>How many commands have never been sent to the log, and therefore have no command number yet.</summary>
-    public int UnnumberedCount => _unnumberedCommands.Count;
+    /// <summary>How many commands have no command number yet, except those that the pacer holds back.</summary>
+    public int UnnumberedCount => _unnumberedCommands.ReadyCount;
 
-    /// <summary>Whether any command, with or without a number, still has to be sent.</summary>
-    public bool HasUnsentCommands =>
-        _unnumberedCommands.Count > 0
+    /// <summary>How many commands were rejected because their source had used up its queue or its log space.</summary>
+    public long BusyRejectionCount { get; private set; }
+
+    /// <summary>Whether a command is waiting for its number, and fits in the window.</summary>
+    public bool CanNumberCommand => FindNextThatFits(Window) is not null;
+
+    /// <summary>Whether the last call of <see cref="NumberAndEncodeCommands"/> stopped at a full window.</summary>
+    public bool IsLimitedByWindow { get; private set; }
+
+    /// <summary>Whether any command, with or without a number, is ready to be sent.</summary>
+    public bool HasCommandsToSend =>
+        CanNumberCommand
         || (
             _firstPendingProposalIndex < _numberedProposals.Count
             && _lastSentCommandNumber < _numberedProposals[^1].CommandNumber
@@ -57,88 +83,68 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
 
     public Instant NextTimeoutAt =>
         _firstPendingProposalIndex < _numberedProposals.Count
-            ? Instant.Min(_nextDeadline, _lastProgressAt + options.ResendTimeout)
-            : _nextDeadline;
+            ? Instant.Min(NextCheckAt, _lastProgressAt + options.ResendTimeout)
+            : NextCheckAt;
 
-    public Failure? EnqueueOrReject(SubmitCommandInput input)
+    internal LogSpace LogSpace { get; } = new();
+
+    internal CommandPacer Pacer => _unnumberedCommands.Pacer;
+
+    private Instant NextCheckAt => Instant.Min(NextDeadlineCheckAt, Instant.Min(_nextResumeAt, Pacer.NextStepAt));
+
+    private Instant NextDeadlineCheckAt => Instant.Max(_nextDeadline, _lastDeadlineCheckAt + MinDeadlineCheckInterval);
+
+    private Span<Proposal> PendingProposals =>
+        CollectionsMarshal.AsSpan(_numberedProposals)[_firstPendingProposalIndex..];
+
+    private long Window => Math.Clamp(CommandWork.ForPayload(LogSpace.MaxBytesInFlight), 1, options.MaxWorkInFlight);
+
+    public Failure? EnqueueOrReject(SubmitCommandInput input, OrdoState state)
     {
         if (_leaderRejectionReason is { } reason && _firstPendingProposalIndex < _numberedProposals.Count)
         {
             return new Failure(FailureKind.Unavailable, reason);
         }
 
-        // Urgent commands may exceed the limits a little. Otherwise, a flood of writes would make live leases expire.
-        var scale = input.Command.IsUrgent ? UrgentLimitFactor : 1;
-        var maxCount = options.MaxPendingCommands * scale;
-        var maxBytes = options.MaxPendingCommandBytes * scale;
-        if (Count >= maxCount || _numberedCommandBytes + _unnumberedCommandBytes > maxBytes)
+        if (Count == 0)
         {
-            return new Failure(
-                FailureKind.Unavailable,
-                $"Busy: {Count} commands are pending on this member. Retry after a moment."
-            );
+            _unnumberedCommands.TrimIdleQueues();
         }
 
-        // Limit each user to half of the queue. A user who floods the member then cannot block other users, or the
-        // admin who wants to revoke that user.
-        if (input.Principal.IsUser)
+        if (!_unnumberedCommands.TryEnqueue(input, state))
         {
-            var (count, bytes) = _queueUsageByUser.GetValueOrDefault(input.Principal);
-            if (count > maxCount / 2 || bytes > maxBytes / 2)
-            {
-                return new Failure(
-                    FailureKind.Unavailable,
-                    $"Busy: this user already has {count} commands waiting to complete on this member. "
-                        + "Retry after a moment."
-                );
-            }
-
-            _queueUsageByUser[input.Principal] = (count + 1, bytes + input.Command.PayloadSizeBytes);
+            BusyRejectionCount++;
+            return _busyFailure;
         }
 
-        _unnumberedCommands.Enqueue(input);
-        _unnumberedCommandBytes += input.Command.PayloadSizeBytes;
         _nextDeadline = Instant.Min(_nextDeadline, input.Deadline);
         return null;
     }
 
-    /// <summary>Numbers and encodes all waiting commands. Call it only when they can be sent to the log.</summary>
-    public void NumberAndEncodeCommands(long unixMs)
+    /// <summary>
+    /// Numbers and encodes the commands that fit in the window. Call it only when they can be sent to the log.
+    /// </summary>
+    public void NumberAndEncodeCommands(long unixMs, IStateView state, MemberEffects effects)
     {
-        if (_unnumberedCommands.Count == 0)
-        {
-            return;
-        }
-
         _commandBuffer.Clear();
         _commandEndOffsets.Clear();
-        var first = _nextCommandNumber;
-        foreach (var input in _unnumberedCommands)
+        var window = Window;
+        while (FindNextThatFits(window) is { } queue)
         {
-            CommandCodec.Encode(
-                _commandBuffer,
-                new Origin(self, incarnation, _nextCommandNumber++),
-                timeMs: 0,
-                input.SessionRequestId,
-                input.Command,
-                unixMs,
-                input.Principal
-            ); // The log backend assigns the cluster time later.
-            _commandEndOffsets.Add(_commandBuffer.Length);
+            NumberNextCommand(queue, GetWindowShare(queue, window), unixMs, state, effects);
         }
 
+        IsLimitedByWindow = _unnumberedCommands.Next is not null;
+
+        // All commands of this call share one array.
         ReadOnlyMemory<byte> bytes = _commandBuffer.ToArray();
+        var added = PendingProposals[^_commandEndOffsets.Count..];
         var start = 0;
-        for (var i = 0; i < _commandEndOffsets.Count; i++)
+        for (var i = 0; i < added.Length; i++)
         {
-            _numberedProposals.Add(
-                new Proposal(first + (ulong)i, _unnumberedCommands.Dequeue(), bytes[start.._commandEndOffsets[i]])
-            );
+            added[i].EncodedCommand = bytes[start.._commandEndOffsets[i]];
             start = _commandEndOffsets[i];
         }
-
-        _numberedCommandBytes += bytes.Length;
-        _unnumberedCommandBytes = 0;
     }
 
     /// <summary>
@@ -269,12 +275,15 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
         }
     }
 
+    /// <summary>Makes the commands that the pacer no longer holds back available for the next step.</summary>
+    public void ResumeHeldCommands(IStateView state) => _nextResumeAt = _unnumberedCommands.ResumeHeldQueues(state);
+
     /// <summary>Resends commands that have made no progress, and fails those whose deadline has passed.</summary>
     /// <remarks>
     /// <paramref name="outage"/> says why the log backend is unavailable, or is null. This method adds that text to the
     /// error for commands that were never sent.
     /// </remarks>
-    public void HandleResendAndDeadlineTimeouts(Instant now, string? outage, MemberEffects effects)
+    public void HandleResendAndDeadlineTimeouts(Instant now, string? outage, IStateView state, MemberEffects effects)
     {
         if (_firstPendingProposalIndex < _numberedProposals.Count && now >= _lastProgressAt + options.ResendTimeout)
         {
@@ -282,14 +291,18 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
             _lastProgressAt = now;
         }
 
-        if (now < _nextDeadline)
+        if (now < NextDeadlineCheckAt)
         {
             return;
         }
 
-        _nextDeadline = Instant.DistantFuture;
+        var failure = new Failure(
+            FailureKind.Unavailable,
+            $"The command could not be proposed before the deadline. {outage ?? "Retry after a moment."}"
+        );
+        _lastDeadlineCheckAt = now;
+        _nextDeadline = _unnumberedCommands.FailExpired(now, failure, state, effects);
         ExpireNumberedProposals(now, effects);
-        ExpireUnnumberedCommands(now, outage, effects);
     }
 
     /// <summary>
@@ -298,12 +311,13 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
     /// </summary>
     public void FailAll(string reason, MemberEffects effects)
     {
-        foreach (
-            var proposal in _numberedProposals
-                .Skip(_firstPendingProposalIndex)
-                .Where(proposal => !proposal.IsReportedAsOutcomeUnknown)
-        )
+        foreach (ref var proposal in PendingProposals)
         {
+            if (proposal.IsReportedAsOutcomeUnknown)
+            {
+                continue;
+            }
+
             proposal.IsReportedAsOutcomeUnknown = true;
             effects.CommandFailures.Add(
                 (
@@ -316,21 +330,54 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
             );
         }
 
-        foreach (var input in _unnumberedCommands)
+        _unnumberedCommands.FailAll(new Failure(FailureKind.Unavailable, reason), effects);
+    }
+
+    /// <summary>
+    /// Returns how much of the window a queue's first command needs. No command needs more than three quarters. Even
+    /// the largest command thus fits, and small commands need not wait for it to finish before they are proposed.
+    /// </summary>
+    private static long GetWindowShare(SourceQueue queue, long window) =>
+        Math.Min(queue.FirstWork, window - (window / 4));
+
+    private SourceQueue? FindNextThatFits(long window) =>
+        _unnumberedCommands.Next is { } next && _workInFlight + GetWindowShare(next, window) <= window ? next : null;
+
+    /// <summary>Moves the next command into the window, unless it is held back or may not use the log.</summary>
+    private void NumberNextCommand(SourceQueue queue, long work, long unixMs, IStateView state, MemberEffects effects)
+    {
+        if (_unnumberedCommands.DequeueOrHold(state) is not { } input)
         {
-            DecrementUserUsage(input);
-            effects.CommandFailures.Add((input.Callback, new Failure(FailureKind.Unavailable, reason)));
+            return;
         }
 
-        _unnumberedCommands.Clear();
-        _unnumberedCommandBytes = 0;
+        if (!LogSpace.Admits(queue.Source, input.Command))
+        {
+            BusyRejectionCount++;
+            effects.CommandFailures.Add((input.Callback, LogSpace.ShareUsedFailure));
+            return;
+        }
+
+        var number = _nextCommandNumber++;
+        _numberedProposals.Add(new Proposal(number, input, queue, work));
+        queue.InFlightCount++;
+        _workInFlight += work;
+        CommandCodec.Encode(
+            _commandBuffer,
+            new Origin(self, incarnation, number),
+            timeMs: 0,
+            input.SessionRequestId,
+            input.Command,
+            unixMs,
+            input.Principal
+        ); // The log backend assigns the cluster time later.
+        _commandEndOffsets.Add(_commandBuffer.Length);
     }
 
     private void ExpireNumberedProposals(Instant now, MemberEffects effects)
     {
-        for (var index = _firstPendingProposalIndex; index < _numberedProposals.Count; index++)
+        foreach (ref var proposal in PendingProposals)
         {
-            var proposal = _numberedProposals[index];
             if (proposal.IsReportedAsOutcomeUnknown)
             {
                 continue;
@@ -356,46 +403,12 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
         }
     }
 
-    private void ExpireUnnumberedCommands(Instant now, string? outage, MemberEffects effects)
-    {
-        for (var remaining = _unnumberedCommands.Count; remaining > 0; remaining--)
-        {
-            var input = _unnumberedCommands.Dequeue();
-            if (input.Deadline > now)
-            {
-                _nextDeadline = Instant.Min(_nextDeadline, input.Deadline);
-                _unnumberedCommands.Enqueue(input);
-                continue;
-            }
-
-            _unnumberedCommandBytes -= input.Command.PayloadSizeBytes;
-            DecrementUserUsage(input);
-            effects.CommandFailures.Add(
-                (
-                    input.Callback,
-                    new Failure(
-                        FailureKind.Unavailable,
-                        $"The command could not be proposed before the deadline. {outage ?? "Retry after a moment."}"
-                    )
-                )
-            );
-        }
-    }
-
-    /// <summary>Updates a user's pending command count and byte total when a command leaves the queue.</summary>
-    private void DecrementUserUsage(SubmitCommandInput input)
-    {
-        if (input.Principal.IsUser && _queueUsageByUser.Remove(input.Principal, out var usage) && usage.Count > 1)
-        {
-            _queueUsageByUser[input.Principal] = (usage.Count - 1, usage.Bytes - input.Command.PayloadSizeBytes);
-        }
-    }
-
     private Proposal DequeueFirstNumberedProposal()
     {
-        var first = _numberedProposals[_firstPendingProposalIndex++];
-        _numberedCommandBytes -= first.EncodedCommand.Length;
-        DecrementUserUsage(first.Input);
+        var first = _numberedProposals[_firstPendingProposalIndex];
+        _numberedProposals[_firstPendingProposalIndex++] = default; // The slot must not keep the payload alive.
+        _workInFlight -= first.Work;
+        first.Queue.InFlightCount--;
         if (_firstPendingProposalIndex == _numberedProposals.Count)
         {
             _numberedProposals.Clear();

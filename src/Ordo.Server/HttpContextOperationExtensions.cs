@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Ordo.Client;
 using Ordo.Server.Access;
+using Ordo.Server.Admission;
 using Ordo.Server.Operations;
 
 namespace Ordo.Server;
@@ -12,10 +13,7 @@ internal static class HttpContextOperationExtensions
 {
     public static Caller GetCaller(this HttpContext context) => context.Features.GetRequiredFeature<Caller>();
 
-    /// <summary>
-    /// Creates the <see cref="OperationCall"/> for an HTTP request. ASP.NET Core disposes the call after sending the
-    /// response.
-    /// </summary>
+    /// <summary>Creates the <see cref="OperationCall"/> for an HTTP request.</summary>
     /// <param name="deadline">The client's deadline in UTC, if it has one.</param>
     /// <param name="cancellation">Replaces <see cref="HttpContext.RequestAborted"/>.</param>
     public static OperationCall CreateOperationCall(
@@ -23,15 +21,12 @@ internal static class HttpContextOperationExtensions
         OperationHost host,
         DateTime? deadline = null,
         CancellationToken? cancellation = null
-    )
-    {
-        var call = new OperationCall(host, context.GetCaller(), deadline ?? DateTime.MaxValue)
+    ) =>
+        new(host, context.GetCaller(), deadline ?? DateTime.MaxValue)
         {
             Cancellation = cancellation ?? context.RequestAborted,
             Trace = Activity.Current?.Context ?? default,
             Fence = FenceParser.Parse(context.Request.Headers[FenceHeader.Name]),
+            Memory = context.Features.GetRequiredFeature<CallMemory>(),
         };
-        context.Response.RegisterForDispose(call);
-        return call;
-    }
 }

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
+using Ordo.Server.Admission;
 using Ordo.Server.Multiplexing;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
@@ -15,16 +16,21 @@ namespace Ordo.Server;
 /// <summary>Configures Kestrel for the API port (HTTP/1.1 and HTTP/2), the peer port and the ZooKeeper port.</summary>
 internal static class KestrelSetup
 {
+    /// <summary>Twice what a request needs, including proxy headers.</summary>
+    public const int MaxHeaderBytes = 16 * 1024;
+
+    private const int PeerSocketBufferBytes = 64 * 1024;
+
     /// <summary>Sets the endpoints and limits. A port whose number is 0 is not opened.</summary>
     public static void Configure(
         KestrelServerOptions kestrel,
         OrdoMemberOptions options,
         IPAddress address,
         MemberHost host,
-        MultiProtocolPort apiPort,
-        ConnectionLimits limits
+        MultiProtocolPort apiPort
     )
     {
+        var admission = kestrel.ApplicationServices.GetRequiredService<PortAdmission>();
         var certificate = options.Certificate;
         kestrel.AddServerHeader = false;
         kestrel.AllowAlternateSchemes = true; // A proxy that terminates TLS sends ":scheme: https" over cleartext.
@@ -33,7 +39,7 @@ internal static class KestrelSetup
         {
             apiPort.Listen(
                 kestrel,
-                new IPEndPoint(address, options.SelfMemberEntry.ApiPort),
+                new AdmittingEndPoint(address, options.SelfMemberEntry.ApiPort, admission.Clients),
                 certificate?.CreateHandshakeOptions()
             );
         }
@@ -42,7 +48,10 @@ internal static class KestrelSetup
         {
             ListenToPeers(
                 kestrel,
-                new ConnectionLimitedEndPoint(address, options.SelfMemberEntry.PeerPort, limits.PeerLimiter),
+                new AdmittingEndPoint(address, options.SelfMemberEntry.PeerPort, admission.Peers)
+                {
+                    SocketBufferBytes = PeerSocketBufferBytes,
+                },
                 host,
                 certificate is { HasCa: true } ? certificate : null
             );
@@ -52,7 +61,7 @@ internal static class KestrelSetup
         {
             ListenToZooKeeperClients(
                 kestrel,
-                new ConnectionLimitedEndPoint(address, options.SelfMemberEntry.ZooKeeperPort, limits.ApiLimiter),
+                new AdmittingEndPoint(address, options.SelfMemberEntry.ZooKeeperPort, admission.Clients),
                 certificate
             );
         }
@@ -61,7 +70,7 @@ internal static class KestrelSetup
     /// <summary>Opens the ZooKeeper port. If the member has a certificate, the port accepts only TLS.</summary>
     private static void ListenToZooKeeperClients(
         KestrelServerOptions kestrel,
-        ConnectionLimitedEndPoint port,
+        AdmittingEndPoint port,
         ReloadingCertificateProvider? certificate
     )
     {
@@ -84,7 +93,7 @@ internal static class KestrelSetup
     /// </summary>
     private static void ListenToPeers(
         KestrelServerOptions kestrel,
-        ConnectionLimitedEndPoint port,
+        AdmittingEndPoint port,
         MemberHost host,
         ReloadingCertificateProvider? certificate
     )
@@ -173,7 +182,7 @@ internal static class KestrelSetup
     private static void ConfigureLimits(KestrelServerLimits limits, OrdoMemberOptions options)
     {
         limits.MaxRequestBodySize = options.MaxBodyBytes;
-        limits.MaxRequestHeadersTotalSize = 16 * 1024; // Twice what a request needs, including proxy headers.
+        limits.MaxRequestHeadersTotalSize = MaxHeaderBytes;
         limits.MaxRequestHeaderCount = 64;
         limits.MaxRequestLineSize = 8 * 1024; // Ample for a percent-encoded name and key of 200 characters each.
         limits.RequestHeadersTimeout = TimeSpan.FromSeconds(10);
@@ -184,6 +193,7 @@ internal static class KestrelSetup
         // Allow many streams, because all calls of a client application share one connection. The number of pending
         // commands is limited separately, by the setting requests:maxPending.
         limits.Http2.MaxStreamsPerConnection = 1000;
+        limits.Http2.MaxRequestHeaderFieldSize = MaxHeaderBytes; // Each connection keeps buffers of up to this size.
         limits.Http2.InitialConnectionWindowSize = 1024 * 1024; // Enough for thousands of small messages.
         limits.Http2.InitialStreamWindowSize = 768 * 1024;
         limits.Http2.KeepAlivePingDelay = TimeSpan.FromSeconds(30); // Pings also prevent idle timeouts in firewalls.

@@ -3,10 +3,12 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Ordo.Server.Access;
+using Ordo.Server.Admission;
 using Ordo.Server.Grpc;
 using Ordo.Server.Http;
 using Ordo.Server.Metrics;
@@ -54,12 +56,11 @@ internal sealed class MemberWebHost(
     )
     {
         var portLimits = new ConnectionLimits(options, loggerFactory, FileDescriptorBudget.Current);
-        var apiPort = new MultiProtocolPort(portLimits.ApiLimiter, portLimits.PendingConnectionLimiter, options.Clock);
+        var apiPort = new MultiProtocolPort(options.Clock);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton(loggerFactory);
         builder.Services.AddSingleton<IHostLifetime, NoopHostLifetime>();
         builder.Services.AddSingleton<AuthenticationThrottle>();
-        builder.Services.AddSingleton(new RequestMemoryLimiter(options.MaxRequestBytes, options.Clock));
         builder.Services.AddRoutingCore();
         BrowserPolicyMiddleware.AddServices(builder.Services);
         builder.Services.AddSingleton(services => new Authenticator(
@@ -68,39 +69,42 @@ internal sealed class MemberWebHost(
             options.RequestDeadline,
             services.GetRequiredService<AuthenticationThrottle>()
         ));
-        EndpointAuthorization.AddServices(builder.Services);
+        builder.Services.AddSingleton(services => new AdmissionControl(
+            services.GetRequiredService<Authenticator>(),
+            options.EffectiveMemoryBytes
+        ));
         RestApi.AddServices(builder.Services, options.MaxBodyBytes);
         builder
             .WebHost.UseKestrelCore()
-            .ConfigureKestrel(kestrel => KestrelSetup.Configure(kestrel, options, address, host, apiPort, portLimits));
-        // Let each idle connection keep a 4 KiB read buffer. By default, Kestrel allocates the buffer only after data
-        // has arrived, which costs an extra system call for each message.
-        builder.WebHost.UseSockets(sockets =>
-        {
-            sockets.WaitForDataBeforeAllocatingBuffer = false;
-            sockets.MaxReadBufferSize = ConnectionLimits.ReadAheadBytes;
-        });
+            .ConfigureKestrel(kestrel => KestrelSetup.Configure(kestrel, options, address, host, apiPort));
+        builder.Services.AddSingleton(services => new PortAdmission(
+            services.GetRequiredService<AdmissionControl>(),
+            portLimits,
+            options,
+            loggerFactory.CreateLogger<ConnectionAdmission>()
+        ));
         MultiProtocolPort.AddServices(builder.Services);
         builder.Services.AddSingleton(services => new OperationHost(
             host,
             options.RequestDeadline,
-            services.GetRequiredService<RequestMemoryLimiter>(),
             services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping
         ));
         builder.Services.AddSingleton(services => new ZooKeeperServer(
             host,
             options,
             services.GetRequiredService<Authenticator>(),
-            services.GetRequiredService<RequestMemoryLimiter>(),
+            services.GetRequiredService<AdmissionControl>(),
             loggerFactory.CreateLogger<ZooKeeperServer>(),
             services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping
         ));
         GrpcServiceRegistration.AddServices(builder.Services);
-        RegisterMetrics(portLimits, apiPort, options.Certificate, host.Metrics.Meter);
         TelemetrySetup.AddServices(builder, host.Metrics.Meter, options, otlpEndpoint);
         configure(builder.WebHost);
         var app = builder.Build();
+        var ports = app.Services.GetRequiredService<PortAdmission>();
+        RegisterMetrics(ports, apiPort, options.Certificate, host.Metrics.Meter);
         ConfigurePipeline(app, options);
+        app.Services.GetRequiredService<AdmissionControl>().RegisterMetrics(host.Metrics.Meter);
         var history = new MetricsHistory(host.Metrics.Meter, options.Clock);
         history.MapEndpoint(app);
         return new MemberWebHost(
@@ -157,7 +161,7 @@ internal sealed class MemberWebHost(
     }
 
     private static void RegisterMetrics(
-        ConnectionLimits limits,
+        PortAdmission ports,
         MultiProtocolPort apiPort,
         ReloadingCertificateProvider? certificate,
         Meter meter
@@ -175,8 +179,8 @@ internal sealed class MemberWebHost(
 
         meter.CreateObservableCounter(
             "ordo.connections.rejected",
-            () => limits.RejectedCount,
-            description: "Connections that were closed because their port had reached its connection limit."
+            () => ports.Clients.EvictionCount + ports.Peers.EvictionCount,
+            description: "Connections that were closed because their port had no free slot or memory."
         );
         meter.CreateObservableCounter(
             "ordo.connections.timed_out",
@@ -187,13 +191,31 @@ internal sealed class MemberWebHost(
 
     private static void ConfigurePipeline(WebApplication app, OrdoMemberOptions options)
     {
+        ConnectionMiddleware.UseHeaderMetering(app);
+
+        // All services are singletons, so a request needs no service scope of its own.
+        var services = new ServiceProvidersFeature { RequestServices = app.Services };
+        app.Use(next =>
+            context =>
+            {
+                context.Features.Set<IServiceProvidersFeature>(services);
+                return next(context);
+            }
+        );
         SlowClientGuard.Use(app, options.Clock);
         HttpOptionsHealthCheckMiddleware.Use(app);
         HeadRequestMiddleware.UseRoutingWithHeadAsGet(app);
         BrowserPolicyMiddleware.Use(app, options);
-        app.UseAuthentication();
-        app.UseAuthorization();
-        MemoryLimitedBodyReader.Use(app, app.Services.GetRequiredService<RequestMemoryLimiter>());
+        CallerMiddleware.Use(app, app.Services.GetRequiredService<Authenticator>());
+        ConnectionMiddleware.UseOwnership(app);
+
+        // Authorization can wait for a quorum, so it must be admitted too. It can also find that a seemingly anonymous
+        // caller is a user who was just created. The second admission then moves the call to that user's flow.
+        var admission = app.Services.GetRequiredService<AdmissionControl>();
+        CallAdmissionMiddleware.Use(app, admission);
+        EndpointAuthorization.Use(app);
+        CallAdmissionMiddleware.Use(app, admission);
+        AdmittingBodyReader.Use(app, options.Clock);
         UnmatchedRouteMiddleware.Use(app);
         RestRoute.Use(app);
         RestApi.MapEndpoints(app);

@@ -26,6 +26,12 @@ internal static class ServerLogging
                 logging.AddFilter(AuditLog.Category, LogLevel.Information);
             }
 
+            if (minLevel >= LogLevel.Warning)
+            {
+                // While this category is enabled at any level, each request gets an activity and a logging scope.
+                logging.AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None);
+            }
+
             // The process reports a failed start in one line, so the host must not also log it with a stack trace.
             logging.AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);
             logging.AddConsole(console =>

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Ordo.Primitives;
+using Ordo.Server.Admission;
 using Ordo.Server.Metrics;
 using Ordo.Server.Options;
 
@@ -32,6 +33,10 @@ internal static class ServerProcess
         CancellationToken stop
     )
     {
+        // Keep threads for the event loop and for network I/O, even while every worker runs an expensive request.
+        ThreadPool.GetMinThreads(out var workerThreads, out var ioThreads);
+        ThreadPool.SetMinThreads(Math.Max(workerThreads, AdmissionControl.WorkerCount + 2), ioThreads);
+
         // ServeAsync flushes the loggers before it returns, so the failure is the last line that the process prints.
         var failure = await ServeAsync(options, onListening, stop);
         return failure is null ? 0 : ReportFailure(options, failure);

@@ -10,7 +10,7 @@ namespace Ordo.Server;
 /// HTTP/1 uses Kestrel's minimum data rate. That rate does not suit HTTP/2, where a client may pause one stream.
 /// Kestrel would treat the pause as a slow transfer and close the whole connection, including all other calls. HTTP/2
 /// therefore uses a timeout for each flush, which aborts only the affected call. Keep-alive pings detect dead
-/// connections.
+/// connections. For the same reason, an HTTP/2 request body has no minimum rate. It uses only its sender's share.
 /// </remarks>
 internal static class SlowClientGuard
 {
@@ -18,8 +18,8 @@ internal static class SlowClientGuard
     public static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// The largest response that is sent without a flush timeout. A response this small uses no more memory than its
-    /// request, so a client that does not read it does little harm.
+    /// The largest response that is sent without a flush timeout. Until the client has read it, it counts against the
+    /// memory of the connection.
     /// </summary>
     private const int MaxBytesWithoutFlushTimeout = 4096;
     private static readonly MinDataRate MinResponseRate = new(
@@ -40,6 +40,11 @@ internal static class SlowClientGuard
             {
                 if (HttpProtocol.IsHttp2(context.Request.Protocol))
                 {
+                    if (context.Features.Get<IHttpMinRequestBodyDataRateFeature>() is { } bodyRate)
+                    {
+                        bodyRate.MinDataRate = null;
+                    }
+
                     return InvokeWithFlushTimeoutAsync(context, next, clock);
                 }
 

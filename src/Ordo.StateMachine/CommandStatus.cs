@@ -185,8 +185,14 @@ public enum CommandStatus
     /// <summary>A number would exceed the maximum length. The payload is <see cref="OverlongNumber"/>.</summary>
     NumberTooLong = 67,
 
-    /// <summary>A register with series has reached <see cref="SeriesRules.MaxFormatsPerRegister"/>.</summary>
+    /// <summary>
+    /// The register would exceed <see cref="RegisterRules.MaxFormatHistory"/>, or it has series and has reached
+    /// <see cref="SeriesRules.MaxFormatsPerRegister"/>.
+    /// </summary>
     FormatLimitExceeded = 68,
+
+    /// <summary>The period has reached <see cref="RegisterRules.MaxVoidedNumbersPerPeriod"/>.</summary>
+    TooManyVoidedNumbers = 70,
 
     /// <summary>The topic does not exist.</summary>
     TopicNotFound = 80,
@@ -240,6 +246,9 @@ public enum CommandStatus
 
     /// <summary>The lease has moved to another connection, or an earlier write of this connection is missing.</summary>
     StaleConnection = 100,
+
+    /// <summary>The lease has reached <see cref="LockRules.MaxClaimsPerLease"/>.</summary>
+    TooManyLockClaims = 101,
 
     // The payload of each of the following statuses is FailedTreeOperation.
 

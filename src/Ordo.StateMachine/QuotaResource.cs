@@ -25,6 +25,7 @@ public enum QuotaResource
 
     Topics,
 
+    /// <summary>The consumers of all topics. Skipped messages also count, but only toward the byte limit.</summary>
     Consumers,
 
     /// <summary>The messages and checkpoints of all topics. Only their bytes are counted.</summary>

@@ -19,20 +19,9 @@ public sealed class ClientConnectionTests
         await up.WaitForErrorLineAsync(line => line.Contains("open file limit is 1024", StringComparison.Ordinal));
         Assert.Single(up.ErrorLines, OrdoServeCluster.IsUnexpectedWarningLogLine);
 
-        // Fill the port one connection at a time, because a lower limit applies to those that have sent nothing yet.
-        var clients = new List<Socket>();
-        await Eventually.TrueAsync("182 connections have been served", async () =>
-        {
-            clients.Add(await OpenIdleConnectionAsync(port + 10));
-            await Eventually.TrueAsync("the member responds or closes", () =>
-                clients[^1].Poll(0, SelectMode.SelectRead)
-            );
-            return clients.Count(IsSocketOpen) == 182;
-        });
-        var excessClients = Enumerable.Range(0, 1500 - 182).Select(_ => OpenIdleConnectionAsync(port + 10));
-        clients.AddRange(await Task.WhenAll(excessClients));
+        var clients = await Task.WhenAll(Enumerable.Range(0, 1500).Select(_ => OpenIdleConnectionAsync(port + 10)));
         await up.WaitForErrorLineAsync(line =>
-            line.Contains("The API port is at its limit of 182 connections", StringComparison.Ordinal)
+            line.Contains("The port is at its limit of 182 connections", StringComparison.Ordinal)
         );
         var ids = await TestChildProcess.RunOrdoAsync(
             folder.Path,
@@ -41,14 +30,14 @@ public sealed class ClientConnectionTests
             "--count",
             "2",
             "--server",
-            $"127.0.0.1:{port + 10},{port + 20}"
+            $"127.0.0.1:{port + 10}"
         );
         Assert.Equal(["1", "2"], ids.AssertSuccess());
         await Eventually.TrueAsync(
-            () => $"182 open connections, not {clients.Count(IsSocketOpen)}",
-            () => Task.FromResult(clients.Count(IsSocketOpen) == 182)
+            () => $"at most 182 open connections, not {clients.Count(IsSocketOpen)}",
+            () => Task.FromResult(clients.Count(IsSocketOpen) <= 182)
         );
-        clients.ForEach(client => client.Dispose());
+        Array.ForEach(clients, client => client.Dispose());
         Assert.False(up.ExitCodeTask.IsCompleted);
     }
 
@@ -79,7 +68,19 @@ public sealed class ClientConnectionTests
         );
     }
 
-    private static bool IsSocketOpen(Socket client) => !client.Poll(0, SelectMode.SelectRead) || client.Available > 0;
+    private static bool IsSocketOpen(Socket client)
+    {
+        // Discard the response, after which only a closed socket is readable.
+        while (client.Poll(0, SelectMode.SelectRead))
+        {
+            if (client.Receive(new byte[1024], SocketFlags.None, out _) == 0)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
 
     /// <summary>Opens a connection, sends one request, and leaves the connection open.</summary>
     private static async Task<Socket> OpenIdleConnectionAsync(int port)

@@ -40,12 +40,16 @@ public sealed class ProgramTests
     [InlineData("etcd", 60)]
     [Part(TestPart.Faults)]
     [Kind(TestKind.Exclusive)]
-    public Task Run_finds_no_violation(string backend, int seconds)
-    {
-        string[] options = [$"--backend={backend}", $"--seconds={seconds}", $"--seed={TestSeed.Get()}"];
-        var hasExecutable = Environment.GetEnvironmentVariable("ORDO_EXE") is { Length: > 0 };
-        return AssertSucceedsAsync(hasExecutable ? [.. options, $"--ordo={Repository.OrdoExecutablePath}"] : options);
-    }
+    public Task Run_finds_no_violation(string backend, int seconds) =>
+        AssertSucceedsAsync(CreateOptions(backend, seconds));
+
+    [Theory]
+    [InlineData("raft", 180)]
+    [InlineData("etcd", 90)]
+    [Part(TestPart.Faults)]
+    [Kind(TestKind.Exclusive)]
+    public Task Hostile_clients_do_no_harm(string backend, int seconds) =>
+        AssertSucceedsAsync(["hostile", .. CreateOptions(backend, seconds)]);
 
     /// <summary>
     /// Checks that a run can fail. The other bugs are left to a manual run, because each needs a build.
@@ -54,6 +58,13 @@ public sealed class ProgramTests
     [Part(TestPart.Faults)]
     [Kind(TestKind.Exclusive)]
     public Task Run_finds_an_injected_bug() => AssertSucceedsAsync("injected-bugs", "fence-header-ignored");
+
+    private static string[] CreateOptions(string backend, int seconds)
+    {
+        string[] options = [$"--backend={backend}", $"--seconds={seconds}", $"--seed={TestSeed.Get()}"];
+        var hasExecutable = Environment.GetEnvironmentVariable("ORDO_EXE") is { Length: > 0 };
+        return hasExecutable ? [.. options, $"--ordo={Repository.OrdoExecutablePath}"] : options;
+    }
 
     private static async Task AssertSucceedsAsync(params string[] arguments)
     {

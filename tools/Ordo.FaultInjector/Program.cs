@@ -1,16 +1,17 @@
 using System.CommandLine;
 using System.ComponentModel;
 using Ordo.FaultInjector;
+using Ordo.FaultInjector.Hostile;
 
-var seed = CreateRangeOption(
+var seed = RangeOption.Create(
     "--seed",
     "Chooses the schedule. The default is random.",
     defaultValue: null,
     min: 0,
     max: int.MaxValue
 );
-var seconds = CreateRangeOption("--seconds", "How long to start new rounds.", defaultValue: 120, min: 1, max: 1_800);
-var members = CreateRangeOption(
+var seconds = RangeOption.Create("--seconds", "How long to start new rounds.", defaultValue: 120, min: 1, max: 1_800);
+var members = RangeOption.Create(
     "--members",
     "The initial number of members.",
     defaultValue: Cluster.MinMembers,
@@ -57,6 +58,7 @@ var command = new RootCommand(
     upgradeFrom,
     output,
     InjectedBugsCommand.Create(),
+    HostileCommand.Create(seed, backend, executable, BuildOrdo),
 };
 command.SetAction(arguments => Sandbox.IsInside ? Run(arguments) : EnterSandbox(arguments));
 
@@ -130,23 +132,6 @@ static string BuildOrdo()
     Console.WriteLine("Building the native ordo executable. The first build takes a few minutes.");
     return NativeBuild.PublishAsync(Repository.CreateArtifactsDirectory("faults/build")).GetAwaiter().GetResult();
 }
-
-static Option<int> CreateRangeOption(string name, string description, int? defaultValue, int min, int max) =>
-    new(name)
-    {
-        Description = description,
-        HelpName = $"{min}..{max}",
-        DefaultValueFactory = defaultValue is null ? null : _ => defaultValue.Value,
-        CustomParser = result =>
-        {
-            if (!int.TryParse(result.Tokens[0].Value, out var value) || value < min || value > max)
-            {
-                result.AddError($"Invalid {name} '{result.Tokens[0].Value}'. Use a number from {min} to {max}.");
-            }
-
-            return value;
-        },
-    };
 
 static int Fail(string message)
 {

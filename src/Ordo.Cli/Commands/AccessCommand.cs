@@ -98,9 +98,9 @@ internal static partial class AccessCommand
         );
         var write = CreatePrefixOption(
             "--write",
-            "Let the user read, request IDs, publish messages and acquire locks. The permission applies to the "
-                + "sequences, topics and locks whose names start with this prefix. With a path, the user can create, "
-                + "change and remove the nodes of that subtree."
+            "Let the user read, request IDs, publish messages, move consumers and acquire locks, on all names with "
+                + "this prefix. TOPIC/CONSUMER allows only that consumer, and TOPIC/ all consumers of the topic. With "
+                + "a path, the user can create, change and remove the nodes of that subtree."
         );
         var admin = CreatePrefixOption(
             "--admin",
@@ -126,6 +126,7 @@ internal static partial class AccessCommand
             "Creates a user or replaces the user's permissions, and prints a new token.",
             "ordo access grant boss --admin ''",
             "ordo access grant shop --write shop. --read ''",
+            "ordo access grant billing --read orders --write orders/billing",
             "ordo access grant app --write /app"
         )
         {
@@ -219,16 +220,19 @@ internal static partial class AccessCommand
         };
 
     /// <summary>Also accepts a name prefix as <c>access ls</c> prints it, with a final asterisk.</summary>
-    private static string ParsePrefix(string text) => text.EndsWith('*') && !text.StartsWith('/') ? text[..^1] : text;
+    private static string ParsePrefix(string text) => text.EndsWith('*') && !HasSlash(text) ? text[..^1] : text;
+
+    private static bool HasSlash(string text) => text.Contains('/', StringComparison.Ordinal);
 
     private static string FormatPrefixes(IEnumerable<string> prefixes) =>
         string.Join(' ', prefixes.Select(FormatPrefix));
 
-    /// <remarks>A path gets no asterisk, because /app does not match /apple.</remarks>
+    /// <remarks>A path or consumer gets no asterisk, because it is no prefix. /app does not match /apple.</remarks>
     private static string FormatPrefix(string prefix) =>
         LineSanitizer.Sanitize(prefix) switch
         {
             ['/', ..] path => path.Contains(' ', StringComparison.Ordinal) ? $"'{path}'" : path,
+            var consumer when HasSlash(consumer) => consumer,
             var name => $"{name}*",
         };
 

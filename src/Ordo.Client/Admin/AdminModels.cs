@@ -11,9 +11,13 @@ public sealed record UserPermissions
     public IReadOnlyList<string> Read { get; init; } = [];
 
     /// <summary>
-    /// The name prefixes for which the user may request IDs, publish messages and acquire locks. This permission
-    /// includes <see cref="Read"/>.
+    /// The name prefixes for which the user may request IDs, publish messages, move consumers and acquire locks. This
+    /// permission includes <see cref="Read"/>.
     /// </summary>
+    /// <remarks>
+    /// "orders/billing" selects only the consumer "billing" of the topic "orders", and "orders/" selects all consumers
+    /// of that topic. With such an entry, the user also needs <see cref="Read"/> on the topic.
+    /// </remarks>
     public IReadOnlyList<string> Write { get; init; } = [];
 
     /// <summary>

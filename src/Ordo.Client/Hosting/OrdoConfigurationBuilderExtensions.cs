@@ -11,7 +11,8 @@ public static class OrdoConfigurationBuilderExtensions
     /// <remarks>
     /// With the path <c>/shop</c>, the node <c>/shop/Mail/Host</c> becomes the key <c>Mail:Host</c>. Its data is the
     /// value, in UTF-8. Each reload replaces all settings with an atomic read of the subtree, which can have up to
-    /// 3 MiB. During an outage, the last settings stay in effect. A failed reload is retried, and is written to the
+    /// 3 MiB and 12,000 nodes.
+    /// During an outage, the last settings stay in effect. A failed reload is retried, and is written to the
     /// client's log.
     /// </remarks>
     /// <param name="builder">The builder of the configuration.</param>

@@ -70,6 +70,10 @@ public static class OrdoLeaderServiceCollectionExtensions
     /// <c>ordo-consumers</c> reports a degraded status. The consumer waits for a missing topic, and reads a new or
     /// recreated topic from its first retained message.
     /// </para>
+    /// <para>
+    /// The user needs read permission on the topic, and write permission on <c>{topic}/{name}</c> and on the
+    /// dead-letter topic.
+    /// </para>
     /// </remarks>
     /// <param name="services">The application's services.</param>
     /// <param name="topic">The name of the topic.</param>

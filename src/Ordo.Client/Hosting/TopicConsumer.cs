@@ -129,7 +129,10 @@ internal sealed partial class TopicConsumer(
         return Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(origin)));
     }
 
-    /// <summary>Stores the offset. It retries during an outage, so that the message is not handled again.</summary>
+    /// <summary>
+    /// Stores the offset. It retries during an outage or while the permission is missing, so that the message is not
+    /// handled again.
+    /// </summary>
     private async Task CommitAsync(ITopic topic, TopicCursor cursor, CancellationToken termEnding)
     {
         while (true)
@@ -142,16 +145,19 @@ internal sealed partial class TopicConsumer(
                     .ConfigureAwait(false);
                 return;
             }
-            catch (OrdoException failure)
-                when (failure is OrdoUnavailableException or OrdoOutcomeUnknownException
-                    && !EndsTerm(failure, termEnding)
-                )
+            catch (OrdoException failure) when (CanCommitLater(failure) && !EndsTerm(failure, termEnding))
             {
                 // A shutdown ends the delay early, and the loop makes one last attempt.
                 await ReportAndBackOffAsync(failure, termEnding).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
+
+    private static bool CanCommitLater(OrdoException failure) =>
+        failure
+            is OrdoUnavailableException
+                or OrdoOutcomeUnknownException
+                or OrdoRejectedException { ErrorCode: OrdoErrorCode.Forbidden };
 
     private Task ReportAndBackOffAsync(Exception failure, CancellationToken termEnding)
     {

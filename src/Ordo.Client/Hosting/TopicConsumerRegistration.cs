@@ -9,8 +9,8 @@ internal sealed record TopicConsumerRegistration(
 )
 {
     /// <summary>
-    /// Starts with the topic, so that a permission on the topic covers the lock. The consumer's name has no colon, so
-    /// different consumers cannot have the same lock.
+    /// Members know this form, so that a permission on the consumer covers the lock. The consumer's name has no colon,
+    /// so different consumers cannot have the same lock.
     /// </summary>
     public string LockName => $"{Topic}:consumer:{Name}";
 

@@ -6,8 +6,8 @@ namespace Ordo.Client;
 /// <param name="IsChronological">Whether document dates must not decrease within a period.</param>
 /// <param name="Formats">All formats, oldest first. There is at least one.</param>
 /// <param name="Periods">
-/// The periods that the register knows, earliest first. With series, there is one entry for each series in a period,
-/// and only the last 10,000 entries are listed.
+/// The periods that the register knows, earliest first. With series, there is one entry for each series in a period.
+/// Only the last 10,000 entries are listed.
 /// </param>
 public sealed record RegisterInfo(
     NumberPeriod Period,

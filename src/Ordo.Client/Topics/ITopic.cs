@@ -214,6 +214,7 @@ public interface ITopic
     Task<bool> RemoveAsync(CancellationToken cancellationToken = default);
 
     /// <summary>Stores the offset of a named consumer in the cluster.</summary>
+    /// <remarks>The user needs read permission on the topic, and write permission on <c>TOPIC/CONSUMER</c>.</remarks>
     /// <param name="consumer">The name of the consumer, with the same rules as the name of a topic.</param>
     /// <param name="cursor">
     /// The next message to read, usually <see cref="TopicMessage.NextCursor"/>. Offset 0 removes the consumer.

@@ -81,6 +81,8 @@ public static class TopicExtensions
     /// about once a second, so the last messages can be delivered again after a crash. A new consumer starts at the
     /// first retained message. On a handle from <see cref="ITopic.WithFence"/>, the read fails with
     /// <see cref="OrdoErrorCode.StaleFencingToken"/> when it tries to store an offset after the lock is lost.
+    /// Without write permission on <c>TOPIC/CONSUMER</c>, it fails at that point with
+    /// <see cref="OrdoErrorCode.Forbidden"/>.
     /// </remarks>
     /// <param name="topic">The topic.</param>
     /// <param name="consumer">The name of the consumer, with the same rules as the name of a topic.</param>
@@ -133,25 +135,34 @@ public static class TopicExtensions
         }
         finally
         {
-            if (processed != committed)
-            {
-                // The read is already ending, and a lost lock must not hide the reason or prevent the cleanup.
-                await ((Task)TryCommitCursorAsync(topic, consumer, processed)).ConfigureAwait(
-                    ConfigureAwaitOptions.SuppressThrowing
-                );
-            }
-
             await stopSource.CancelAsync().ConfigureAwait(false);
             // An enumerator must not be disposed while MoveNextAsync is running.
             await ((Task)moveNext).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await messages.DisposeAsync().ConfigureAwait(false);
+            if (processed != committed)
+            {
+                await CommitLastCursorAsync(topic, consumer, processed).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private static async Task CommitLastCursorAsync(ITopic topic, string consumer, TopicCursor cursor)
+    {
+        try
+        {
+            await TryCommitCursorAsync(topic, consumer, cursor).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is not OrdoRejectedException { ErrorCode: OrdoErrorCode.Forbidden })
+        {
+            // The read is already ending, and a lost lock must not hide the reason. Only a missing permission is
+            // reported, because every short read would otherwise repeat the same messages without an error.
         }
     }
 
     /// <summary>
     /// Tries to store a consumer's offset. A failure does not end the read, because the offset can be stored later.
     /// </summary>
-    /// <exception cref="OrdoRejectedException">The fence is stale, so no later attempt can succeed.</exception>
+    /// <exception cref="OrdoRejectedException">The fence is stale, or the user may not move the consumer.</exception>
     private static async Task<bool> TryCommitCursorAsync(ITopic topic, string consumer, TopicCursor cursor)
     {
         try
@@ -161,7 +172,8 @@ public static class TopicExtensions
                 .ConfigureAwait(false);
             return true;
         }
-        catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.StaleFencingToken)
+        catch (OrdoRejectedException rejection)
+            when (rejection.ErrorCode is OrdoErrorCode.StaleFencingToken or OrdoErrorCode.Forbidden)
         {
             throw;
         }

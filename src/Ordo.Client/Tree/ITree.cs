@@ -44,7 +44,7 @@ public interface ITree
     /// <param name="path">The root of the subtree.</param>
     /// <param name="cancellationToken">Cancels the read.</param>
     /// <returns>The node and then its descendants, level by level. Empty if the node does not exist.</returns>
-    /// <exception cref="OrdoRejectedException">The subtree exceeds 3 MiB.</exception>
+    /// <exception cref="OrdoRejectedException">The subtree exceeds 3 MiB or 12,000 nodes.</exception>
     Task<IReadOnlyList<TreeNodeInfo>> GetSubtreeAsync(string path, CancellationToken cancellationToken = default);
 
     /// <summary>Creates a node.</summary>
@@ -124,7 +124,7 @@ public interface ITree
     Task DeleteRecursiveAsync(string path, CancellationToken cancellationToken = default);
 
     /// <summary>Executes operations as one transaction. If one of them fails, none takes effect.</summary>
-    /// <param name="operations">From 1 to 10,000 operations. Each sees the effects of those before it.</param>
+    /// <param name="operations">From 1 to 12,000 operations. Each sees the effects of those before it.</param>
     /// <param name="cancellationToken">Ends the wait. The transaction may still take effect.</param>
     /// <returns>One result for each operation.</returns>
     /// <exception cref="OrdoRejectedException">An operation failed. The message says which one.</exception>

@@ -45,8 +45,11 @@ public interface ILogBackend
     /// </summary>
     bool ShouldPublishStatus { get; }
 
+    /// <summary>How old a healthy peer's status can be when it reaches this member.</summary>
+    TimeSpan StatusDelay => TimeSpan.FromMilliseconds(100);
+
     /// <summary>
-    /// The entries that the member must apply in this step. The list is valid until <see cref="EndStep"/>.
+    /// The entries that the member may apply in this step. The list is valid until <see cref="EndStep"/>.
     /// </summary>
     List<RaftEntry> CommittedEntries { get; }
 
@@ -84,7 +87,12 @@ public interface ILogBackend
     void PersistCommitIndex();
 
     /// <summary>Reports confirmed read barriers to the read queue, and adds the snapshot I/O to the effects.</summary>
-    void EndStep(MemberEffects effects);
+    /// <param name="appliedCount">
+    /// How many of the <see cref="CommittedEntries"/> the member has applied. The backend must offer the others again,
+    /// and request the next step at once.
+    /// </param>
+    /// <param name="effects">The effects of this step.</param>
+    void EndStep(int appliedCount, MemberEffects effects);
 
     /// <summary>Reports a durable snapshot. The backend may discard the entries that it covers.</summary>
     /// <param name="index">The last entry that the snapshot covers.</param>

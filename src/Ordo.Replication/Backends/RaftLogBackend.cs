@@ -105,8 +105,8 @@ internal sealed class RaftLogBackend : ILogBackend
     {
         get
         {
-            var canForward = !IsLeader && !Raft.Leader.IsNone && _proposals.HasUnsentCommands;
-            var canPropose = CanAcceptCommands && _proposals.UnnumberedCount + _bufferedForwardedCommands.Count > 0;
+            var canForward = !IsLeader && !Raft.Leader.IsNone && _proposals.HasCommandsToSend;
+            var canPropose = CanAcceptCommands && (_proposals.CanNumberCommand || _bufferedForwardedCommands.Count > 0);
             if (canForward || (canPropose && !_isWaitingForGroupCommit) || CanRequestBarrier)
             {
                 return Now;
@@ -193,9 +193,10 @@ internal sealed class RaftLogBackend : ILogBackend
             Raft.DiscardReplicatedEntries();
         }
 
+        Raft.DiscardEntriesOverLimit();
         UpdateClusterTime(state);
         HoldOrProposeForwardedCommands(effects);
-        ProposeOrForwardLocalCommands(effects);
+        ProposeOrForwardLocalCommands(state, effects);
         if (CanRequestBarrier)
         {
             Raft.RequestReadBarrier(_reads.StartBarrier(Now));
@@ -247,8 +248,9 @@ internal sealed class RaftLogBackend : ILogBackend
 
     public void PersistCommitIndex() => Raft.RequestCommitIndexPersist();
 
-    public void EndStep(MemberEffects effects)
+    public void EndStep(int appliedCount, MemberEffects effects)
     {
+        Raft.DeferCommittedEntries(CommittedEntries.Count - appliedCount);
         foreach (var (barrierId, index) in _raftEffects.CompletedReadBarriers)
         {
             _reads.OnBarrierConfirmed(barrierId, index);
@@ -398,9 +400,10 @@ internal sealed class RaftLogBackend : ILogBackend
             waiting += forwarded.Commands.Count;
         }
 
-        if (!CanAcceptCommands || _bufferedForwardedCommands.Count >= MaxBufferedForwardMessages)
+        var isFull = _proposals.IsLimitedByWindow || _bufferedForwardedCommands.Count >= MaxBufferedForwardMessages;
+        if (!CanAcceptCommands || isFull)
         {
-            // Waiting for a larger batch is pointless if the commands will be rejected or the buffer is full. Reset the
+            // Waiting for a larger batch is pointless if the commands will be rejected or no more fit. Reset the
             // batching policy, so that it estimates the number of concurrent callers again.
             _groupCommitPolicy = new GroupCommitPolicy(Now);
         }
@@ -427,7 +430,7 @@ internal sealed class RaftLogBackend : ILogBackend
         _bufferedForwardedCommands.Clear();
     }
 
-    private void ProposeOrForwardLocalCommands(MemberEffects effects)
+    private void ProposeOrForwardLocalCommands(OrdoState state, MemberEffects effects)
     {
         var leader = Raft.Leader;
         if (leader.IsNone)
@@ -446,26 +449,26 @@ internal sealed class RaftLogBackend : ILogBackend
 
         if (leader == _selfId)
         {
-            ProposeLocalCommands();
+            ProposeLocalCommands(state, effects);
             return;
         }
 
         _bufferedForwardedCommands.Clear();
-        _proposals.NumberAndEncodeCommands(_stepTime.WallClockUnixMs);
+        _proposals.NumberAndEncodeCommands(_stepTime.WallClockUnixMs, state, effects);
         while (_proposals.TakeUnsentBatch(Now) is { } batch)
         {
             effects.MessagesToSend.Add((leader, batch));
         }
     }
 
-    private void ProposeLocalCommands()
+    private void ProposeLocalCommands(OrdoState state, MemberEffects effects)
     {
         if (_isWaitingForGroupCommit || !CanAcceptCommands)
         {
             return;
         }
 
-        _proposals.NumberAndEncodeCommands(_stepTime.WallClockUnixMs);
+        _proposals.NumberAndEncodeCommands(_stepTime.WallClockUnixMs, state, effects);
         while (_proposals.TakeUnsentBatch(Now) is { } batch)
         {
             if (Propose(_selfId, batch, rejectionReason: null) is { } rejection)

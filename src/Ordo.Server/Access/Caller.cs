@@ -211,6 +211,10 @@ internal sealed class Caller
     ) =>
         _authenticator is null ? null : await _authenticator.CatchUpAsync(timeout) ?? CheckPermission(permission, name);
 
+    /// <inheritdoc cref="Authenticator.CatchUpSharedAsync"/>
+    public async Task<OperationError?> CatchUpSharedAsync() =>
+        _authenticator is null ? null : await _authenticator.CatchUpSharedAsync();
+
     private AccessUser? FindUser(IReadOnlyList<AccessUser> users)
     {
         var lookup = _lastLookup;

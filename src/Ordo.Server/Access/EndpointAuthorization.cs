@@ -1,52 +1,37 @@
 using Microsoft.AspNetCore.Authorization;
-using Microsoft.AspNetCore.Authorization.Policy;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
-using Microsoft.Extensions.DependencyInjection;
+using Ordo.Client;
+using Ordo.Server.Operations;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.Access;
 
-/// <summary>Sets up authentication and authorization, and lets endpoints declare what they require.</summary>
+/// <summary>Lets endpoints declare what they require, and denies those that declare nothing.</summary>
+/// <remarks>
+/// ASP.NET Core's authentication and authorization are not used. They would create a service scope, a principal and a
+/// policy evaluation for each request, only to ask the <see cref="Caller"/>.
+/// </remarks>
 internal static class EndpointAuthorization
 {
-    public static void AddServices(IServiceCollection services)
-    {
-        // AddAuthentication would also add data protection, which writes key files that a member has no use for.
-        services.AddAuthenticationCore(authentication =>
-        {
-            authentication.AddScheme<CallerAuthenticationHandler>(
-                CallerAuthenticationHandler.SchemeName,
-                displayName: null
-            );
-            authentication.DefaultScheme = CallerAuthenticationHandler.SchemeName;
-        });
-        services.AddTransient<CallerAuthenticationHandler>();
+    private static readonly OperationError UndeclaredEndpointError = new(
+        OrdoErrorCode.Forbidden,
+        "No client may call this endpoint, because the server's code does not specify which permission "
+            + "the endpoint requires."
+    );
 
-        // The fallback policy denies access to every endpoint that declares no permission. The policy also runs for
-        // requests that match no route. It allows those requests, so that they receive status 404 or 405.
-        var fallback = new AuthorizationPolicyBuilder()
-            .RequireAssertion(context => ((HttpContext)context.Resource!).GetEndpoint() is not RouteEndpoint)
-            .Build();
-        services.AddAuthorizationBuilder().SetFallbackPolicy(fallback);
-        services.AddSingleton<IAuthorizationMiddlewareResultHandler, DenialResultHandler>();
+    /// <summary>Adds the middleware. It must follow routing and <see cref="CallerMiddleware"/>.</summary>
+    public static void Use(IApplicationBuilder app) => app.Use(next => context => AuthorizeAsync(context, next));
 
-        // By default, ASP.NET Core creates the evaluator and its dependencies for each request. They have no state, so
-        // a singleton is safe and saves those allocations.
-        services.AddSingleton<IPolicyEvaluator, PolicyEvaluator>();
-    }
-
-    /// <inheritdoc cref="AdmissionRequirement"/>
+    /// <inheritdoc cref="PermissionRequirement"/>
     public static TBuilder RequirePermission<TBuilder>(
         this TBuilder endpoint,
         Permission permission,
         Func<HttpContext, bool> isLocalRead
     )
         where TBuilder : IEndpointConventionBuilder =>
-        endpoint.RequireAuthorization(
-            new AuthorizationPolicy([new AdmissionRequirement(permission, isLocalRead)], authenticationSchemes: [])
-        );
+        endpoint.WithMetadata(new PermissionRequirement(permission, isLocalRead));
 
     /// <summary>
     /// Allows any authenticated user to call an endpoint, even while there is no quorum. Use this method only for
@@ -55,4 +40,34 @@ internal static class EndpointAuthorization
     public static TBuilder RequireAnyUser<TBuilder>(this TBuilder endpoint)
         where TBuilder : IEndpointConventionBuilder =>
         endpoint.RequirePermission(Permission.None, isLocalRead: _ => true);
+
+    private static Task AuthorizeAsync(HttpContext context, RequestDelegate next)
+    {
+        // A request that matches no route continues, so that it receives status 404 or 405.
+        if (context.GetEndpoint() is not RouteEndpoint { Metadata: var metadata })
+        {
+            return next(context);
+        }
+
+        if (metadata.GetMetadata<PermissionRequirement>() is { } requirement)
+        {
+            return CheckAsync(context, requirement, next);
+        }
+
+        return metadata.GetMetadata<IAllowAnonymous>() is null
+            ? DenialResponse.WriteAsync(context, UndeclaredEndpointError)
+            : next(context);
+    }
+
+    private static async Task CheckAsync(HttpContext context, PermissionRequirement requirement, RequestDelegate next)
+    {
+        if (await requirement.CheckAsync(context) is not { } denial)
+        {
+            await next(context);
+            return;
+        }
+
+        await PermissionRequirement.AuditIfAdministrativeAsync(context, denial);
+        await DenialResponse.WriteAsync(context, denial);
+    }
 }

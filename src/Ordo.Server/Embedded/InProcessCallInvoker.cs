@@ -30,7 +30,7 @@ internal sealed class InProcessCallInvoker(
 {
     private static readonly Task<Metadata> NoHeaders = Task.FromResult(Metadata.Empty);
 
-    private readonly OperationHost _host = new(member, requestTimeout, Memory: null, stopping);
+    private readonly OperationHost _host = new(member, requestTimeout, stopping);
 
     public override TResponse BlockingUnaryCall<TRequest, TResponse>(
         Method<TRequest, TResponse> method,
@@ -147,7 +147,7 @@ internal sealed class InProcessCallInvoker(
             deliversInline,
             async (replies, cancellation) =>
             {
-                using var context = new OperationCall(_host, Caller.System, options.Deadline ?? DateTime.MaxValue)
+                var context = new OperationCall(_host, Caller.System, options.Deadline ?? DateTime.MaxValue)
                 {
                     Cancellation = cancellation,
                     Trace = trace,

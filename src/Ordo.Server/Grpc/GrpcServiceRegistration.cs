@@ -46,13 +46,14 @@ internal static class GrpcServiceRegistration
         // the sequence, topic or lock is in the gRPC message, which has not been read yet.
         // Kestrel's body size limit is disabled, because it would end a long stream without a gRPC status. Each message
         // still has a size limit.
+        var noBodyLimit = new DisableRequestSizeLimitAttribute();
         routes
             .MapGrpcService<OperationService>()
             .RequirePermission(Permission.None, MayBeLocalRead)
-            .WithMetadata(new DisableRequestSizeLimitAttribute());
-        routes.MapGrpcService<HealthService>().AllowAnonymous();
-        routes.MapGrpcService<ReflectionServiceImpl>().AllowAnonymous();
-        routes.MapGrpcService<ReflectionV1ServiceImpl>().AllowAnonymous();
+            .WithMetadata(noBodyLimit);
+        routes.MapGrpcService<HealthService>().AllowAnonymous().WithMetadata(noBodyLimit);
+        routes.MapGrpcService<ReflectionServiceImpl>().AllowAnonymous().WithMetadata(noBodyLimit);
+        routes.MapGrpcService<ReflectionV1ServiceImpl>().AllowAnonymous().WithMetadata(noBodyLimit);
     }
 
     /// <summary>

@@ -27,8 +27,14 @@ internal sealed class OperationMethodProvider : IServiceMethodProvider<Operation
             CreateMarshaller<TReply>(rpc.OutputType)
         );
 
-    private static Marshaller<T> CreateMarshaller<T>(MessageDescriptor type) =>
-        new((message, context) => Serialize((IMessage)message!, context), context => (T)Parse(type, context));
+    private static Marshaller<T> CreateMarshaller<T>(MessageDescriptor type)
+    {
+        var parser = type.Parser.WithDiscardUnknownFields(true);
+        return new(
+            (message, context) => Serialize((IMessage)message!, context),
+            context => (T)Parse(type, parser, context)
+        );
+    }
 
     private static void Serialize(IMessage message, SerializationContext context)
     {
@@ -37,11 +43,11 @@ internal sealed class OperationMethodProvider : IServiceMethodProvider<Operation
         context.Complete();
     }
 
-    private static IMessage Parse(MessageDescriptor type, DeserializationContext context)
+    private static IMessage Parse(MessageDescriptor type, MessageParser parser, DeserializationContext context)
     {
         try
         {
-            return type.Parser.ParseFrom(context.PayloadAsReadOnlySequence());
+            return parser.ParseFrom(context.PayloadAsReadOnlySequence());
         }
         catch (InvalidProtocolBufferException)
         {

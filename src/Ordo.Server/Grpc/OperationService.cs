@@ -64,8 +64,18 @@ internal sealed class OperationService(OperationHost host)
     ) : IDuplexStream<TRequest, TReply>
         where TRequest : class
     {
-        public async ValueTask<TRequest?> ReadAsync() =>
-            await requests.MoveNext(CancellationToken.None) ? requests.Current : null;
+        public async ValueTask<TRequest?> ReadAsync()
+        {
+            try
+            {
+                return await requests.MoveNext(CancellationToken.None) ? requests.Current : null;
+            }
+            catch (InvalidOperationException) when (context.CancellationToken.IsCancellationRequested)
+            {
+                // The client has reset the stream. The gRPC library would log this exception as a server error.
+                throw new OperationCanceledException(context.CancellationToken);
+            }
+        }
 
         public Task WriteAsync(TReply reply, CancellationToken cancellation) => replies.WriteAsync(reply, cancellation);
 

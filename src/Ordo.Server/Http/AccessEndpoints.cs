@@ -68,7 +68,8 @@ internal static class AccessEndpoints
 [Description(
     "The permissions of a user. Each permission lists prefixes, and applies to the sequences, topics and locks "
         + "whose names start with one of those prefixes. A path such as /app applies to that node of the tree and "
-        + "its descendants. An empty prefix matches all names and paths."
+        + "its descendants. An empty prefix matches all names and paths. In `write`, orders/billing selects one "
+        + "consumer of the topic orders, and orders/ selects all of them."
 )]
 internal sealed record GrantBody(
     [property: Description("The SHA-256 hash of the user's token, as 64 hexadecimal digits.")]

@@ -5,7 +5,7 @@ namespace Ordo.Server.Http;
 /// <summary>Converts lease IDs, which are opaque strings in the REST API.</summary>
 internal static class LeaseIdText
 {
-    /// <summary>No lease has this ID, because lease IDs are log positions, which start at 1.</summary>
+    /// <summary>No lease has this ID, because lease IDs start at 1.</summary>
     private const ulong UnknownId = 0;
 
     public static string Format(ulong id) => id.ToString(CultureInfo.InvariantCulture);

@@ -89,6 +89,8 @@ internal static class MessageEndpoints
             );
         }
 
+        // Each line becomes a message of its own, with a copy of the content type.
+        RequestBody.Reserve(call.Request, MessageOperations.EstimateBytes(request.Publication));
         if (expectOffset is { } offset)
         {
             request.ExpectOffset = offset;
@@ -134,7 +136,8 @@ internal static class MessageEndpoints
             NotEmpty,
             Description(
                 "The name of a consumer. The cluster remembers how far each consumer has read. If you also "
-                    + "set `from`, the cluster records that the consumer has processed all earlier messages."
+                    + "set `from`, the cluster records that the consumer has processed all earlier messages. This "
+                    + "parameter needs the `write` permission on TOPIC/CONSUMER."
             )
         ]
             string? consumer,

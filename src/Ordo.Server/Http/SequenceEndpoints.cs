@@ -403,9 +403,7 @@ internal sealed record SequenceResponse(
         long? RemovedNext = null,
     [property: Description("The maximum length of a formatted number. Present only if there is a limit.")]
         long? MaxLength = null,
-    [property: Description(
-        "How many earlier entries are missing from `periods`, if any. With series, it lists at most 10,000."
-    )]
+    [property: Description("How many earlier entries are missing from `periods`, if any. It lists at most 10,000.")]
         long? OmittedPeriods = null
 )
 {

@@ -149,7 +149,7 @@ internal static class TopicEndpoints
 
     private static Task<NoContentResult> SetConsumerOffsetAsync(
         string name,
-        [Description("The consumer.")] string reader,
+        [Description("The consumer. The caller needs the `write` permission on TOPIC/CONSUMER.")] string reader,
         JsonBody<ConsumerOffsetBody> body,
         SessionHeaders session,
         RestCall call
@@ -176,7 +176,7 @@ internal static class TopicEndpoints
 
     private static Task<NoContentResult> RemoveConsumerAsync(
         string name,
-        [Description("The consumer.")] string reader,
+        [Description("The consumer. The caller needs the `write` permission on TOPIC/CONSUMER.")] string reader,
         SessionHeaders session,
         RestCall call
     ) =>

@@ -191,7 +191,7 @@ internal static class TreeEndpoints
         var creation = new TreeOperationBody(
             "create",
             GetNodePath(path, call),
-            Base64: await RequestBody.ReadAsync(call.Request, TreeRules.MaxDataBytes),
+            Base64: await ReadDataAsync(path, call),
             Mode: mode,
             Sequential: sequential,
             TtlMs: ttlMs
@@ -212,7 +212,7 @@ internal static class TreeEndpoints
         RestCall call
     )
     {
-        var data = await RequestBody.ReadAsync(call.Request, TreeRules.MaxDataBytes);
+        var data = await ReadDataAsync(path, call);
         var update = new TreeOperationBody("set", GetNodePath(path, call), Base64: data, ExpectVersion: expectVersion);
         var request = new TreeTransactionBody([update]).ToRequest(session);
         return await call.RunAsync(TreeOperations.Update, request, reply => NodeResponse.From(reply.Results[0]));
@@ -234,6 +234,18 @@ internal static class TreeEndpoints
         SessionHeaders session,
         RestCall call
     ) => call.RunAsync(TreeOperations.Update, body.Value.ToRequest(session), TreeTransactionResponse.From);
+
+    /// <summary>Reads the request body, unless the user may not write the node.</summary>
+    private static async Task<byte[]> ReadDataAsync(string? routeValue, RestCall call)
+    {
+        var caller = call.Request.HttpContext.GetCaller();
+        if (await TreeAuthorization.AuthorizeWriteAsync(caller, GetNodePath(routeValue, call)) is { } denial)
+        {
+            throw new BindingException(denial);
+        }
+
+        return await RequestBody.ReadAsync(call.Request, TreeRules.MaxDataBytes);
+    }
 
     /// <summary>Reads a node. It also sets the position header for a missing node, which a client can watch.</summary>
     private static async Task<OperationResult<NodeDescription>> FindNodeAsync(

@@ -9,7 +9,7 @@ namespace Ordo.Server.Http;
 
 [Description("A transaction on the tree.")]
 internal sealed record TreeTransactionBody(
-    [property: Description("From 1 to 10,000 operations. Each sees the effects of those before it.")]
+    [property: Description("From 1 to 12,000 operations. Each sees the effects of those before it.")]
         TreeOperationBody[] Operations,
     [property: Description(TreeTransactionBody.LeaseHelp)] string? Lease = null
 )

@@ -1,4 +1,4 @@
-using System.Text;
+using System.Buffers;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -36,10 +36,13 @@ internal sealed class MetricsEndpoint(RequestDelegate exporter)
         context.Request.Headers.AcceptEncoding = default;
         await exporter(context);
         context.Response.Body = originalBody;
-        await context.Response.WriteAsync(
-            Encoding
-                .UTF8.GetString(buffer.GetBuffer(), 0, (int)buffer.Length)
-                .Replace("{} ", " ", StringComparison.Ordinal)
-        );
+        var text = buffer.GetBuffer().AsSpan(0, (int)buffer.Length);
+        while (text.IndexOf("{} "u8) is >= 0 and var braces)
+        {
+            context.Response.BodyWriter.Write(text[..braces]);
+            text = text[(braces + "{}".Length)..];
+        }
+
+        context.Response.BodyWriter.Write(text);
     }
 }

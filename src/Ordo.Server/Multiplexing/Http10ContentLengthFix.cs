@@ -51,6 +51,4 @@ internal static class Http10ContentLengthFix
             ? Encoding.Latin1.GetBytes(text.Insert(headersStart, "Content-Length: 0\r\nConnection: close\r\n"))
             : null;
     }
-
-    private sealed record DuplexPipe(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }

@@ -1,9 +1,9 @@
-using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
+using Ordo.Server.Admission;
 
 namespace Ordo.Server.Multiplexing;
 
@@ -13,9 +13,9 @@ namespace Ordo.Server.Multiplexing;
 /// The endpoint that owns the socket then serves HTTP/1.1, and passes connections that start with the HTTP/2 preface to
 /// a <see cref="ConnectionHandoffEndPoint"/>.
 /// </remarks>
-internal sealed class MultiProtocolPort(ConnectionLimiter limiter, ConnectionLimiter pendingLimiter, TimeProvider clock)
+internal sealed class MultiProtocolPort(TimeProvider clock)
 {
-    private readonly ProtocolDetector _protocolDetector = new(pendingLimiter, clock);
+    private readonly ProtocolDetector _protocolDetector = new(clock);
 
     public long ProtocolDetectionTimeoutCount => _protocolDetector.TimedOutCount;
 
@@ -23,12 +23,11 @@ internal sealed class MultiProtocolPort(ConnectionLimiter limiter, ConnectionLim
     public static void AddServices(IServiceCollection services) =>
         services
             .AddSingleton<IConnectionListenerFactory, ConnectionHandoffEndPoint.ListenerFactory>()
-            .AddSingleton<IConnectionListenerFactory, ConnectionLimitedEndPoint.ListenerFactory>();
+            .AddSingleton<IConnectionListenerFactory, AdmittingEndPoint.ListenerFactory>();
 
     /// <summary>Listens for both protocols. The port uses cleartext if <paramref name="tls"/> is null.</summary>
-    public void Listen(KestrelServerOptions kestrel, IPEndPoint address, TlsHandshakeCallbackOptions? tls = null)
+    public void Listen(KestrelServerOptions kestrel, AdmittingEndPoint port, TlsHandshakeCallbackOptions? tls = null)
     {
-        var port = new ConnectionLimitedEndPoint(address.Address, address.Port, limiter);
         if (tls is null)
         {
             ListenCleartext(kestrel, port);
@@ -41,13 +40,18 @@ internal sealed class MultiProtocolPort(ConnectionLimiter limiter, ConnectionLim
             listen.Protocols = HttpProtocols.Http1AndHttp2;
             listen.Use(next => connection => CleartextRejection.ServeAsync(connection, next, clock));
             listen.UseHttps(tls);
+            ConnectionMiddleware.UseMetering(listen);
         });
     }
 
-    private void ListenCleartext(KestrelServerOptions kestrel, ConnectionLimitedEndPoint port)
+    private void ListenCleartext(KestrelServerOptions kestrel, AdmittingEndPoint port)
     {
         var handoff = new ConnectionHandoffEndPoint(port);
-        kestrel.Listen(handoff, listen => listen.Protocols = HttpProtocols.Http2);
+        kestrel.Listen(handoff, listen =>
+        {
+            listen.Protocols = HttpProtocols.Http2;
+            ConnectionMiddleware.UseMetering(listen);
+        });
         kestrel.Listen(port, listen =>
         {
             listen.Protocols = HttpProtocols.Http1;

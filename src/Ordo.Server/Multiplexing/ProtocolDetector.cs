@@ -7,10 +7,9 @@ namespace Ordo.Server.Multiplexing;
 
 /// <summary>Detects the protocol of a connection from its first bytes, without consuming them.</summary>
 /// <remarks>
-/// Detection fails if too few bytes arrive within <see cref="DetectionTimeout"/>, if too many connections are already
-/// waiting, or if the server stops.
+/// Detection fails if too few bytes arrive within <see cref="DetectionTimeout"/>, or if the server stops.
 /// </remarks>
-internal sealed class ProtocolDetector(ConnectionLimiter limiter, TimeProvider clock)
+internal sealed class ProtocolDetector(TimeProvider clock)
 {
     /// <summary>
     /// How long a new connection may take to send its first bytes. It equals the timeout for request headers. A client
@@ -32,9 +31,7 @@ internal sealed class ProtocolDetector(ConnectionLimiter limiter, TimeProvider c
             var protocol = connection.Transport.Input.TryRead(out var read)
                 ? PeekProtocol(connection.Transport.Input, read)
                 : DetectedProtocol.Undetermined;
-            return protocol is DetectedProtocol.Undetermined
-                ? await DetectWithinPendingLimitAsync(connection)
-                : protocol;
+            return protocol is DetectedProtocol.Undetermined ? await WaitForBytesAndDetectAsync(connection) : protocol;
         }
         catch (Exception exception) when (exception is ConnectionResetException or ConnectionAbortedException)
         {
@@ -73,26 +70,9 @@ internal sealed class ProtocolDetector(ConnectionLimiter limiter, TimeProvider c
         }
     }
 
-    private async ValueTask<DetectedProtocol> DetectWithinPendingLimitAsync(ConnectionContext connection)
+    private async ValueTask<DetectedProtocol> WaitForBytesAndDetectAsync(ConnectionContext connection)
     {
         using var timeoutSource = new CancellationTokenSource(DetectionTimeout, clock);
-        try
-        {
-            return limiter.TryAcquireSlot()
-                ? await WaitForBytesAndDetectAsync(connection, timeoutSource)
-                : DetectedProtocol.Undetermined;
-        }
-        finally
-        {
-            limiter.ReleaseSlot();
-        }
-    }
-
-    private async ValueTask<DetectedProtocol> WaitForBytesAndDetectAsync(
-        ConnectionContext connection,
-        CancellationTokenSource timeoutSource
-    )
-    {
         var stopping = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested
             ?? CancellationToken.None;
         await using var stopRegistration = stopping.UnsafeRegister(

@@ -43,7 +43,6 @@ internal static class CheckpointOperations
         Target = request => request.Topic,
         Validate = request => TopicRules.ValidateName(request.Topic),
         Read = ReadPart,
-        ReservesMemory = true,
         Errors = [TopicNotFound, CheckpointNotFound],
     };
 
@@ -77,38 +76,50 @@ internal static class CheckpointOperations
             );
     }
 
+    /// <summary>Sends the parts of the newest checkpoint.</summary>
+    /// <remarks>
+    /// Each part is looked up again. If a download kept a reference to the checkpoint, clients that stop reading could
+    /// keep any number of replaced checkpoints in memory.
+    /// </remarks>
     private static async IAsyncEnumerable<OperationResult<CheckpointPart>> DownloadAsync(
         GetTopicRequest request,
         OperationCall call,
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
-        var checkpoint = await call.ReadAsync(Permission.Read, request.Name, request.Level, state =>
-            Find(request.Name, offset: 0, state)
+        var part = await call.ReadAsync(Permission.Read, request.Name, request.Level, state =>
+            ReadPart(new LoadCheckpointRequest { Topic = request.Name }, state)
         );
-        if (checkpoint.IsError)
+        var sentCount = 0;
+        while (!part.IsError)
         {
-            yield return checkpoint.Error;
-            yield break;
-        }
+            var current = part.Value;
+            yield return current;
+            sentCount++;
+            if (sentCount == current.Parts)
+            {
+                yield break;
+            }
 
-        // The member sends one part at a time, so reserve only enough memory for the largest part.
-        var parts = Enumerable
-            .Range(0, checkpoint.Value.Parts.Count)
-            .Select(index => ToPart(checkpoint.Value, index))
-            .ToList();
-        if (call.ReserveMemory(parts.MaxBy(part => part.Data.Length)!) is { } busy)
-        {
-            yield return busy;
-            yield break;
-        }
-
-        foreach (var part in parts)
-        {
             cancellation.ThrowIfCancellationRequested();
-            yield return part;
+            part = await call.ReadAgainAsync(state => ReadLaterPart(request.Name, current, sentCount, state));
         }
+
+        yield return part.Error;
     }
+
+    private static OperationResult<CheckpointPart> ReadLaterPart(
+        string topic,
+        CheckpointPart previous,
+        int index,
+        IStateView state
+    ) =>
+        state.Topics.FindCheckpoint(topic, previous.Offset) is { } checkpoint && checkpoint.TopicId == previous.TopicId
+            ? ToPart(checkpoint, index)
+            : new OperationError(
+                CheckpointNotFound,
+                $"The checkpoint of topic '{topic}' was replaced or removed during the download. Download it again."
+            );
 
     /// <param name="offset">The offset of the checkpoint, or 0 for the newest one.</param>
     private static OperationResult<TopicCheckpoint> Find(string topic, long offset, IStateView state)
@@ -119,7 +130,7 @@ internal static class CheckpointOperations
         }
 
         var location = offset == 0 ? "" : $" at offset {offset}";
-        return state.Topics.Find(topic) is null
+        return !state.Topics.Contains(topic)
             ? CommandErrors.TopicNotFound(topic)
             : new OperationError(CheckpointNotFound, $"The topic '{topic}' has no checkpoint{location}.");
     }
@@ -131,6 +142,6 @@ internal static class CheckpointOperations
             Offset = checkpoint.LastCoveredOffset,
             Parts = (uint)checkpoint.Parts.Count,
             Data = UnsafeByteOperations.UnsafeWrap(checkpoint.Parts[index]),
-            TotalBytes = checkpoint.Parts.Sum(part => (long)part.Length),
+            TotalBytes = checkpoint.Parts.TotalBytes,
         };
 }

@@ -282,8 +282,14 @@ internal static class CommandErrors
             ),
             CommandStatus.FormatLimitExceeded => new(
                 OrdoErrorCode.FormatImmutable,
-                $"The sequence '{name}' has used {SeriesRules.MaxFormatsPerRegister} formats, which is the limit for a "
-                    + "sequence with series. Create another sequence with the new format."
+                $"The sequence '{name}' would have too many formats. The limit is {RegisterRules.MaxFormatHistory}, "
+                    + $"or {SeriesRules.MaxFormatsPerRegister} for a sequence with series. Create another sequence "
+                    + "with the new format."
+            ),
+            CommandStatus.TooManyVoidedNumbers => new(
+                OrdoErrorCode.RegisterQuotaExceeded,
+                $"A period of '{name}' cannot store more than {RegisterRules.MaxVoidedNumbersPerPeriod} void numbers. "
+                    + $"Run 'ordo seq register {name} --archive FILE', and note in that file that this number is void."
             ),
             CommandStatus.FormatImmutable => new(
                 OrdoErrorCode.FormatImmutable,
@@ -317,6 +323,11 @@ internal static class CommandErrors
             CommandStatus.LeaseNotFound or CommandStatus.StaleConnection => LeaseNotFound,
             CommandStatus.LockHeld => LockHeld(name),
             CommandStatus.LockNotHeld => LockNotHeld(name),
+            CommandStatus.TooManyLockClaims => new(
+                OrdoErrorCode.LockQuotaExceeded,
+                $"A lease can hold or wait for at most {LockRules.MaxClaimsPerLease} locks. Release some of them, or "
+                    + "use another lease."
+            ),
             CommandStatus.StaleFencingToken => StaleFencingToken(command!.Fence),
 
             // The tree.
@@ -426,14 +437,10 @@ internal static class CommandErrors
 
     private static OperationError Forbidden(Command command)
     {
-        // Creating or changing a sequence or topic needs the admin permission, so the error must say "admin".
-        // RequiredPermission says "write" for these commands, but that suffices only if the command changes nothing.
-        var isDeclaration = command is CreateSequenceCommand or CreateRegisterCommand or SetTopicCommand;
-        return Caller.CreateForbiddenError(
-            "The user",
-            isDeclaration ? Permission.Admin : command.RequiredPermission,
-            command.TargetName
-        );
+        // The command passed the early check, so a permission or a resource was removed since. The result does not say
+        // which permission is missing, so name the stronger one.
+        var (permission, name) = command.ExtraPermission ?? (command.RequiredPermission, command.TargetName);
+        return Caller.CreateForbiddenError("The user", permission, name);
     }
 
     private static OperationError Quota(ExceededQuota exceeded, Command? command, string name)

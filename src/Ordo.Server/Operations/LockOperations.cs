@@ -116,7 +116,7 @@ internal static class LockOperations
             name,
             LockWaiterChanged.GetWaitKey(name, leaseId),
             waitMs,
-            state => FindClaim(state, name, leaseId),
+            state => FindClaim(state, name, leaseId, call.Caller.User),
             isFinal: claim => claim.IsGranted || claim.RequestPosition != requestPosition
         );
         if (found.Error is { Code: LeaseNotFound })
@@ -154,6 +154,7 @@ internal static class LockOperations
     {
         var undo = new WithdrawLockClaimCommand(command.LockName, command.LeaseId, requestPosition);
         var cleanup = call.Host.Cleanup.SubmitUntilAppliedAsync(undo);
+        call.Memory?.RemainingWork = cleanup;
         await cleanup
             .WaitAsync(call.Host.RequestTimeout, call.Clock)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -172,15 +173,14 @@ internal static class LockOperations
             request.Name,
             LockWaiterChanged.GetWaitKey(request.Name, request.Lease),
             request.WaitMs,
-            state => FindClaim(state, request.Name, request.Lease),
+            state => FindClaim(state, request.Name, request.Lease, call.Caller.User),
             isFinal: claim => claim.IsGranted
         );
         return found.IsError ? found.Error : new LockGrant { Token = found.Value.Token };
     }
 
-    private static async Task<OperationResult<LockStatus>> GetAsync(GetLockRequest request, OperationCall call)
-    {
-        var found = await call.ReadUntilAsync<LockStatus>(
+    private static Task<OperationResult<LockStatus>> GetAsync(GetLockRequest request, OperationCall call) =>
+        call.ReadUntilAsync<LockStatus>(
             request.Name,
             LockHoldersChanged.GetWaitKey(request.Name),
             request.WaitMs,
@@ -190,22 +190,26 @@ internal static class LockOperations
                     : new LockStatus { Name = request.Name },
             isFinal: status => !status.Holders.Select(holder => holder.Token).SequenceEqual(request.KnownTokens)
         );
-        return !found.IsError && call.ReserveMemory(found.Value) is { } busy ? busy : found;
-    }
 
-    private static OperationResult<LockClaim> FindClaim(IStateView state, string name, ulong leaseId)
+    private static OperationResult<LockClaim> FindClaim(IStateView state, string name, ulong leaseId, AccessUser? user)
     {
-        if (state.Leases.Find(leaseId) is not { IsRevoked: false })
+        if (state.Leases.Find(leaseId) is not { IsRevoked: false } lease)
         {
             return CommandErrors.LeaseNotFound;
         }
 
-        return state.Locks.FindClaim(name, leaseId) is { } claim ? claim : CommandErrors.LockNotHeld(name);
+        if (state.Locks.FindClaim(name, leaseId) is { } claim)
+        {
+            return claim;
+        }
+
+        // Readers of a lock may see its holders and waiters, but must not learn which other leases exist.
+        var isForeignLease = user is not null && lease.OwnerUserId != user.Id;
+        return isForeignLease ? CommandErrors.LeaseNotFound : CommandErrors.LockNotHeld(name);
     }
 
-    private static async Task<OperationResult<ListLocksReply>> ListAsync(ListRequest request, OperationCall call)
-    {
-        var found = await call.ReadAsync<ListLocksReply>(Permission.Read, request.Prefix, request.Level, state =>
+    private static async Task<OperationResult<ListLocksReply>> ListAsync(ListRequest request, OperationCall call) =>
+        await call.ReadAsync<ListLocksReply>(Permission.Read, request.Prefix, request.Level, state =>
         {
             var page = GetPage(
                 request,
@@ -217,8 +221,6 @@ internal static class LockOperations
                 Locks = { page.Select(item => ToStatus(item, maxHolders: 1, maxWaiters: 0, state, call)) },
             };
         });
-        return !found.IsError && call.ReserveMemory(found.Value) is { } busy ? busy : found;
-    }
 
     private static LockStatus ToStatus(
         LockDescription description,

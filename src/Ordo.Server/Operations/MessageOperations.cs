@@ -1,6 +1,6 @@
-using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Ordo.Protocol.V1;
+using Ordo.Server.Admission;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 using static Ordo.Client.OrdoErrorCode;
@@ -16,6 +16,8 @@ internal static class MessageOperations
     /// longer.
     /// </summary>
     public const int MaxWaitMs = 5 * 60 * 1000;
+
+    private const int MessageObjectBytes = 160;
 
     public static readonly CommandOperation<PublishRequest, PublishReply> Publish = new(
         Topics.Descriptor,
@@ -70,7 +72,7 @@ internal static class MessageOperations
         Target = request => request.Topic,
         Level = request => request.Level,
         Validate = request => MessageRead.From(request).Validate(),
-        Run = SubscribeAsync,
+        Run = (request, call, cancellation) => new Subscription(request, call).RunAsync(cancellation),
         Errors = [TopicNotFound, OffsetOutOfRange, TopicQuotaExceeded, OutcomeUnknown, StaleFencingToken],
     };
 
@@ -78,7 +80,7 @@ internal static class MessageOperations
     {
         ToCommand = request => new SkipMessageCommand(request.Topic, request.Offset, request.TopicId),
         Session = request => request.Session,
-        Errors = [TopicNotFound, MessageNotFound, CheckpointOutdated],
+        Errors = [TopicNotFound, MessageNotFound, CheckpointOutdated, TopicQuotaExceeded],
     };
 
     public static PublishCommand ToPublishCommand(NextItem item) =>
@@ -89,6 +91,11 @@ internal static class MessageOperations
             item.Key,
             item.HasExpectOffset ? item.ExpectOffset : null
         );
+
+    /// <summary>Returns how much memory messages hold until they have been published.</summary>
+    public static long EstimateBytes(Publication publication) =>
+        (CallMemory.CopiesPerMessage * (long)publication.CalculateSize())
+        + (publication.Messages.Count * MessageObjectBytes);
 
     private static PublishCommand ToPublishCommand(
         string topic,
@@ -123,7 +130,7 @@ internal static class MessageOperations
             return denial;
         }
 
-        return !frame.IsError && call.ReserveMemory(frame.Value) is { } busy ? busy : frame;
+        return frame;
     }
 
     /// <summary>Waits for a new message in a topic. Returns a reply without messages if none arrives in time.</summary>
@@ -142,9 +149,7 @@ internal static class MessageOperations
         using var timeout = new TimeoutSource(TimeSpan.FromMilliseconds(waitMs), call.Clock, call.Cancellation);
         try
         {
-            var reader = new TopicReader(call.Member, read.Topic, cursor, call.Timeout);
-            var outcome = await reader.WaitForNextPageAsync(timeout.Token, read.Limit);
-            return outcome.Failure is { } failure ? OperationError.From(failure) : ToFrame(outcome.Value!, read.Topic);
+            return await (read with { Cursor = cursor }).WaitForFrameAsync(call, waitsForTopic: false, timeout.Token);
         }
         catch (OperationCanceledException)
         {
@@ -152,75 +157,10 @@ internal static class MessageOperations
         }
     }
 
-    private static async IAsyncEnumerable<OperationResult<MessageFrame>> SubscribeAsync(
-        SubscribeRequest request,
-        OperationCall call,
-        [EnumeratorCancellation] CancellationToken cancellation
-    )
-    {
-        var read = MessageRead.From(request);
-        var start = await read.StartAsync(call);
-        if (start.IsError)
-        {
-            yield return start.Error;
-            yield break;
-        }
-
-        var (cursor, page, _) = start.Value;
-        var mustCreateConsumer = false;
-        if (page is { Kind: TopicPageKind.TopicNotFound } && request.WaitForTopic && cursor.IsAtStartWithoutTopicId)
-        {
-            page = null;
-            mustCreateConsumer = read.Consumer is not null;
-        }
-
-        if (page is null && request.ConfirmStart)
-        {
-            yield return ToEmptyFrame(cursor);
-        }
-        else if (page is null && request.Next == 0 && read.Consumer is null)
-        {
-            // The client expects no particular offset, so use 0, which means "the oldest available message". A fixed
-            // offset would fail the stream if retention deleted that message before the next read.
-            cursor = cursor with { NextOffset = 0 };
-        }
-
-        var reader = new TopicReader(call.Member, read.Topic, page?.NextCursor ?? cursor, call.Timeout)
-        {
-            WaitsForTopicCreation = request.WaitForTopic,
-        };
-        while (true)
-        {
-            if (mustCreateConsumer && page is { Messages: [var first, ..] })
-            {
-                mustCreateConsumer = false;
-                if (await read.StoreConsumerOffsetAsync(new TopicCursor(page.TopicId, first.Offset), call) is { } error)
-                {
-                    yield return error;
-                    yield break;
-                }
-            }
-
-            if (page is not null)
-            {
-                var frame = ToFrame(page, read.Topic);
-                using var memory = frame.IsError ? null : await call.WaitForMemoryAsync(frame.Value, cancellation);
-                yield return frame;
-            }
-
-            var outcome = await reader.WaitForNextPageAsync(cancellation);
-            page = outcome.Value;
-            if (outcome.Failure is { } failure)
-            {
-                yield return OperationError.From(failure);
-            }
-        }
-    }
-
-    private static MessageFrame ToEmptyFrame(TopicCursor cursor) =>
+    public static MessageFrame ToEmptyFrame(TopicCursor cursor) =>
         new() { TopicId = cursor.TopicId, Next = cursor.NextOffset };
 
-    private static OperationResult<MessageFrame> ToFrame(TopicPage page, string topic) =>
+    public static OperationResult<MessageFrame> ToFrame(TopicPage page, string topic) =>
         page.Kind switch
         {
             TopicPageKind.TopicNotFound => CommandErrors.TopicNotFound(topic),

@@ -1,4 +1,5 @@
 using Ordo.Protocol.V1;
+using Ordo.Server.Admission;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.Operations;
@@ -12,6 +13,9 @@ namespace Ordo.Server.Operations;
 /// </param>
 internal sealed record MessageRead(string Topic, TopicCursor Cursor, string? Consumer, int Limit, ReadLevel Level)
 {
+    /// <summary>The most memory that a message of a page needs besides its data.</summary>
+    private const int StoredMessageBytes = 512;
+
     public static MessageRead From(ReadMessagesRequest request) =>
         new(
             request.Topic,
@@ -38,6 +42,17 @@ internal sealed record MessageRead(string Topic, TopicCursor Cursor, string? Con
     /// <summary>Authorizes the caller, reads the first page, and creates the consumer or stores its offset.</summary>
     public async Task<OperationResult<Start>> StartAsync(OperationCall call)
     {
+        if (Consumer is not null)
+        {
+            // Check even if this read stores nothing. Otherwise, a client would process messages that it cannot
+            // acknowledge.
+            var (permission, name) = ConsumerAccess.GetRequiredPermission(Topic, Consumer);
+            if (await call.Caller.CheckPermissionCatchingUpIfDeniedAsync(permission, name) is { } denial)
+            {
+                return denial;
+            }
+        }
+
         var start = await call.ReadAsync(Permission.Read, Topic, Level, FindStart);
         if (Level == ReadLevel.Local && MayBeAheadOfMember(start.Value?.Page))
         {
@@ -59,6 +74,15 @@ internal sealed record MessageRead(string Topic, TopicCursor Cursor, string? Con
             return start;
         }
 
+        // The page stays in memory while the command waits.
+        if (
+            call.Memory?.TryHoldReply(page?.Messages.Sum(message => StoredMessageBytes + message.Data.Length) ?? 0)
+            == false
+        )
+        {
+            return AdmissionControl.BusyError;
+        }
+
         return await StoreConsumerOffsetAsync(cursor, call) is { } error ? error : start;
     }
 
@@ -71,6 +95,28 @@ internal sealed record MessageRead(string Topic, TopicCursor Cursor, string? Con
         return stored.Error;
     }
 
+    /// <summary>Waits for messages at the cursor. Returns them, or the reason why reading cannot continue.</summary>
+    /// <remarks>This reads local state, which is never older than what <see cref="StartAsync"/> has read.</remarks>
+    /// <param name="waitsForTopic">Whether a read from the start waits for a missing topic to be created.</param>
+    public async Task<OperationResult<MessageFrame>> WaitForFrameAsync(
+        OperationCall call,
+        bool waitsForTopic,
+        CancellationToken cancellation
+    )
+    {
+        var cursor = Cursor;
+        var outcome = await call.Member.WaitForValueAsync(Topic, ReadPage, local: true, call.Timeout, cancellation);
+        return outcome.Failure is { } failure
+            ? OperationError.From(failure)
+            : MessageOperations.ToFrame(outcome.Value!, Topic);
+
+        TopicPage? ReadPage(IStateView state)
+        {
+            cursor = state.Topics.BindCursorToTopicId(Topic, cursor);
+            return waitsForTopic && cursor.IsAtStartWithoutTopicId ? null : state.Topics.ReadPage(Topic, cursor, Limit);
+        }
+    }
+
     private bool MayBeAheadOfMember(TopicPage? page) =>
         !Cursor.IsAtStartWithoutTopicId
         && page
@@ -80,7 +126,8 @@ internal sealed record MessageRead(string Topic, TopicCursor Cursor, string? Con
     private OperationResult<Start> FindStart(IStateView state)
     {
         var cursor = state.Topics.BindCursorToTopicId(Topic, Cursor);
-        var topic = cursor.NextOffset == 0 || Consumer is not null ? state.Topics.Find(Topic) : null;
+        string[] consumers = Consumer is null ? [] : [Consumer];
+        var topic = cursor.NextOffset == 0 || Consumer is not null ? state.Topics.Find(Topic, consumers) : null;
         long storedOffset = 0;
         var isNewConsumer =
             Consumer is not null && topic?.NextOffsetByConsumer.TryGetValue(Consumer, out storedOffset) == false;

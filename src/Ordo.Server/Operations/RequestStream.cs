@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Ordo.Client;
 using Ordo.Protocol.V1;
 using Ordo.Replication;
+using Ordo.Server.Admission;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.Operations;
@@ -38,12 +39,19 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
     private const int MaxItemsPerReplyFrame = 1024;
     private const int MaxFormattedCharsPerReplyFrame = 1 << 20;
 
+    /// <summary>The memory of a command with a name and a key, or of a reply with an error message.</summary>
+    private const int BytesPerItem = 1024;
+
+    /// <summary>The memory of the longest formatted number, as a string and on the wire.</summary>
+    private const int BytesPerNumber = 400;
+
+    /// <summary>Completes when the stream accepts no more items, and the member holds none of its commands.</summary>
+    private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly SemaphoreSlim _outstandingItemSemaphore = new(MaxOutstandingItems);
     private readonly SemaphoreSlim _sendSignal = new(0);
     private readonly Lock _lock = new();
-    private readonly Queue<NextReplyFrame> _fullReplyFrames = new();
-    private NextReplyFrame _currentReplyFrame = new();
-    private int _currentFrameFormattedChars;
+    private readonly Queue<ReplyBatch> _fullBatches = new();
+    private ReplyBatch _currentBatch = new();
     private int _itemsAwaitingResultCount;
     private bool _hasStoppedAcceptingRequests;
 
@@ -52,8 +60,24 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
     /// When the member stops, every item that was submitted still gets its reply. The client can therefore conclude
     /// that an item without a reply was not executed.
     /// </remarks>
-    public static Task<OperationError?> RunAsync(IDuplexStream<NextFrame, NextReplyFrame> stream, OperationCall call) =>
-        new RequestStream(stream, call).RunAsync();
+    public static async Task<OperationError?> RunAsync(
+        IDuplexStream<NextFrame, NextReplyFrame> stream,
+        OperationCall call
+    )
+    {
+        var requests = new RequestStream(stream, call);
+
+        // A client that resets the stream does not take its commands back.
+        call.Memory?.RemainingWork = requests._drained.Task;
+        try
+        {
+            return await requests.RunAsync();
+        }
+        finally
+        {
+            requests.StopAcceptingRequests();
+        }
+    }
 
     private async Task<OperationError?> RunAsync()
     {
@@ -94,7 +118,6 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
 
     private async Task<OperationError?> ReceiveRequestsAsync()
     {
-        var (caller, cancellation) = (call.Caller, call.Cancellation);
         while (await stream.ReadAsync() is { } frame)
         {
             if (frame.Items.Count > MaxItemsPerRequestFrame)
@@ -105,32 +128,38 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
                 );
             }
 
-            var hasTriedToCatchUp = false;
-            OperationError? catchUpError = null;
-            foreach (var item in frame.Items)
-            {
-                await _outstandingItemSemaphore.WaitAsync(cancellation);
-                var fence = FenceParser.Parse(RequestFields.NullIfEmpty(item.Fence));
-                var command = fence.Value is null ? ToCommand(item) : ToCommand(item) with { Fence = fence.Value };
-                var (permission, name) = (command.RequiredPermission, command.TargetName);
-                var denial = caller.CheckPermission(permission, name);
-                if (denial is not null && !hasTriedToCatchUp)
-                {
-                    denial = await caller.CheckPermissionCatchingUpIfDeniedAsync(permission, name);
-                    hasTriedToCatchUp = true; // Refresh the user list only once for all items of a frame.
-                    catchUpError = denial?.Code == OrdoErrorCode.Unavailable ? denial : null;
-                }
-                else if (denial is not null)
-                {
-                    denial = catchUpError ?? denial;
-                }
-
-                SubmitItem(frame, item, command, denial ?? Validate(item) ?? fence.Error);
-            }
+            await SubmitFrameAsync(frame);
         }
 
         StopAcceptingRequests();
         return null;
+    }
+
+    private async ValueTask SubmitFrameAsync(NextFrame frame)
+    {
+        var (caller, cancellation) = (call.Caller, call.Cancellation);
+        var hasTriedToCatchUp = false;
+        OperationError? catchUpError = null;
+        foreach (var item in frame.Items)
+        {
+            await _outstandingItemSemaphore.WaitAsync(cancellation);
+            var fence = FenceParser.Parse(RequestFields.NullIfEmpty(item.Fence));
+            var command = fence.Value is null ? ToCommand(item) : ToCommand(item) with { Fence = fence.Value };
+            var (permission, name) = (command.RequiredPermission, command.TargetName);
+            var denial = caller.CheckPermission(permission, name);
+            if (denial is not null && !hasTriedToCatchUp)
+            {
+                denial = await caller.CheckPermissionCatchingUpIfDeniedAsync(permission, name);
+                hasTriedToCatchUp = true; // Refresh the user list only once for all items of a frame.
+                catchUpError = denial?.Code == OrdoErrorCode.Unavailable ? denial : null;
+            }
+            else if (denial is not null)
+            {
+                denial = catchUpError ?? denial;
+            }
+
+            SubmitItem(frame, item, command, denial ?? Validate(item) ?? fence.Error);
+        }
     }
 
     /// <summary>Ignores further items. The stream ends once all earlier items have their reply.</summary>
@@ -139,10 +168,29 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
         lock (_lock)
         {
             _hasStoppedAcceptingRequests = true;
+            SignalIfDrained();
         }
 
         _sendSignal.Release();
     }
+
+    private void SignalIfDrained()
+    {
+        if (_hasStoppedAcceptingRequests && _itemsAwaitingResultCount == 0)
+        {
+            _drained.TrySetResult();
+        }
+    }
+
+    /// <summary>Returns how much memory an item holds until its reply has been sent.</summary>
+    private static long EstimateBytes(NextItem item, Command command) =>
+        item switch
+        {
+            { Publication: { } publication } => BytesPerItem + MessageOperations.EstimateBytes(publication),
+            { Issue: { } issue } => BytesPerItem
+                + (BytesPerNumber * Math.Min(issue.Count, RegisterCommand.MaxNumbersPerCommand)),
+            _ => BytesPerItem + (CallMemory.CopiesPerMessage * command.PayloadSizeBytes),
+        };
 
     private static Command ToCommand(NextItem item) =>
         item.PayloadCase switch
@@ -179,7 +227,6 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
     {
         SessionRequestId? session =
             frame.SessionId == 0 ? null : new SessionRequestId(frame.SessionId, item.Number, frame.LowestPending);
-        var pending = new PendingItem(this, item.Number, command);
         lock (_lock)
         {
             if (_hasStoppedAcceptingRequests)
@@ -193,12 +240,18 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
             _itemsAwaitingResultCount++;
         }
 
-        if (rejection is not null)
+        // The call's own memory covers one small item, so even a user without free memory can release a lock.
+        var bytes = EstimateBytes(item, command);
+        var isOnlyItem = _outstandingItemSemaphore.CurrentCount == MaxOutstandingItems - 1;
+        bytes = isOnlyItem && bytes == BytesPerItem ? 0 : bytes;
+        if (rejection is not null || (bytes > 0 && call.Memory?.Reservation.TryAdd(bytes) == false))
         {
-            pending.Fail(rejection);
+            call.Memory?.Reservation.Add(BytesPerItem);
+            new PendingItem(this, item.Number, command, BytesPerItem).Fail(rejection ?? AdmissionControl.BusyError);
             return;
         }
 
+        var pending = new PendingItem(this, item.Number, command, bytes);
         var violation = call.Member.TrySubmit(
             pending,
             call.Caller.Principal,
@@ -227,25 +280,26 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
     /// Adds a reply to the current frame, and wakes the send loop if it is the frame's first reply. This method usually
     /// runs on the event loop.
     /// </summary>
-    private void EnqueueReply(NextItemReply reply)
+    private void EnqueueReply(NextItemReply reply, long reservedBytes)
     {
         bool shouldSignal;
         lock (_lock)
         {
             if (
-                _currentReplyFrame.Items.Count == MaxItemsPerReplyFrame
-                || _currentFrameFormattedChars > MaxFormattedCharsPerReplyFrame
+                _currentBatch.Frame.Items.Count == MaxItemsPerReplyFrame
+                || _currentBatch.FormattedChars > MaxFormattedCharsPerReplyFrame
             )
             {
-                _fullReplyFrames.Enqueue(_currentReplyFrame);
-                _currentReplyFrame = new NextReplyFrame();
-                _currentFrameFormattedChars = 0;
+                _fullBatches.Enqueue(_currentBatch);
+                _currentBatch = new ReplyBatch();
             }
 
-            shouldSignal = _currentReplyFrame.Items.Count == 0;
-            _currentReplyFrame.Items.Add(reply);
-            _currentFrameFormattedChars += reply.Text.Length;
+            shouldSignal = _currentBatch.Frame.Items.Count == 0;
+            _currentBatch.Frame.Items.Add(reply);
+            _currentBatch.FormattedChars += reply.Text.Length;
+            _currentBatch.ReservedBytes += reservedBytes;
             _itemsAwaitingResultCount--;
+            SignalIfDrained();
         }
 
         if (shouldSignal)
@@ -259,29 +313,29 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
         while (true)
         {
             await _sendSignal.WaitAsync(cancellation);
-            NextReplyFrame frame;
+            ReplyBatch batch;
             bool isLast;
             lock (_lock)
             {
-                if (!_fullReplyFrames.TryDequeue(out frame!))
+                if (!_fullBatches.TryDequeue(out batch!))
                 {
-                    frame = _currentReplyFrame;
-                    _currentReplyFrame = new NextReplyFrame();
-                    _currentFrameFormattedChars = 0;
+                    batch = _currentBatch;
+                    _currentBatch = new ReplyBatch();
                 }
 
                 isLast =
                     _hasStoppedAcceptingRequests
                     && _itemsAwaitingResultCount == 0
-                    && _fullReplyFrames.Count == 0
-                    && _currentReplyFrame.Items.Count == 0;
+                    && _fullBatches.Count == 0
+                    && _currentBatch.Frame.Items.Count == 0;
             }
 
             // Count the items before writing. An in-process client receives this same object and may change it.
-            var itemCount = frame.Items.Count;
+            var itemCount = batch.Frame.Items.Count;
             if (itemCount > 0)
             {
-                await stream.WriteAsync(frame, cancellation);
+                await stream.WriteAsync(batch.Frame, cancellation);
+                call.Memory?.Reservation.Release(batch.ReservedBytes);
                 _outstandingItemSemaphore.Release(itemCount);
             }
 
@@ -292,13 +346,23 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
         }
     }
 
-    private sealed class PendingItem(RequestStream owner, ulong number, Command command) : ICommandCallback
+    private sealed class ReplyBatch
+    {
+        public NextReplyFrame Frame { get; } = new();
+
+        public int FormattedChars { get; set; }
+
+        public long ReservedBytes { get; set; }
+    }
+
+    private sealed class PendingItem(RequestStream owner, ulong number, Command command, long reservedBytes)
+        : ICommandCallback
     {
         public void OnCompleted(in CommandResult result, ulong position)
         {
             if (result.Status == CommandStatus.Ok)
             {
-                owner.EnqueueReply(ToReply(number, result));
+                owner.EnqueueReply(ToReply(number, result), reservedBytes);
             }
             else
             {
@@ -316,7 +380,8 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
                     Code = (int)error.Definition.GrpcStatus,
                     Detail = error.Message,
                     Reason = error.Definition.WireCode,
-                }
+                },
+                reservedBytes
             );
     }
 }

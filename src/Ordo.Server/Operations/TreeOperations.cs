@@ -27,6 +27,7 @@ internal static class TreeOperations
             AclIdentity.Anyone,
             request.Lease
         ),
+        Authorize = TreeAuthorization.AuthorizeUpdateAsync,
         Session = request => request.Session,
         ToReply = (request, result) =>
             new UpdateTreeReply
@@ -105,34 +106,29 @@ internal static class TreeOperations
             _ => ValidatePath(TreeMessages.GetFinalPath(update, sequenceNumber: 0)),
         };
 
-    /// <summary>Fetches the current tree on the event loop, and builds the reply outside of it.</summary>
+    /// <summary>Catches up with the cluster, and builds the reply outside of the event loop.</summary>
     private static async Task<OperationResult<TReply>> ReadAsync<TReply>(
         OperationCall call,
         Func<TreeRead, OperationResult<TReply>> createReply
     )
         where TReply : IMessage
     {
-        var current = await call.ReadAsync<(TreeVersion Tree, ulong Position)>(
-            Permission.None,
-            name: "",
-            ReadLevel.Linearizable,
-            state => (state.Tree, state.Position)
+        var confirmed = await call.ReadAsync<ulong>(Permission.None, name: "", ReadLevel.Linearizable, state =>
+            state.Position
         );
-        if (current.IsError)
+        if (confirmed.IsError)
         {
-            return current.Error;
+            return confirmed.Error;
         }
 
-        // The user may have been revoked since the read checked it, and TreeAccess does not restrict a null user.
-        var user = call.Caller.User;
-        if (user is null && call.Caller.MustAuthenticate)
+        // The tree is fetched only now, so that the call keeps no old version while it waits for its turn.
+        var (tree, changedPosition) = call.Member.TreeFeed.Current;
+        if (TreeAuthorization.GetAccess(call.Caller, AclIdentity.Anyone) is not { } access)
         {
             return Caller.UnauthenticatedError;
         }
 
-        var access = new TreeAccess(user, AclIdentity.Anyone);
-        var reply = createReply(new TreeRead(current.Value.Tree, current.Value.Position, access));
-        return !reply.IsError && call.ReserveMemory(reply.Value) is { } busy ? busy : reply;
+        return createReply(new TreeRead(tree, Math.Max(confirmed.Value, changedPosition), access));
     }
 
     private static async Task<OperationResult<ReadChangesReply>> ReadChangesAsync(
@@ -140,7 +136,13 @@ internal static class TreeOperations
         OperationCall call
     )
     {
+        if (await TreeAuthorization.AuthorizeReadAsync(call.Caller, request.Path) is { } denial)
+        {
+            return denial;
+        }
+
         var history = call.Member.TreeHistory;
+        var epoch = history.Epoch;
         using var ending = new TimeoutSource(
             TimeSpan.FromMilliseconds(request.WaitMs),
             call.Clock,
@@ -148,20 +150,27 @@ internal static class TreeOperations
             call.Host.Stopping
         );
 
-        // The wait begins before the read, so that no change can fall between them.
-        var wait = history.WaitAsync(request.Path, request.Recursive, ending.Token);
         try
         {
-            var reply = await ReadAfterAsync(request.HasAfter ? request.After : null);
-            if (request.WaitMs == 0 || reply.Value is not { Missed: false, Changes.Count: 0 })
+            // A change that the caller may not see must not end the call, because the timing would reveal it.
+            ulong? after = request.HasAfter ? request.After : null;
+            while (true)
             {
-                return reply;
-            }
+                // The wait begins before the read, so that no change can fall between them.
+                var wait = history.WaitAsync(request.Path, request.Recursive, ending.Token);
+                var isLastRead = request.WaitMs == 0 || ending.IsCancellationRequested || history.Epoch != epoch;
+                var reply = await ReadAfterAsync(after);
+                if (isLastRead || reply.Value is not { Missed: false, Changes.Count: 0 })
+                {
+                    return reply;
+                }
 
-            var unchangedUntil = Math.Max(reply.Value.Position, await wait);
-            return call.Host.Stopping.IsCancellationRequested
-                ? OperationError.MemberStopping
-                : await ReadAfterAsync(unchangedUntil);
+                after = Math.Max(reply.Value.Position, await wait);
+                if (call.Host.Stopping.IsCancellationRequested)
+                {
+                    return OperationError.MemberStopping;
+                }
+            }
         }
         finally
         {

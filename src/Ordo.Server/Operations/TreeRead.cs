@@ -63,26 +63,24 @@ internal sealed class TreeRead(TreeVersion tree, ulong position, TreeAccess acce
         }
 
         // The read is linearizable, so a position in the future must come from another cluster.
-        if (after is null || after > position || history.ReadAfter(after.Value) is not { } changes)
+        if (after is null || after > position || history.ReadAfter(after.Value, path, isRecursive) is not { } changes)
         {
             return CreateMissedReply();
         }
 
-        return CreatePage(
-            changes
-                .TakeWhile(entry => entry.Position <= position)
-                .Where(entry => isRecursive ? TreePath.IsInSubtree(entry.Change.Path, path) : entry.Change.Path == path)
-                .Where(entry => access.MayObserve(entry.Change))
-                .Select(entry => TreeMessages.ToEvent(entry.Change, entry.Position))
-        );
+        return CreatePage(changes.TakeWhile(entry => entry.Position <= position).Where(IsVisible));
     }
 
-    private ReadChangesReply CreatePage(IEnumerable<TreeEvent> changes)
+    private bool IsVisible(RecordedChange entry) =>
+        access.MayRead(entry.Change.Path) && (entry.RestrictedPath is null || access.BypassesAcl(entry.RestrictedPath));
+
+    private ReadChangesReply CreatePage(IEnumerable<RecordedChange> entries)
     {
         var reply = new ReadChangesReply { Position = position };
         var bytes = 0;
-        foreach (var change in changes)
+        foreach (var entry in entries)
         {
+            var change = TreeMessages.ToEvent(entry.Change, entry.Position);
             if (bytes >= ChangePageBytes && change.Position != reply.Changes[^1].Position)
             {
                 reply.Position = change.Position - 1;
@@ -124,22 +122,24 @@ internal sealed class TreeRead(TreeVersion tree, ulong position, TreeAccess acce
             var parent = reply.Nodes[i].Path;
             foreach (var name in tree.EnumerateChildren(parent))
             {
-                if (
-                    access.Read(tree, $"{parent.TrimEnd('/')}/{name}", NodePermissions.Read, out var child)
-                    != CommandStatus.Ok
-                )
+                var child = tree.Find($"{parent.TrimEnd('/')}/{name}")!;
+                if (access.MayRead(child.Path) && access.IsAllowedByAcl(child, NodePermissions.Read))
                 {
-                    continue;
+                    reply.Nodes.Add(DescribeWithContent(child));
+                    bytes += CodedOutputStream.ComputeMessageSize(reply.Nodes[^1]);
+                }
+                else
+                {
+                    // A hidden node counts too, so that the limit also bounds the time of the search.
+                    bytes += child.Path.Length + child.Acl.SizeBytes;
                 }
 
-                reply.Nodes.Add(DescribeWithContent(child!));
-                bytes += CodedOutputStream.ComputeMessageSize(reply.Nodes[^1]);
-                if (bytes > MaxReplyBytes)
+                if (bytes > MaxReplyBytes || reply.Nodes.Count > TreeRules.MaxOperations)
                 {
                     return new OperationError(
                         OrdoErrorCode.InvalidNodeOperation,
-                        $"The subtree {TreeErrors.Quote(reply.Nodes[0].Path)} exceeds 3 MiB, which is the limit for "
-                            + "one read. List its children, and read them separately."
+                        $"The subtree {TreeErrors.Quote(reply.Nodes[0].Path)} exceeds 3 MiB or 12,000 nodes, "
+                            + "the limit for one read. List its children, and read them separately."
                     );
                 }
             }

@@ -158,7 +158,7 @@ public sealed record OrdoMemberOptions : MemberSettings
     public string AllowedOrigins { get; set; } = "";
 
     /// <summary>
-    /// The maximum size of a ZooKeeper request or reply in bytes (<c>zookeeper:maxPacketBytes</c>).
+    /// The maximum size of a ZooKeeper request in bytes (<c>zookeeper:maxPacketBytes</c>).
     /// </summary>
     /// <remarks>64 KiB to 64 MiB. The default is 1,048,575, as for <c>jute.maxbuffer</c> in ZooKeeper.</remarks>
     [Setting("zookeeper:maxPacketBytes"), Range(64 << 10, 64 << 20, ErrorMessage = "{1} to {2} bytes")]

@@ -47,7 +47,8 @@ internal sealed partial class AuditLog(ILogger log, int member, TimeProvider clo
 
     public async Task WriteAsync(AuditEntry entry)
     {
-        await _writer.WaitAsync();
+        // Leave the caller's flow, so that a blocked logger does not occupy one of the workers that all flows share.
+        await _writer.WaitAsync().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
             if (entry.MayHaveTakenEffect || IsRejectionWithinLimit(entry.User))

@@ -4,7 +4,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>Estimates how much time each lease has left, for display. Only the event loop may use it.</summary>
+/// <summary>Estimates how much time each lease has left. Only the event loop may use it.</summary>
 /// <remarks>
 /// The timers that expire leases run on only one member. Every member applies the same renewals at nearly the same
 /// time, so any member can make an estimate.

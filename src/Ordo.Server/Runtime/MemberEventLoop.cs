@@ -26,6 +26,7 @@ internal sealed class MemberEventLoop(
 
     private static readonly TimeSpan LongStepDuration = TimeSpan.FromMilliseconds(5);
 
+    private readonly List<MemberInput> _takenInputs = new(MaxInputsPerStep);
     private readonly List<MemberInput> _stepInputs = new(MaxInputsPerStep);
     private readonly MemberProgress _progress = supervisor.Lifecycle.Progress;
     private readonly MemberMetrics _metrics = services.Metrics;
@@ -39,11 +40,12 @@ internal sealed class MemberEventLoop(
     private Instant _timerDueAt = Instant.DistantFuture;
     private Instant _lastNotIsolatedAt = Instant.DistantFuture;
     private ShutdownProgress _reportedShutdownProgress;
+    private long _reportedBusyRejectionCount;
     private bool _hasStarted;
     private bool _isInStep;
     private bool _hasNewPeerStatus;
 
-    private sealed record WakeUpInput : MemberInput;
+    public sealed record WakeUpInput : MemberInput;
 
     /// <summary>Runs the event loop until the token is canceled or a step throws an exception.</summary>
     public async Task RunAsync(CancellationToken stop)
@@ -71,10 +73,13 @@ internal sealed class MemberEventLoop(
                 await Task.Yield();
             }
 
-            while (_stepInputs.Count < MaxInputsPerStep && inbox.TryTake(out var input))
+            inbox.Take(_takenInputs, MaxInputsPerStep);
+            foreach (var input in _takenInputs)
             {
                 AddStepInput(input);
             }
+
+            _takenInputs.Clear();
         }
     }
 
@@ -86,7 +91,9 @@ internal sealed class MemberEventLoop(
     {
         _metrics.SetStatistics(null);
         member.Stop(midStep: _isInStep).InvokeCallbacks(member.State, _listeners);
-        _waitingReads.FailAll(new Failure(FailureKind.Unavailable, Member.StoppingMessage));
+        var stopping = new Failure(FailureKind.Unavailable, Member.StoppingMessage);
+        services.Reads.FailAll(stopping);
+        _waitingReads.FailAll(stopping);
 
         // If a step threw, member.Stop above has answered the inputs that the step had already processed. Skip those
         // inputs, so that no request is answered twice.
@@ -115,6 +122,7 @@ internal sealed class MemberEventLoop(
         supervisor.Milestones.OnStepEnded(_progress);
         PublishMetrics();
         effects.InvokeCallbacks(member.State, _listeners);
+        services.Reads.RunReads(member.State);
         FailWaitingReadsIfIsolated(time.Now);
         snapshots.ScheduleJobs(effects);
         if (effects.NewConfiguration is { } configuration)
@@ -193,6 +201,8 @@ internal sealed class MemberEventLoop(
     {
         _metrics.Features.RecordSizes(member.State);
         _metrics.SetStatistics(member.Statistics);
+        _metrics.RecordBusyRejections(member.BusyRejectionCount - _reportedBusyRejectionCount);
+        _reportedBusyRejectionCount = member.BusyRejectionCount;
         _metrics.StepResponsesStartedAt = services.Clock.GetInstant();
         if (_hasNewPeerStatus)
         {

@@ -52,13 +52,18 @@ internal sealed class MemberHost : IAsyncDisposable
         }
 
         Metrics = new MemberMetrics(options.SelfId);
+        TreeFeed = new TreeFeed(options.EffectiveMemoryBytes);
         LeaseCountdown = new LeaseCountdown(Clock);
         var log = loggerFactory.CreateLogger<MemberHost>();
-        _services = new MemberServices(options, directory, Metrics, new WaitingReads(), log)
+        var reads = new ReadScheduler(Clock, () => _gateway!.Post(new MemberEventLoop.WakeUpInput()));
+        _services = new MemberServices(options, directory, Metrics, new WaitingReads(), reads, log)
         {
             OnRoleChanged = LeaseCountdown.RestartAll,
         };
+
+        // The history comes first, so that it has all changes of each tree that the feed publishes.
         AddStateListener(TreeHistory);
+        AddStateListener(TreeFeed);
         AddStateListener(LeaseCountdown);
         AuditLog = new AuditLog(loggerFactory.CreateLogger(AuditLog.Category), options.SelfId, Clock);
         _supervisor = new MemberSupervisor(_lifecycle, _services, loggerFactory);
@@ -82,6 +87,8 @@ internal sealed class MemberHost : IAsyncDisposable
     public MemberMetrics Metrics { get; }
 
     public TreeHistory TreeHistory { get; } = new();
+
+    public TreeFeed TreeFeed { get; }
 
     public PeerHost Peers => _supervisor.Peers;
 
@@ -245,7 +252,7 @@ internal sealed class MemberHost : IAsyncDisposable
         var now = Clock.GetInstant();
         IStateReadCallback caller =
             !local && Metrics.IsRequestTimingEnabled ? new ReadLatencyRecorder(task, now, Metrics) : task;
-        _gateway.Submit(new ReadInput(caller, local, now + timeout));
+        _gateway.Submit(new ReadInput(_services.Reads.BindToCurrentFlow(caller), local, now + timeout));
         return task.Task;
     }
 
@@ -264,10 +271,10 @@ internal sealed class MemberHost : IAsyncDisposable
     )
         where T : class
     {
-        var caller = new WaitingReadCompletionSource<T>(name, read, _services.WaitingReads);
-        _gateway.Submit(new ReadInput(caller, local, Clock.GetInstant() + timeout));
+        var caller = new WaitingReadCompletionSource<T>(name, read, _services);
+        _gateway.Submit(new ReadInput(caller.Callback, local, Clock.GetInstant() + timeout));
         await using var registration = cancellationToken.UnsafeRegister(
-            static (caller, token) => ((WaitingReadCompletionSource<T>)caller!).TrySetCanceled(token),
+            static (caller, token) => ((WaitingReadCompletionSource<T>)caller!).Cancel(token),
             caller
         );
         return await caller.Task;

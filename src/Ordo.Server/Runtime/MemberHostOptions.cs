@@ -95,10 +95,10 @@ internal sealed record MemberHostOptions : MemberSettings
         {
             LogBackend = LogBackend.Factory,
             UsesGroupCommit = UsesGroupCommit,
+            PacesCommands = UsesGroupCommit,
             SnapshotIntervalBytes = SnapshotEveryBytes,
             MaxPendingCommands = MaxPendingRequests,
-            MaxPendingReads = MaxPendingRequests,
-            MaxPendingCommandBytes = Math.Min(MaxRequestBytes, MemberOptions.DefaultMaxPendingCommandBytes),
+            MaxWaitingBytes = EffectiveMemoryBytes / 4,
             QuotaCapacity = Quotas.FromAvailableMemory(EffectiveMemoryBytes, MaxTopicBytes),
             SupportsPeerTls = CertificateProvider is not null,
             InitialConfiguration = identity.Configuration!,
@@ -109,6 +109,7 @@ internal sealed record MemberHostOptions : MemberSettings
                 ElectionTimeoutMin = ElectionTimeoutMin,
                 ElectionTimeoutMax = ElectionTimeoutMax,
                 HeartbeatInterval = HeartbeatInterval,
+                MaxRetainedLogBytes = EffectiveMemoryBytes / 6,
             },
         };
 }

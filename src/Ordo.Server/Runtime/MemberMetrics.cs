@@ -191,7 +191,7 @@ internal sealed class MemberMetrics : IDisposable
         Interlocked.Add(ref _eventLoopInputCount, inputs);
     }
 
-    internal void RecordBusyRejection() => Interlocked.Increment(ref _busyRejectionCount);
+    internal void RecordBusyRejections(long count) => Interlocked.Add(ref _busyRejectionCount, count);
 
     internal void RecordFramesSent(int frames, int bytes)
     {
@@ -327,7 +327,7 @@ internal sealed class MemberMetrics : IDisposable
         AddCounter("ordo.event_loop.inputs", "Inputs, such as requests, handled by the event loop.", () =>
             Interlocked.Read(ref _eventLoopInputCount)
         );
-        AddCounter("ordo.requests.overloaded", "Requests rejected because the member's request queue was full.", () =>
+        AddCounter("ordo.requests.overloaded", "Requests rejected because a user's queue or log share was full.", () =>
             Interlocked.Read(ref _busyRejectionCount)
         );
         AddCounter("ordo.peer.frames_sent", "Frames sent to peers.", () => Interlocked.Read(ref _peerFramesSent));

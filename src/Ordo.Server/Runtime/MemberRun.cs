@@ -16,7 +16,7 @@ internal sealed class MemberRun(MemberSupervisor supervisor, MemberServices serv
         TaskCreationOptions.RunContinuationsAsynchronously
     );
 
-    public MemberInbox Inbox { get; } = new(services.Options.MaxPendingRequests);
+    public MemberInbox Inbox { get; } = new();
 
     /// <summary>The failure that is returned for requests that are still queued when the member stops.</summary>
     private Failure Rejection =>

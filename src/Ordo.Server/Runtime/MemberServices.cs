@@ -12,6 +12,7 @@ internal sealed record MemberServices(
     MemberDirectory Directory,
     MemberMetrics Metrics,
     WaitingReads WaitingReads,
+    ReadScheduler Reads,
     ILogger Logger
 )
 {

@@ -79,23 +79,10 @@ public record MemberSettings
     public long EffectiveMemoryBytes => MemoryBytes > 0 ? MemoryBytes : GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 
     /// <summary>
-    /// The limit on the total size of requests in progress, in bytes. It is only a small fraction of the member's
-    /// memory, because the member copies each request several times while processing it.
-    /// </summary>
-    public long MaxRequestBytes => Math.Max(EffectiveMemoryBytes / 32, 4 * 1024 * 1024);
-
-    /// <summary>
-    /// The maximum number of pending commands, and separately of pending reads (<c>requests:maxPending</c>).
+    /// The maximum number of one user's commands that wait for a result (<c>requests:maxPending</c>).
     /// </summary>
     /// <remarks>1 to 65,536. Default 16,384.</remarks>
-    [
-        Setting("requests:maxPending"),
-        Range(
-            1,
-            65_536,
-            ErrorMessage = "{1} to {2} (the limit applies separately to " + "pending commands and pending reads)"
-        )
-    ]
+    [Setting("requests:maxPending"), Range(1, 65_536, ErrorMessage = "{1} to {2}")]
     public int MaxPendingRequests { get; set; } = 16_384;
 
     /// <summary>The clock for the member's dates, timeouts and timers. Tests replace it.</summary>
@@ -103,6 +90,6 @@ public record MemberSettings
     internal TimeProvider Clock { get; set; } = TimeProvider.System;
 #pragma warning restore RS0030
 
-    /// <summary>Tests with a stopped clock turn group commit off, because it would hold a command forever.</summary>
+    /// <summary>Tests with a stopped clock turn off group commit and pacing, which wait for the clock.</summary>
     internal bool UsesGroupCommit { get; set; } = true;
 }

@@ -22,7 +22,7 @@ internal static class QuotaAdvice
                     + "responses with the Ordo-Lowest-Awaited header. For example, send 'Ordo-Lowest-Awaited: 8' to "
                     + "confirm the responses to requests 1 to 7.",
             QuotaResource.Topics => "Remove topics that are no longer needed. Use 'ordo topic rm NAME'.",
-            QuotaResource.Consumers => "Remove consumers that are no longer needed.",
+            QuotaResource.Consumers => "Remove consumers that are no longer needed. Trim skipped messages.",
             QuotaResource.Messages =>
                 "Set a retention limit on a topic with 'ordo topic set', or remove a topic with 'ordo topic rm'. "
                     + "To raise the quota instead, increase both the topics:maxBytes setting and the available "

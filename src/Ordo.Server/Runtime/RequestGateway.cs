@@ -36,7 +36,7 @@ internal sealed class RequestGateway(MemberSupervisor supervisor, MemberMetrics 
     public void Submit(MemberInput request)
     {
         var rejection = GetRejection();
-        if (rejection is null && supervisor.Inbox?.TryPost(request) == true)
+        if (rejection is null && supervisor.Inbox?.TryPostRequest(request) == true)
         {
             return;
         }
@@ -45,8 +45,8 @@ internal sealed class RequestGateway(MemberSupervisor supervisor, MemberMetrics 
         rejection ??= GetRejection();
         if (rejection is null)
         {
-            metrics.RecordBusyRejection();
-            rejection = "Busy: the request queue of this member is full. Retry after a moment.";
+            metrics.RecordBusyRejections(1);
+            rejection = "Busy: this user has too many requests waiting at this member. Retry after a moment.";
         }
 
         request.Reject(new Failure(FailureKind.Unavailable, rejection));
@@ -66,7 +66,7 @@ internal sealed class RequestGateway(MemberSupervisor supervisor, MemberMetrics 
         }
 
         var response = new TaskCompletionSource<LocalMemberInfo?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        if (!inbox.TryPost(new MemberInfoRequest(response)))
+        if (!inbox.TryPostRequest(new MemberInfoRequest(response)))
         {
             // The inbox is full. Return the cached status, so that an overloaded member still reports its role.
             return supervisor.InfoAtLastRoleChange;

@@ -1,9 +1,16 @@
 using System.Runtime.InteropServices;
+using System.Text;
 using Ordo.Primitives;
 using Ordo.Replication;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.Runtime;
+
+/// <summary>A change from the history. Its readers match only <c>world:anyone</c>, so it needs no ACLs.</summary>
+/// <param name="RestrictedPath">
+/// The highest node from the watched one down to the changed one that not everyone could read at the time, or null.
+/// </param>
+internal readonly record struct RecordedChange(ulong Position, TreeChange Change, string? RestrictedPath);
 
 /// <summary>Keeps the recent changes of the tree, and wakes the reads that wait for one. It is thread-safe.</summary>
 /// <remarks>
@@ -27,10 +34,16 @@ internal sealed class TreeHistory : IStateListener
     /// </summary>
     private const int ChunksPerWakeUp = MaxChunks / 4;
 
+    /// <summary>
+    /// A wait for a deeper subtree is a wait for its ancestor at this depth. This bounds the lookups for each change.
+    /// </summary>
+    private const int MaxSubtreeDepth = 8;
+
     private readonly Lock _lock = new();
     private readonly List<Chunk> _chunks = [];
     private readonly ByteWriter _scratch = new();
-    private readonly Dictionary<string, HashSet<Waiter>> _waitersByPath = [];
+    private readonly Dictionary<string, HashSet<Waiter>> _nodeWaiters = [];
+    private readonly Dictionary<string, HashSet<Waiter>> _subtreeWaiters = [];
     private long _createdChunkCount;
 
     /// <summary>The history has every change after this position.</summary>
@@ -38,6 +51,9 @@ internal sealed class TreeHistory : IStateListener
 
     /// <summary>The position of the last command whose changes have all been recorded.</summary>
     private ulong _endPosition;
+
+    /// <summary>Changes whenever all waits end so that their clients get a new position.</summary>
+    public long Epoch => Volatile.Read(ref _createdChunkCount) / ChunksPerWakeUp;
 
     public void OnEvents(IReadOnlyList<StateEvent> events, IStateView state)
     {
@@ -59,8 +75,8 @@ internal sealed class TreeHistory : IStateListener
         }
     }
 
-    /// <summary>Returns the changes after a position, or null if the history lacks some of them.</summary>
-    public IEnumerable<(ulong Position, TreeChange Change)>? ReadAfter(ulong position)
+    /// <summary>Returns the changes of a node or a subtree after a position, or null if some may be lost.</summary>
+    public IEnumerable<RecordedChange>? ReadAfter(ulong position, string path, bool isRecursive)
     {
         lock (_lock)
         {
@@ -70,7 +86,7 @@ internal sealed class TreeHistory : IStateListener
             }
 
             var chunks = _chunks.Where(chunk => chunk.LastPosition > position);
-            return Decode([.. chunks.Select(chunk => chunk.Bytes.WrittenMemory)], position);
+            return Decode([.. chunks.Select(chunk => chunk.Bytes.WrittenMemory)], position, path, isRecursive);
         }
     }
 
@@ -79,10 +95,12 @@ internal sealed class TreeHistory : IStateListener
     /// <returns>A position up to which there was no such change since the call. A reader can skip to it.</returns>
     public async Task<ulong> WaitAsync(string path, bool isRecursive, CancellationToken ending)
     {
-        var waiter = new Waiter(path, isRecursive);
+        var waiter = isRecursive
+            ? new Waiter(LimitDepth(path).ToString(), _subtreeWaiters)
+            : new Waiter(path, _nodeWaiters);
         lock (_lock)
         {
-            (CollectionsMarshal.GetValueRefOrAddDefault(_waitersByPath, path, out _) ??= []).Add(waiter);
+            (CollectionsMarshal.GetValueRefOrAddDefault(waiter.Table, waiter.Path, out _) ??= []).Add(waiter);
         }
 
         await using var registration = ending.Register(() =>
@@ -95,8 +113,25 @@ internal sealed class TreeHistory : IStateListener
         return await waiter.Task;
     }
 
-    private static IEnumerable<(ulong, TreeChange)> Decode(List<ReadOnlyMemory<byte>> chunks, ulong after)
+    private static ReadOnlySpan<char> LimitDepth(ReadOnlySpan<char> path)
     {
+        for (var depth = path.Count('/'); depth > MaxSubtreeDepth; depth--)
+        {
+            path = TreePath.GetParent(path);
+        }
+
+        return path;
+    }
+
+    private static IEnumerable<RecordedChange> Decode(
+        List<ReadOnlyMemory<byte>> chunks,
+        ulong after,
+        string watchedPath,
+        bool isRecursive
+    )
+    {
+        var watched = Encoding.UTF8.GetBytes(watchedPath);
+        var descendantPrefix = Encoding.UTF8.GetBytes(watchedPath.TrimEnd('/') + '/');
         foreach (var chunk in chunks)
         {
             var offset = 0;
@@ -106,39 +141,65 @@ internal sealed class TreeHistory : IStateListener
                 var position = reader.ReadVarUInt64();
                 var change = reader.ReadLengthPrefixedBytes();
                 offset += reader.Position;
-                if (position > after)
+
+                // Comparing the encoded path makes it cheap to skip the changes of other nodes.
+                var path = new ByteReader(change).ReadLengthPrefixedBytes();
+                var isWatched = path.SequenceEqual(watched) || (isRecursive && path.StartsWith(descendantPrefix));
+                if (isWatched && position > after)
                 {
-                    yield return (position, TreeChange.Read(change));
+                    yield return ReadChange(change, position, watchedPath);
                 }
             }
         }
+    }
+
+    private static RecordedChange ReadChange(ReadOnlySpan<byte> bytes, ulong position, string watchedPath)
+    {
+        var reader = new ByteReader(bytes);
+        var path = reader.ReadString();
+        var change = new TreeChange((TreeChangeKind)reader.ReadByte(), path);
+        var restrictedLength = 0;
+        while (reader.RemainingBytes > 0)
+        {
+            var length = (int)reader.ReadVarUInt64();
+            restrictedLength = length >= watchedPath.Length ? length : restrictedLength;
+        }
+
+        return new RecordedChange(position, change, restrictedLength == 0 ? null : path[..restrictedLength]);
     }
 
     private void Record(TreeChanged changed)
     {
         // An earlier event may have come from the same command. A waiter that is woken now must not skip that command.
         _endPosition = changed.Position - 1;
-        for (var i = 0; i < changed.Changes.Count; i++)
+        foreach (var change in changed.Changes)
         {
-            var change = changed.Changes[i];
-            _scratch.Clear();
-            change.WriteTo(_scratch);
-            if (_chunks.Count == 0 || _chunks[^1].Bytes.Length + MaxHeaderBytes + _scratch.Length > ChunkBytes)
-            {
-                AddChunk();
-            }
-
-            var chunk = _chunks[^1];
-            chunk.Bytes.WriteVarUInt64(changed.Position);
-            chunk.Bytes.WriteLengthPrefixedBytes(_scratch.WrittenSpan);
-            chunk.LastPosition = changed.Position;
-            if (_waitersByPath.Count > 0)
-            {
-                WakeWaitersOf(change.Path);
-            }
+            Append(change, changed.Position);
+            WakeWaitersOf(change.Path);
         }
 
         _endPosition = changed.Position;
+    }
+
+    private void Append(in TreeChange change, ulong position)
+    {
+        _scratch.Clear();
+        _scratch.WriteString(change.Path);
+        _scratch.WriteByte((byte)change.Kind);
+        for (var restriction = change.Restriction; restriction is not null; restriction = restriction.Above)
+        {
+            _scratch.WriteVarUInt64((ulong)restriction.PathLength);
+        }
+
+        if (_chunks.Count == 0 || _chunks[^1].Bytes.Length + MaxHeaderBytes + _scratch.Length > ChunkBytes)
+        {
+            AddChunk();
+        }
+
+        var chunk = _chunks[^1];
+        chunk.Bytes.WriteVarUInt64(position);
+        chunk.Bytes.WriteLengthPrefixedBytes(_scratch.WrittenSpan);
+        chunk.LastPosition = position;
     }
 
     private void AddChunk()
@@ -159,31 +220,29 @@ internal sealed class TreeHistory : IStateListener
 
     private void WakeWaitersOf(string changedPath)
     {
-        var waitersByPath = _waitersByPath.GetAlternateLookup<ReadOnlySpan<char>>();
-        for (
-            var path = changedPath.AsSpan();
-            !path.IsEmpty;
-            path = path is TreePath.Root ? [] : TreePath.GetParent(path)
-        )
+        WakeWaitersAt(changedPath, _nodeWaiters);
+        var path = LimitDepth(changedPath);
+        while (_subtreeWaiters.Count > 0 && !path.IsEmpty)
         {
-            if (!waitersByPath.TryGetValue(path, out var waiters))
-            {
-                continue;
-            }
+            WakeWaitersAt(path, _subtreeWaiters);
+            path = path is TreePath.Root ? [] : TreePath.GetParent(path);
+        }
+    }
 
+    private void WakeWaitersAt(ReadOnlySpan<char> path, Dictionary<string, HashSet<Waiter>> table)
+    {
+        if (table.Count > 0 && table.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(path, out var waiters))
+        {
             foreach (var waiter in waiters)
             {
-                if (waiter.IsRecursive || path.Length == changedPath.Length)
-                {
-                    Wake(waiter);
-                }
+                Wake(waiter);
             }
         }
     }
 
     private void WakeAll()
     {
-        foreach (var waiter in _waitersByPath.Values.SelectMany(static waiters => waiters))
+        foreach (var waiter in _nodeWaiters.Values.Concat(_subtreeWaiters.Values).SelectMany(static waiters => waiters))
         {
             Wake(waiter);
         }
@@ -197,11 +256,11 @@ internal sealed class TreeHistory : IStateListener
             return;
         }
 
-        var waiters = _waitersByPath[waiter.Path];
+        var waiters = waiter.Table[waiter.Path];
         waiters.Remove(waiter);
         if (waiters.Count == 0)
         {
-            _waitersByPath.Remove(waiter.Path);
+            waiter.Table.Remove(waiter.Path);
         }
     }
 
@@ -212,11 +271,11 @@ internal sealed class TreeHistory : IStateListener
         public ulong LastPosition { get; set; }
     }
 
-    private sealed class Waiter(string path, bool isRecursive)
+    private sealed class Waiter(string path, Dictionary<string, HashSet<Waiter>> table)
         : TaskCompletionSource<ulong>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public string Path => path;
 
-        public bool IsRecursive => isRecursive;
+        public Dictionary<string, HashSet<Waiter>> Table => table;
     }
 }

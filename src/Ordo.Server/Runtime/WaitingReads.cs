@@ -55,7 +55,7 @@ internal sealed class WaitingReads : IStateListener
 
         foreach (var read in CollectionsMarshal.AsSpan(affected))
         {
-            read.OnReadReady(state);
+            read.Callback.OnReadReady(state);
         }
     }
 
@@ -92,21 +92,44 @@ internal interface IWaitingRead : IStateReadCallback
 {
     /// <summary>Whether the read has completed or was canceled.</summary>
     bool IsCompleted { get; }
+
+    /// <summary>Runs the read in its flow's turn.</summary>
+    IStateReadCallback Callback { get; }
 }
 
 /// <summary>
 /// A read that is repeated after each relevant state change, until its function returns a non-null value.
 /// </summary>
-internal sealed class WaitingReadCompletionSource<T>(string name, Func<IStateView, T?> read, WaitingReads waitingReads)
-    : TaskCompletionSource<ReadOutcome<T>>(TaskCreationOptions.RunContinuationsAsynchronously),
-        IWaitingRead
+internal sealed class WaitingReadCompletionSource<T> : TaskCompletionSource<ReadOutcome<T>>, IWaitingRead
     where T : class
 {
+    private readonly string _waitKey;
+    private readonly WaitingReads _waitingReads;
+    private Func<IStateView, T?>? _read;
+
+    public WaitingReadCompletionSource(string waitKey, Func<IStateView, T?> read, MemberServices services)
+        : base(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        _waitKey = waitKey;
+        _waitingReads = services.WaitingReads;
+        _read = read;
+        Callback = services.Reads.BindToCurrentFlow(this);
+    }
+
     public bool IsCompleted => Task.IsCompleted;
+
+    public IStateReadCallback Callback { get; }
+
+    /// <summary>Ends the wait. This object stays in its list for a while, so it lets go of the request.</summary>
+    public void Cancel(CancellationToken token)
+    {
+        _read = null;
+        TrySetCanceled(token);
+    }
 
     public void OnReadReady(IStateView state)
     {
-        if (IsCompleted)
+        if (IsCompleted || _read is not { } read)
         {
             return;
         }
@@ -119,7 +142,7 @@ internal sealed class WaitingReadCompletionSource<T>(string name, Func<IStateVie
             }
             else
             {
-                waitingReads.Add(name, this);
+                _waitingReads.Add(_waitKey, this);
             }
         }
 #pragma warning disable CA1031 // Pass any exception to the caller, so that the event loop keeps running.

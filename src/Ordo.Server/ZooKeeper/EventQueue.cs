@@ -1,55 +1,97 @@
-using System.Threading.Channels;
+using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.ZooKeeper;
 
 /// <summary>Owns the watches of a connection, and holds their events until the connection sends them.</summary>
-internal sealed class EventQueue(WatchedTree tree, ZooKeeperClient client) : IWatcher, IDisposable
+/// <param name="memory">Counts the watches and events. Its eviction is what limits them.</param>
+internal sealed class EventQueue(ZooKeeperClient client, FairPool.Reservation memory) : IWatcher
 {
-    /// <summary>
-    /// A client with more unsent events is disconnected. This is enough for the largest command's events.
-    /// </summary>
-    private const int MaxEvents = 8 * TreeRules.MaxEphemeralsPerLease;
+    /// <summary>An empty queue gives up any capacity above this, because only events are counted.</summary>
+    private const int MaxIdleCapacity = 128;
 
-    private readonly Channel<WatchEvent> _events = Channel.CreateBounded<WatchEvent>(MaxEvents);
-    private readonly UnsentEventLimiter.Account _memory = tree.UnsentEvents.OpenAccount();
-    private Task _notEmpty = Task.CompletedTask;
+    private readonly Lock _lock = new();
+    private readonly Queue<WatchEvent> _events = [];
+    private TaskCompletionSource? _notEmpty;
+    private long _watchBytes;
+
+    /// <summary>Whether more events can come. A one-time watch counts until its event is in the queue.</summary>
+    public bool HasWatches => Volatile.Read(ref _watchBytes) > 0;
 
     public ZooKeeperClient Client => client;
 
-    public TreeAccess? Access => client.Access;
+    public TreeAccess? Access => client.Disconnected.IsCancellationRequested ? null : client.Access;
 
     public void Notify(in WatchEvent watchEvent)
     {
-        if (!_memory.TryReserve(Measure(watchEvent)) || !_events.Writer.TryWrite(watchEvent))
+        Reserve(Measure(watchEvent));
+        lock (_lock)
         {
-            client.Disconnect("The client does not read its watch events fast enough.");
+            _events.Enqueue(watchEvent);
+            _notEmpty?.SetResult();
+            _notEmpty = null;
         }
     }
 
-    public void OnEvicted() => client.Disconnect("One transaction has triggered too many watches on this member.");
+    public void OnEventsMissed() => client.Disconnect("The watches of the client have missed changes.");
+
+    public void OnMemoryChanged(long bytes)
+    {
+        Interlocked.Add(ref _watchBytes, bytes);
+        if (bytes < 0)
+        {
+            memory.Release(-bytes);
+        }
+        else
+        {
+            Reserve(bytes);
+        }
+    }
 
     /// <summary>Takes the oldest event, unless it lies after the given log position.</summary>
     public bool TryDequeue(ulong upToPosition, out WatchEvent watchEvent)
     {
-        if (!_events.Reader.TryPeek(out watchEvent) || watchEvent.Position > upToPosition)
+        lock (_lock)
         {
-            return false;
+            if (!_events.TryPeek(out watchEvent) || watchEvent.Position > upToPosition)
+            {
+                return false;
+            }
+
+            _events.Dequeue();
+            if (_events.Capacity > Math.Max(MaxIdleCapacity, 4 * _events.Count))
+            {
+                _events.TrimExcess();
+            }
         }
 
-        _memory.Release(Measure(watchEvent));
-        return _events.Reader.TryRead(out _);
+        memory.Release(Measure(watchEvent));
+        return true;
     }
 
     /// <summary>Returns a task that completes when the queue has an event. The caller may abandon the task.</summary>
-    public Task WaitForEventAsync() =>
-        _notEmpty = _notEmpty.IsCompleted ? _events.Reader.WaitToReadAsync().AsTask() : _notEmpty;
-
-    public void Dispose()
+    public Task WaitForEventAsync()
     {
-        tree.UseWatches((watches, _) => watches.Remove(this));
-        _memory.Dispose();
+        lock (_lock)
+        {
+            if (_events.Count > 0)
+            {
+                return Task.CompletedTask;
+            }
+
+            _notEmpty ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            return _notEmpty.Task;
+        }
     }
 
     private static long Measure(in WatchEvent watchEvent) => 64 + (sizeof(char) * watchEvent.Path.Length);
+
+    private void Reserve(long bytes)
+    {
+        memory.Add(bytes);
+        if (memory.IsEvicted)
+        {
+            client.OnEvicted();
+        }
+    }
 }

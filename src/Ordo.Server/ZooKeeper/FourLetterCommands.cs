@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.IO.Pipelines;
 using System.Net;
 using System.Runtime.InteropServices;
 using System.Text;
@@ -13,6 +12,9 @@ namespace Ordo.Server.ZooKeeper;
 internal sealed class FourLetterCommands(ZooKeeperServices services)
 {
     private static readonly TimeSpan SendTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>Concurrent commands share one request to the event loop.</summary>
+    private readonly SharedRead<ServerReport.Status?> _status = new(() => ServerReport.ReadStatusAsync(services));
 
     private readonly string[] _allowedNames = BrowserPolicy.SplitListSetting(
         services.Options.ZooKeeperFourLetterCommands
@@ -46,22 +48,21 @@ internal sealed class FourLetterCommands(ZooKeeperServices services)
         return Names.Contains(name) ? name : null;
     }
 
-    /// <summary>Executes a command and sends its output. A long output is formatted as the client reads it.</summary>
-    public async Task ServeAsync(string name, IPAddress address, PipeWriter output)
+    /// <summary>Executes a command and sends its output.</summary>
+    public async Task ServeAsync(string name, ZooKeeperClient client, PacketTransport transport)
     {
-        var parts = await ExecuteAsync(name, address);
         using var timeout = new TimeoutSource(SendTimeout, services.Host.Clock, services.Stopping);
-        foreach (var text in parts)
-        {
-            // Do not flush every line, because some clients read from the socket only once.
-            Encoding.UTF8.GetBytes(text, output);
-            if (output.UnflushedBytes > RequestMemoryLimiter.MaxBytesWithoutReservation)
-            {
-                await output.FlushAsync(timeout.Token);
-            }
-        }
+        await using var registration = timeout.Token.Register(() => client.Disconnect("The command has timed out."));
+        var flow = name == "ruok" ? services.Admission.HealthChecks : services.Admission.GetFlow(client.Caller);
+        await flow.WaitForTurn();
 
-        await output.FlushAsync(timeout.Token);
+        // The whole output is formatted at once, so that a client that does not read keeps no version of the tree.
+        var output = Encoding.UTF8.GetBytes(string.Concat(await ExecuteAsync(name, client.Address)));
+        using var memory = client.OpenReservation(flow.Memory, flow);
+        memory.Add(output.Length);
+        memory.Evicted.ThrowIfCancellationRequested();
+        await transport.WriteAsync(output);
+        await transport.FlushAsync();
     }
 
     private async Task<IEnumerable<string>> ExecuteAsync(string name, IPAddress address)
@@ -80,7 +81,7 @@ internal sealed class FourLetterCommands(ZooKeeperServices services)
                 $"zookeeper.version={ServerReport.Version}\n",
                 $"dotnet.runtime={RuntimeInformation.RuntimeIdentifier}\n",
             ],
-            "isro" => [await ServerReport.TryCreateAsync(services) is null ? "null" : "rw"],
+            "isro" => [await _status.ReadAsync() is null ? "null" : "rw"],
             _ => (await ExecuteIfServingAsync(name)).Select(line => line + '\n'),
         };
     }
@@ -100,11 +101,12 @@ internal sealed class FourLetterCommands(ZooKeeperServices services)
 
     private async Task<IEnumerable<string>> ExecuteIfServingAsync(string name)
     {
-        if (await ServerReport.TryCreateAsync(services) is not { } report)
+        if (await _status.ReadAsync() is not { } status)
         {
             return ["This ZooKeeper instance is not currently serving requests"];
         }
 
+        var report = new ServerReport(services, status);
         return name switch
         {
             "conf" => report.FormatConfiguration(),

@@ -13,7 +13,13 @@ internal sealed class JuteReader(ReadOnlyMemory<byte> packet)
 {
     private const int NullLength = -1;
 
+    /// <summary>The estimated memory of a string or a buffer besides its content, and of a reference to it.</summary>
+    private const int ObjectBytes = 48;
+
     public int Length { get; } = packet.Length;
+
+    /// <summary>The estimated memory of the strings and buffers that have been read.</summary>
+    public long ParsedBytes { get; private set; }
 
     /// <summary>The bytes that have not been read yet.</summary>
     public ReadOnlyMemory<byte> Remaining { get; private set; } = packet;
@@ -24,11 +30,20 @@ internal sealed class JuteReader(ReadOnlyMemory<byte> packet)
 
     public long ReadInt64() => BinaryPrimitives.ReadInt64BigEndian(ReadBytes(sizeof(long)));
 
-    public byte[]? ReadBuffer() => ReadInt32() is not NullLength and var length ? ReadBytes(length).ToArray() : null;
+    public byte[]? ReadBuffer()
+    {
+        var buffer = ReadInt32() is not NullLength and var length ? ReadBytes(length).ToArray() : null;
+        ParsedBytes += ObjectBytes + (buffer?.Length ?? 0);
+        return buffer;
+    }
 
     /// <summary>Reads a string. Null becomes the empty string, which some clients encode as null.</summary>
-    public string ReadString() =>
-        ReadInt32() is not NullLength and var length ? Encoding.UTF8.GetString(ReadBytes(length)) : "";
+    public string ReadString()
+    {
+        var text = ReadInt32() is not NullLength and var length ? Encoding.UTF8.GetString(ReadBytes(length)) : "";
+        ParsedBytes += ObjectBytes + (sizeof(char) * text.Length);
+        return text;
+    }
 
     /// <summary>Reads a list. Null becomes an empty list.</summary>
     public List<T> ReadList<T>(Func<JuteReader, T> readItem)

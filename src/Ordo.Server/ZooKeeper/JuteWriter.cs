@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Text;
-using Ordo.Primitives;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.ZooKeeper;
@@ -8,42 +7,56 @@ namespace Ordo.Server.ZooKeeper;
 /// <summary>Writes the fields of a packet in the format that <see cref="JuteReader"/> describes.</summary>
 internal sealed class JuteWriter
 {
-    private ByteWriter _bytes = new();
+    /// <summary>A buffer up to this size is kept for the next packet, and is not counted against a share.</summary>
+    public const int MaxIdleBytes = 4096;
 
-    public int Length => _bytes.Length;
+    /// <summary>The capacity for the small fields that follow a large one, such as a stat.</summary>
+    private const int SpareBytes = 256;
 
-    public ReadOnlySpan<byte> WrittenSpan => _bytes.WrittenSpan;
+    private byte[] _buffer = [];
+
+    public long Length { get; private set; }
+
+    /// <summary>Beyond this length, the fields of the current packet are only measured.</summary>
+    public long MaxStoredBytes { get; set; } = Array.MaxLength;
+
+    public bool IsTruncated => Length > MaxStoredBytes;
+
+    public int Capacity => _buffer.Length;
+
+    public ReadOnlyMemory<byte> Written => _buffer.AsMemory(0, (int)Length);
 
     /// <summary>Starts a new packet. A large buffer is released, so that idle connections stay small.</summary>
     public void Clear()
     {
-        if (Length > RequestMemoryLimiter.MaxBytesWithoutReservation)
+        if (Capacity > MaxIdleBytes)
         {
-            _bytes = new ByteWriter();
+            _buffer = [];
         }
 
-        _bytes.Clear();
+        Length = 0;
+        MaxStoredBytes = Array.MaxLength;
     }
 
-    public void WriteBool(bool value) => _bytes.WriteBool(value);
+    public void WriteBool(bool value) => Append(1).Fill(value ? (byte)1 : (byte)0);
 
-    public void WriteInt32(int value) => BinaryPrimitives.WriteInt32BigEndian(_bytes.AppendSpan(sizeof(int)), value);
+    public void WriteInt32(int value) => BinaryPrimitives.TryWriteInt32BigEndian(Append(sizeof(int)), value);
 
-    public void WriteInt64(long value) => BinaryPrimitives.WriteInt64BigEndian(_bytes.AppendSpan(sizeof(long)), value);
+    public void WriteInt64(long value) => BinaryPrimitives.TryWriteInt64BigEndian(Append(sizeof(long)), value);
 
     public void WriteNull() => WriteInt32(-1);
 
     public void WriteBuffer(ReadOnlySpan<byte> bytes)
     {
         WriteInt32(bytes.Length);
-        _bytes.WriteBytes(bytes);
+        bytes.TryCopyTo(Append(bytes.Length));
     }
 
     public void WriteString(string text)
     {
         var length = Encoding.UTF8.GetByteCount(text);
         WriteInt32(length);
-        Encoding.UTF8.GetBytes(text, _bytes.AppendSpan(length));
+        Encoding.UTF8.TryGetBytes(text, Append(length), out _);
     }
 
     public void WriteStat(in NodeStat stat)
@@ -72,6 +85,24 @@ internal sealed class JuteWriter
     }
 
     public void WriteMultiEnd() => WriteMultiHeader(OpCode.Error, isEnd: true, error: -1);
+
+    /// <summary>Returns the space for the next field. It is empty if the packet is truncated.</summary>
+    private Span<byte> Append(int count)
+    {
+        Length += count;
+        if (IsTruncated)
+        {
+            return [];
+        }
+
+        if (Length > Capacity)
+        {
+            var wanted = Math.Max(2L * Capacity, Length + SpareBytes);
+            Array.Resize(ref _buffer, (int)Math.Min(wanted, MaxStoredBytes));
+        }
+
+        return _buffer.AsSpan((int)Length - count, count);
+    }
 
     private void WriteMultiHeader(OpCode type, bool isEnd, int error)
     {

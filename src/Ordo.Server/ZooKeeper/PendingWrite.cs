@@ -5,11 +5,12 @@ using Ordo.StateMachine;
 namespace Ordo.Server.ZooKeeper;
 
 /// <summary>A write that has been submitted, and whose reply has not been sent yet.</summary>
-/// <param name="permit">
-/// The permit from the <see cref="WriteLimiter"/>. It is released when the outcome is known and not when the reply is
-/// sent, so a client that does not read cannot block the writes of others.
+/// <param name="memoryBytes">What the connection's reservation holds for the write and its reply.</param>
+/// <param name="slots">
+/// The write holds one of these slots. It is released when the outcome is known and not when the reply is sent, so a
+/// client that does not read cannot block the writes of others.
 /// </param>
-internal sealed class PendingWrite(int xid, WriteRequest request, int requestBytes, IDisposable permit)
+internal sealed class PendingWrite(int xid, WriteRequest request, long memoryBytes, SemaphoreSlim slots)
     : TaskCompletionSource<CommandOutcome>(TaskCreationOptions.RunContinuationsAsynchronously),
         ICommandCallback
 {
@@ -17,7 +18,7 @@ internal sealed class PendingWrite(int xid, WriteRequest request, int requestByt
 
     public WriteRequest Request => request;
 
-    public int RequestBytes => requestBytes;
+    public long MemoryBytes => memoryBytes;
 
     public void OnCompleted(in CommandResult result, ulong position) =>
         Complete(new CommandOutcome(result, null, position));
@@ -26,7 +27,7 @@ internal sealed class PendingWrite(int xid, WriteRequest request, int requestByt
 
     private void Complete(CommandOutcome outcome)
     {
-        permit.Dispose();
+        slots.Release();
         SetResult(outcome);
     }
 }

@@ -3,10 +3,14 @@ using Ordo.StateMachine;
 namespace Ordo.Server.ZooKeeper;
 
 /// <summary>What a read needs besides its own fields.</summary>
-/// <param name="MaxReplyBytes">
-/// A read may stop once its reply is longer than this, because the reply is then discarded.
-/// </param>
-internal readonly record struct ReadContext(TreeVersion Tree, TreeAccess Access, ulong SessionId, int MaxReplyBytes);
+/// <param name="MaxReplyBytes">A longer reply is discarded, so it need not be completed.</param>
+internal readonly record struct ReadContext(
+    TreeVersion Tree,
+    TreeAccess Access,
+    ulong SessionId,
+    int MaxPacketBytes,
+    long MaxReplyBytes
+);
 
 /// <summary>A request that reads the tree. Its reply depends only on the <see cref="ReadContext"/>.</summary>
 internal abstract record ReadRequest
@@ -28,10 +32,13 @@ internal abstract record ReadRequest
             _ => null,
         };
 
+    /// <summary>Returns whether the user has a permission on all paths of the request.</summary>
+    public abstract bool IsPermitted(TreeAccess access);
+
     /// <summary>Writes the body of the reply, and returns the error for its header.</summary>
     public abstract ZooKeeperError WriteReply(JuteWriter reply, in ReadContext context);
 
-    protected static void WriteStrings(JuteWriter reply, int count, IEnumerable<string> strings, int maxReplyBytes)
+    protected static void WriteStrings(JuteWriter reply, int count, IEnumerable<string> strings, long maxReplyBytes)
     {
         reply.WriteInt32(count);
         foreach (var text in strings.TakeWhile(_ => reply.Length <= maxReplyBytes))
@@ -50,6 +57,11 @@ internal abstract record ReadRequest
                 throw new DisconnectException($"A multiRead cannot contain the operation {type}.");
             }
 
+            if (reads.Count == TreeRules.MaxOperations)
+            {
+                throw new DisconnectException($"A multiRead can have at most {TreeRules.MaxOperations} operations.");
+            }
+
             reads.Add(new NodeRead(type, reader.ReadString(), SetsWatch: reader.ReadBool()));
         }
 
@@ -60,10 +72,13 @@ internal abstract record ReadRequest
 /// <summary>Reads one node.</summary>
 internal sealed record NodeRead(OpCode Type, string Path, bool SetsWatch) : ReadRequest
 {
-    /// <summary>Sets the request's watch, unless the read fails. Only <c>exists</c> can watch a missing node.</summary>
-    public void AddWatch(WatchTable watches, IWatcher watcher, TreeVersion tree, TreeAccess access)
+    public override bool IsPermitted(TreeAccess access) =>
+        Type == OpCode.Exists ? access.MayReadStat(Path) : access.MayRead(Path);
+
+    /// <summary>Sets the watch, unless the read has failed. Only <c>exists</c> can watch a missing node.</summary>
+    public void AddWatch(WatchTable watches, IWatcher watcher, ZooKeeperError error)
     {
-        if ((Find(tree, access, out _), Type) is (ZooKeeperError.Ok, _) or (ZooKeeperError.NoNode, OpCode.Exists))
+        if ((error, Type) is (ZooKeeperError.Ok, _) or (ZooKeeperError.NoNode, OpCode.Exists) && TreePath.IsValid(Path))
         {
             watches.Add(watcher, Path, Type is OpCode.Exists or OpCode.GetData ? WatchKinds.Data : WatchKinds.Children);
         }
@@ -160,13 +175,32 @@ internal sealed record NodeRead(OpCode Type, string Path, bool SetsWatch) : Read
 /// <summary>
 /// Reads several nodes from one version of the tree. Each read can fail separately, and none sets a watch.
 /// </summary>
+/// <remarks>
+/// It runs in one turn, because it must not keep its version. A short request can repeat an expensive read many times,
+/// so it fails if reads remain once the results and the checked ACLs exceed a multiple of the packet limit.
+/// </remarks>
 internal sealed record MultiRead(List<NodeRead> Reads) : ReadRequest
 {
+    private const long MaxPacketsOfWork = 2;
+
+    public override bool IsPermitted(TreeAccess access) => Reads.TrueForAll(read => read.IsPermitted(access));
+
     public override ZooKeeperError WriteReply(JuteWriter reply, in ReadContext context)
     {
-        for (var i = 0; i < Reads.Count && reply.Length <= context.MaxReplyBytes; i++)
+        long aclBytes = 0;
+        foreach (var read in Reads)
         {
-            Reads[i].WriteMultiResult(reply, context);
+            if (reply.Length + aclBytes > MaxPacketsOfWork * context.MaxPacketBytes)
+            {
+                reply.Clear();
+                return ZooKeeperError.MarshallingError;
+            }
+
+            read.WriteMultiResult(reply, context);
+            if (read.IsPermitted(context.Access))
+            {
+                aclBytes += context.Tree.Find(read.Path)?.Acl.SizeBytes ?? 0;
+            }
         }
 
         reply.WriteMultiEnd();
@@ -177,6 +211,8 @@ internal sealed record MultiRead(List<NodeRead> Reads) : ReadRequest
 /// <summary>Lists the session's own ephemeral nodes whose paths begin with a prefix.</summary>
 internal sealed record EphemeralsRead(string Prefix) : ReadRequest
 {
+    public override bool IsPermitted(TreeAccess access) => true;
+
     public override ZooKeeperError WriteReply(JuteWriter reply, in ReadContext context)
     {
         var paths = context

@@ -6,11 +6,15 @@ namespace Ordo.Server.ZooKeeper;
 /// of a change before it sees the new state. Later events go out after the reply, because a client library registers a
 /// watch only when it gets the reply to the read that set it. Only the connection's own task uses this class.
 /// </remarks>
-internal sealed class ReplySender(PacketTransport transport, EventQueue events)
+internal sealed class ReplySender(
+    PacketTransport transport,
+    EventQueue events,
+    ZooKeeperUser user,
+    RequestMemory memory
+)
 {
-    private const int FlushThresholdBytes = RequestMemoryLimiter.MaxBytesWithoutReservation;
     private const int MaxPendingWrites = 1000;
-    private const int MaxPendingWriteBytes = 256 * 1024;
+    private const int MaxPendingWriteBytes = 1024 * 1024;
 
     // Every event has these values in its header and in its field for the state of the connection.
     private const int EventXid = -1;
@@ -19,7 +23,7 @@ internal sealed class ReplySender(PacketTransport transport, EventQueue events)
 
     private readonly Queue<PendingWrite> _pendingWrites = [];
     private readonly JuteWriter _eventBody = new();
-    private int _pendingWriteBytes;
+    private long _pendingWriteBytes;
 
     /// <summary>The highest zxid that has been sent. A failed write raises it without changing the tree.</summary>
     private ulong _lastZxid;
@@ -31,7 +35,7 @@ internal sealed class ReplySender(PacketTransport transport, EventQueue events)
     public async ValueTask AddPendingWriteAsync(PendingWrite write)
     {
         _pendingWrites.Enqueue(write);
-        _pendingWriteBytes += write.RequestBytes;
+        _pendingWriteBytes += write.MemoryBytes;
         while (_pendingWrites.Count >= MaxPendingWrites || _pendingWriteBytes >= MaxPendingWriteBytes)
         {
             await FinishOldestWriteAsync();
@@ -47,25 +51,33 @@ internal sealed class ReplySender(PacketTransport transport, EventQueue events)
         }
     }
 
+    /// <summary>Waits until the member no longer holds any write of the connection. It sends nothing.</summary>
+    public Task WaitForOutcomesAsync() => Task.WhenAll(_pendingWrites.Select(write => write.Task));
+
     /// <summary>Sends replies and events as they become ready, until a task has completed.</summary>
+    /// <remarks>Noticing the end of the task takes no turn, so a ping does not wait for the ordinary flow.</remarks>
     public async ValueTask SendUntilAsync(Task task)
     {
         while (!task.IsCompleted)
         {
-            PendingWrite? oldest;
-            while (_pendingWrites.TryPeek(out oldest) && oldest.Task.IsCompleted)
+            while (_pendingWrites.TryPeek(out var oldest) && oldest.Task.IsCompleted)
             {
                 await FinishOldestWriteAsync();
             }
 
             // While a write is pending, it is not known yet whether an event belongs before or after its reply.
-            if (oldest is null)
+            if (_pendingWrites.Count == 0)
             {
                 await SendEventsAsync(ulong.MaxValue);
             }
 
             await transport.FlushAsync();
-            await Task.WhenAny(task, oldest?.Task ?? events.WaitForEventAsync());
+            var output = _pendingWrites.Count > 0 ? _pendingWrites.Peek().Task : events.WaitForEventAsync();
+            await Task.WhenAny(task, output).ConfigureAwait(false);
+            if (!task.IsCompleted)
+            {
+                await user.Flow.WaitForTurn();
+            }
         }
     }
 
@@ -74,16 +86,36 @@ internal sealed class ReplySender(PacketTransport transport, EventQueue events)
     /// </summary>
     public async ValueTask SendReplyAsync(int xid, ulong position, ZooKeeperError error)
     {
+        if (events.HasWatches)
+        {
+            await user.Watches.FireUpToAsync(position, events.Client.Disconnected);
+        }
+
         await SendEventsAsync(position);
         _lastZxid = Math.Max(_lastZxid, position);
         events.Client.Statistics.OnReply();
         await SendPacketAsync(xid, (long)_lastZxid, error, Body);
     }
 
+    /// <summary>Sends a reply that shows nothing of the tree, and therefore does not advance the zxid.</summary>
+    public async ValueTask SendEmptyReplyAsync(int xid, ZooKeeperError error)
+    {
+        await FinishWritesAsync();
+        await SendReplyAsync(xid, position: 0, error);
+    }
+
+    /// <summary>Answers a ping. If the watches are far behind, it repeats the last zxid instead of waiting.</summary>
+    public ValueTask SendPingReplyAsync(int xid, ulong position)
+    {
+        var hasAllEvents = !events.HasWatches || user.Watches.TryFireUpTo(position);
+        return SendReplyAsync(xid, hasAllEvents ? position : 0, ZooKeeperError.Ok);
+    }
+
+    public ValueTask FlushAsync() => transport.FlushAsync();
+
     private async ValueTask FinishOldestWriteAsync()
     {
-        var write = _pendingWrites.Dequeue();
-        _pendingWriteBytes -= write.RequestBytes;
+        var write = _pendingWrites.Peek();
         if (!write.Task.IsCompleted)
         {
             await transport.FlushAsync();
@@ -96,6 +128,9 @@ internal sealed class ReplySender(PacketTransport transport, EventQueue events)
         }
 
         await SendReplyAsync(write.Xid, outcome.Position, write.Request.WriteReply(Body, outcome.Result));
+        _pendingWrites.Dequeue();
+        _pendingWriteBytes -= write.MemoryBytes;
+        memory.Release(write);
     }
 
     private async ValueTask SendEventsAsync(ulong upToPosition)
@@ -110,13 +145,12 @@ internal sealed class ReplySender(PacketTransport transport, EventQueue events)
         }
     }
 
-    private ValueTask SendPacketAsync(int xid, long zxid, ZooKeeperError error, JuteWriter body)
+    private async ValueTask SendPacketAsync(int xid, long zxid, ZooKeeperError error, JuteWriter body)
     {
         // A client is disconnected when an event for it is lost. It must not see anything that is newer than that
         // event.
         events.Client.Disconnected.ThrowIfCancellationRequested();
-        transport.WriteReply(xid, zxid, error, body.WrittenSpan);
+        await transport.WriteReplyAsync(xid, zxid, error, body.Written);
         body.Clear();
-        return transport.UnflushedBytes > FlushThresholdBytes ? transport.FlushAsync() : ValueTask.CompletedTask;
     }
 }

@@ -8,16 +8,10 @@ namespace Ordo.Server.ZooKeeper;
 
 /// <summary>Formats the lines that the <see cref="FourLetterCommands"/> print.</summary>
 /// <remarks>Monitoring tools parse these lines, so the spelling and spacing are those of ZooKeeper 3.8.</remarks>
-internal sealed class ServerReport(
-    ZooKeeperServices services,
-    ClusterStatus cluster,
-    PublishedTree current,
-    long treeBytes
-)
+internal sealed class ServerReport(ZooKeeperServices services, ServerReport.Status status)
 {
-    /// <summary>The most lines that a list has. The event loop may have to wait while watches are copied.</summary>
-    public const int MaxListLines = 10_000;
-
+    private const int MaxListLines = 10_000;
+    private const int MaxListCharacters = 1_000_000;
     private const string TruncationNotice = "(The list is truncated.)";
 
     private readonly List<ZooKeeperSession> _sessions = services.Sessions.ToList();
@@ -28,17 +22,19 @@ internal sealed class ServerReport(
 
     private int OutstandingRequests => _sessions.Sum(session => session.Client.Statistics.OutstandingRequests);
 
+    private TreeVersion Tree => services.Host.TreeFeed.Current.Tree;
+
     private string Mode =>
-        cluster.Members.FirstOrDefault(member => member.Id == services.Host.Id)?.Role switch
+        status.Cluster.Members.FirstOrDefault(member => member.Id == services.Host.Id)?.Role switch
         {
-            _ when cluster.Members.Count == 1 => "standalone",
+            _ when status.Cluster.Members.Count == 1 => "standalone",
             "leader" => "leader",
             "learner" or "joining" => "observer",
             _ => "follower",
         };
 
-    /// <summary>Creates a report from local state. Returns null if the member cannot commit commands now.</summary>
-    public static async Task<ServerReport?> TryCreateAsync(ZooKeeperServices services)
+    /// <summary>Reads the local state for a report. Returns null if the member cannot commit commands now.</summary>
+    public static async Task<Status?> ReadStatusAsync(ZooKeeperServices services)
     {
         var cluster = await services.Host.GetClusterStatusAsync();
         if (!cluster.Backend.IsHealthy)
@@ -47,17 +43,11 @@ internal sealed class ServerReport(
         }
 
         var outcome = await services.Host.ReadAsync(
-            state =>
-                (
-                    Current: new PublishedTree(state.Tree, state.Position),
-                    state.Quotas.GetUsage(QuotaResource.Tree).MemoryBytes
-                ),
+            state => new Status(cluster, state.Position, state.Quotas.GetUsage(QuotaResource.Tree).MemoryBytes),
             local: true,
             services.Options.RequestDeadline
         );
-        return outcome.Failure is null
-            ? new ServerReport(services, cluster, outcome.Value.Current, outcome.Value.MemoryBytes)
-            : null;
+        return outcome.Failure is null ? outcome.Value : null;
     }
 
     public IEnumerable<string> FormatSummary(bool withClients)
@@ -78,14 +68,14 @@ internal sealed class ServerReport(
         yield return $"Sent: {_traffic.SentPackets}";
         yield return $"Connections: {_sessions.Count}";
         yield return $"Outstanding: {OutstandingRequests}";
-        yield return $"Zxid: 0x{current.Position:x}";
+        yield return $"Zxid: 0x{status.Position:x}";
         yield return $"Mode: {Mode}";
-        yield return $"Node count: {current.Tree.NodeCount}";
+        yield return $"Node count: {Tree.NodeCount}";
     }
 
     public IEnumerable<string> FormatMetrics()
     {
-        var tree = current.Tree;
+        var tree = Tree;
         using var process = Process.GetCurrentProcess();
         List<(string Name, object Value)> metrics =
         [
@@ -99,16 +89,16 @@ internal sealed class ServerReport(
             ("num_alive_connections", _sessions.Count),
             ("outstanding_requests", OutstandingRequests),
             ("znode_count", tree.NodeCount),
-            ("watch_count", services.Tree.ReadWatches(watches => watches.Count)),
+            ("watch_count", services.WatchCount),
             ("ephemerals_count", tree.LeaseIds.Sum(id => tree.GetEphemerals(id).Count)),
-            ("approximate_data_size", treeBytes),
+            ("approximate_data_size", status.TreeBytes),
             ("open_file_descriptor_count", process.HandleCount),
             ("max_file_descriptor_count", FileDescriptorBudget.Current.OpenFileLimit),
         ];
         if (Mode == "leader")
         {
-            metrics.Add(("synced_followers", cluster.Members.Count(member => member.Role == "follower")));
-            metrics.Add(("synced_observers", cluster.Members.Count(member => member.Role == "learner")));
+            metrics.Add(("synced_followers", status.Cluster.Members.Count(member => member.Role == "follower")));
+            metrics.Add(("synced_observers", status.Cluster.Members.Count(member => member.Role == "learner")));
         }
 
         return metrics.Select(metric => Invariant($"zk_{metric.Name}\t{metric.Value}"));
@@ -148,7 +138,7 @@ internal sealed class ServerReport(
 
     public IEnumerable<string> FormatEphemeralsAndSessions()
     {
-        var tree = current.Tree;
+        var tree = Tree;
         var ephemerals = tree.LeaseIds.SelectMany(id => FormatGroup($"0x{id:x}:", tree.GetEphemerals(id)));
         var connections = _sessions.Select(session => $"\tip: /{session.Client.EndPoint} sessionId: 0x{session.Id:x}");
         string[] heading = ["ephemeral nodes dump:", $"Sessions with Ephemerals ({tree.LeaseIds.Count()}):"];
@@ -157,10 +147,9 @@ internal sealed class ServerReport(
 
     public IEnumerable<string> FormatWatchCounts()
     {
-        var (watchers, paths, total) = services.Tree.ReadWatches(watches =>
-            (watches.CountWatchers(), watches.PathCount, watches.Count)
-        );
-        return [$"{watchers} connections watching {paths} paths", $"Total watches:{total}"];
+        var watchers = services.Watches.Sum(tree => tree.ReadWatches(watches => watches.Watchers.Count));
+        var paths = services.Watches.Sum(tree => tree.ReadWatches(watches => watches.PathCount));
+        return [$"{watchers} connections watching {paths} paths", $"Total watches:{services.WatchCount}"];
     }
 
     public IEnumerable<string> FormatWatchesBySession() =>
@@ -188,15 +177,30 @@ internal sealed class ServerReport(
     private static IEnumerable<string> FormatGroups(IEnumerable<IGrouping<string, string>> groups) =>
         Truncate(groups.SelectMany(group => FormatGroup(group.Key, group))).Append("");
 
-    /// <remarks>The text is sanitized, because a client can watch any string, even one with line breaks.</remarks>
+    /// <remarks>The text is sanitized, because a path can contain Unicode line separators.</remarks>
     private static IEnumerable<string> FormatGroup(string heading, IEnumerable<string> entries) =>
         entries.Select(entry => $"\t{LineSanitizer.Sanitize(entry)}").Prepend(LineSanitizer.Sanitize(heading));
 
-    private static IEnumerable<string> Truncate(IEnumerable<string> lines) =>
-        lines.Take(MaxListLines + 1).Select((line, index) => index < MaxListLines ? line : TruncationNotice);
+    private static IEnumerable<string> Truncate(IEnumerable<string> lines)
+    {
+        var characters = 0;
+        foreach (var (index, line) in lines.Index())
+        {
+            characters += line.Length;
+            if (index == MaxListLines || characters > MaxListCharacters)
+            {
+                yield return TruncationNotice;
+                yield break;
+            }
+
+            yield return line;
+        }
+    }
 
     private IEnumerable<(string SessionId, string Path)> ListWatches() =>
-        from watch in services.Tree.ReadWatches(watches => watches.Enumerate().Take(MaxListLines).ToList())
+        from watch in services
+            .Watches.SelectMany(tree => tree.ReadWatches(watches => watches.Enumerate().Take(MaxListLines).ToList()))
+            .Take(MaxListLines)
         join session in _sessions on ((EventQueue)watch.Watcher).Client equals session.Client
         select ($"0x{session.Id:x}", watch.Path);
 
@@ -206,4 +210,6 @@ internal sealed class ServerReport(
         var directory = new DirectoryInfo(services.Options.DataDirectory);
         return directory.Exists ? directory.EnumerateFiles().Where(file => file.Exists).Sum(file => file.Length) : 0;
     }
+
+    internal sealed record Status(ClusterStatus Cluster, ulong Position, long TreeBytes);
 }

@@ -1,40 +1,39 @@
-using Ordo.Replication;
+using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.ZooKeeper;
 
-/// <summary>A version of the tree, and the log position from which the member has had it.</summary>
-internal readonly record struct PublishedTree(TreeVersion Tree, ulong Position);
-
-/// <summary>Shares the member's latest tree and the watches on it between the event loop and the connections.</summary>
+/// <summary>Holds the watches of one user, and fires them in that user's flow. It is thread-safe.</summary>
 /// <remarks>
-/// The event loop fires the watches and publishes the new version under one lock. A connection that has obtained a
-/// version therefore already has all events up to that version in its queue. A watch that it adds under the lock fires
-/// for exactly the changes after that version. The tree itself is immutable, and is read outside the lock.
+/// The watches lag behind the tree, so a connection lets them catch up before it sends a reply or sets a watch. A new
+/// watch thus fires for exactly the changes after the version that its read saw. The event loop never takes the lock.
 /// </remarks>
-/// <param name="maxBytes">
-/// The memory limit of all watches. The same limit applies separately to all unsent events.
-/// </param>
-internal sealed class WatchedTree(long maxBytes) : IStateListener
+internal sealed class WatchedTree
 {
-    private readonly long _maxWatchBytes = maxBytes;
+    /// <summary>How much a turn may do, in the units of <see cref="WatchTable.FireInSteps"/>.</summary>
+    private const int WorkPerTurn = 8192;
+
+    private const int RemovalsPerTurn = 1000;
+
     private readonly Lock _lock = new();
     private readonly WatchTable _watches = new();
-    private PublishedTree _current;
+    private readonly TreeFeed.Subscription _changes;
+    private readonly Flow _flow;
 
-    public UnsentEventLimiter UnsentEvents { get; } = new(maxBytes);
+    /// <summary>The positions at which watchers are about to use the table. Firing stops at the first one.</summary>
+    private readonly LinkedList<Stop> _stops = [];
 
-    /// <summary>The latest version. It is available once the member has started, and thus to every session.</summary>
-    public PublishedTree Current
+    /// <summary>The remaining steps for the oldest unread batch, or null if that batch has not been started.</summary>
+    private IEnumerator<int>? _steps;
+    private bool _isFiringScheduled;
+
+    public WatchedTree(TreeFeed feed, Flow flow)
     {
-        get
-        {
-            lock (_lock)
-            {
-                return _current;
-            }
-        }
+        _changes = new TreeFeed.Subscription(feed, ScheduleFiring);
+        _flow = flow;
     }
+
+    public int WatchCount => _watches.Count;
 
     /// <summary>Runs a short function that does not change the watches.</summary>
     public T ReadWatches<T>(Func<WatchTable, T> read)
@@ -45,41 +44,144 @@ internal sealed class WatchedTree(long maxBytes) : IStateListener
         }
     }
 
-    /// <summary>Runs a short action while no watch can fire, and returns the version that the action saw.</summary>
-    public PublishedTree UseWatches(Action<WatchTable, PublishedTree> action)
+    /// <summary>Reads the latest tree, and uses the watches once they have fired for exactly that version.</summary>
+    /// <param name="read">Runs at once, outside the lock. Its result must not refer to the tree.</param>
+    /// <param name="use">Runs under the lock. Changes that are made after the read do not delay it.</param>
+    public async ValueTask<T> UseWatchesAsync<T>(
+        IWatcher watcher,
+        Func<PublishedTree, T> read,
+        Action<WatchTable, T> use,
+        CancellationToken cancellation
+    )
     {
-        lock (_lock)
+        var stop = new LinkedListNode<Stop>(new Stop(watcher, Position: 0));
+        try
         {
-            action(_watches, _current);
-            if (_watches.MemoryBytes > _maxWatchBytes && _watches.GetLargestWatcher() is EventQueue largest)
+            var result = read(AddAtLatestVersion(stop));
+            await FireUpToAsync(stop.Value.Position, cancellation);
+            lock (_lock)
             {
-                largest.Client.Disconnect("The member has too many watches, and this client has the most.");
-                _watches.Remove(largest);
+                cancellation.ThrowIfCancellationRequested();
+                use(_watches, result);
+                return result;
             }
-
-            return _current;
+        }
+        finally
+        {
+            lock (_lock)
+            {
+                _stops.Remove(stop);
+            }
         }
     }
 
-    public void OnEvents(IReadOnlyList<StateEvent> events, IStateView state)
+    /// <summary>Waits until the watches have fired for all changes up to a log position.</summary>
+    public async ValueTask FireUpToAsync(ulong position, CancellationToken cancellation)
+    {
+        while (!TryFireUpTo(position))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            await Task.Yield();
+        }
+    }
+
+    /// <summary>Does the work of one turn. Returns false if that was not enough to reach the position.</summary>
+    public bool TryFireUpTo(ulong position) => !_changes.IsBehind(position, out _) || TryCatchUp(position);
+
+    /// <summary>Removes all watches of a connection that has ended.</summary>
+    public async Task RemoveAsync(IWatcher watcher)
+    {
+        foreach (var paths in ReadWatches(watches => watches.GetPaths(watcher)).Chunk(RemovalsPerTurn))
+        {
+            await Task.Yield();
+            lock (_lock)
+            {
+                Array.ForEach(paths, path => _watches.Remove(watcher, path, WatchKinds.Any));
+            }
+        }
+    }
+
+    private PublishedTree AddAtLatestVersion(LinkedListNode<Stop> stop)
     {
         lock (_lock)
         {
-            var position = _current.Position;
-            for (var i = 0; i < events.Count; i++)
+            PublishedTree current;
+            while (!_changes.TryStart(out current))
             {
-                if (events[i] is TreeChanged changed)
-                {
-                    _watches.Fire(changed);
-                }
-
-                if (events[i] is TreeChanged or SnapshotInstalled)
-                {
-                    position = events[i].Position;
-                }
+                Unsubscribe();
             }
 
-            _current = new PublishedTree(state.Tree, position);
+            stop.Value = stop.Value with { Position = current.Position };
+            _stops.AddLast(stop);
+            return current;
         }
     }
+
+    private void ScheduleFiring()
+    {
+        if (!Interlocked.Exchange(ref _isFiringScheduled, true))
+        {
+            _ = FireInNextTurnAsync();
+        }
+    }
+
+    private async Task FireInNextTurnAsync()
+    {
+        await _flow.WaitForTurn();
+        Volatile.Write(ref _isFiringScheduled, false);
+        if (!TryFireUpTo(ulong.MaxValue))
+        {
+            ScheduleFiring();
+        }
+    }
+
+    private bool TryCatchUp(ulong position)
+    {
+        lock (_lock)
+        {
+            var work = 0;
+            while (_changes.IsBehind(position, out var batch))
+            {
+                if (batch is null || (_watches.Count == 0 && _stops.Count == 0))
+                {
+                    Unsubscribe();
+                    break;
+                }
+
+                if (batch.Position > _stops.First?.Value.Position)
+                {
+                    return false;
+                }
+
+                _steps ??= _watches.FireInSteps(batch.Changes, batch.Position).GetEnumerator();
+                while (_steps.MoveNext())
+                {
+                    work += _steps.Current;
+                    if (work >= WorkPerTurn)
+                    {
+                        return false;
+                    }
+                }
+
+                _steps = null;
+                _changes.Advance();
+            }
+
+            return true;
+        }
+    }
+
+    /// <summary>Skips all changes until the next watch is set.</summary>
+    private void Unsubscribe()
+    {
+        foreach (var watcher in _watches.Watchers.Concat(_stops.Select(stop => stop.Watcher)))
+        {
+            watcher.OnEventsMissed();
+        }
+
+        _steps = null;
+        _changes.Stop();
+    }
+
+    private readonly record struct Stop(IWatcher Watcher, ulong Position);
 }

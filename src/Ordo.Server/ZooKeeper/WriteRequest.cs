@@ -10,20 +10,23 @@ internal sealed record WriteRequest(TreeOperation[] Operations, OpCode[] Types, 
     /// <summary>A lifetime that the tree rejects. It does so at the right place among the errors of a multi.</summary>
     private const NodeLifetime UnknownLifetime = (NodeLifetime)byte.MaxValue;
 
-    /// <summary>
-    /// Reads the body of a request. Returns null and reads nothing if this type of request is not a write.
-    /// </summary>
-    public static WriteRequest? Read(OpCode type, JuteReader reader)
-    {
-        if (type == OpCode.Multi)
-        {
-            return ReadMulti(reader);
-        }
+    public static bool IsWrite(OpCode type) =>
+        type
+            is OpCode.Create
+                or OpCode.Create2
+                or OpCode.CreateContainer
+                or OpCode.CreateTtl
+                or OpCode.Delete
+                or OpCode.DeleteContainer
+                or OpCode.SetData
+                or OpCode.SetAcl
+                or OpCode.Multi;
 
-        return ReadOperation(type, reader, isInMulti: false) is { } operation
-            ? new WriteRequest([operation], [type], IsMulti: false)
-            : null;
-    }
+    /// <summary>Reads the body of a request for which <see cref="IsWrite"/> is true.</summary>
+    public static WriteRequest Read(OpCode type, JuteReader reader) =>
+        type == OpCode.Multi
+            ? ReadMulti(reader)
+            : new WriteRequest([ReadOperation(type, reader, isInMulti: false)!], [type], IsMulti: false);
 
     /// <summary>Writes the body of the reply, and returns the error for its header.</summary>
     public ZooKeeperError WriteReply(JuteWriter reply, in CommandResult result)

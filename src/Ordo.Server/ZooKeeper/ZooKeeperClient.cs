@@ -7,6 +7,9 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 using Ordo.Client;
 using Ordo.Server.Access;
+using Ordo.Server.Admission;
+using Ordo.Server.Operations;
+using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.ZooKeeper;
@@ -27,6 +30,7 @@ internal sealed class ZooKeeperClient : IDisposable
         _services = services;
         _stopRegistration = services.Stopping.Register(() => Disconnect("The member is stopping."));
         Statistics = new ConnectionStatistics(services.Traffic, services.Host.Clock);
+        Connection = connection.Features.Get<AdmittedConnection>();
         EndPoint = (IPEndPoint)connection.RemoteEndPoint!;
         Address = EndPoint.Address.IsIPv4MappedToIPv6 ? EndPoint.Address.MapToIPv4() : EndPoint.Address;
         var certificate = connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate;
@@ -36,6 +40,8 @@ internal sealed class ZooKeeperClient : IDisposable
             Identity = Identity with { Ipv4Address = BinaryPrimitives.ReadUInt32BigEndian(Address.GetAddressBytes()) };
         }
     }
+
+    public AdmittedConnection? Connection { get; }
 
     public IPEndPoint EndPoint { get; }
 
@@ -52,10 +58,7 @@ internal sealed class ZooKeeperClient : IDisposable
     /// <summary>
     /// What the client may do now, or null if the cluster has users and the client is not one of them.
     /// </summary>
-    public TreeAccess? Access =>
-        Caller.User is var user && (user is not null || _services.Authenticator.Users.Count == 0)
-            ? new TreeAccess(user, Identity)
-            : null;
+    public TreeAccess? Access => TreeAuthorization.GetAccess(Caller, Identity);
 
     /// <summary>Canceled when the connection must close.</summary>
     public CancellationToken Disconnected => _disconnect.Token;
@@ -70,13 +73,53 @@ internal sealed class ZooKeeperClient : IDisposable
         _ = _disconnect.CancelAsync();
     }
 
+    /// <summary>Opens a reservation whose eviction disconnects the client.</summary>
+    public FairPool.Reservation OpenReservation(FairPool pool, Flow owner)
+    {
+        var reservation = pool.Open(owner);
+        reservation.Evicted.Register(OnEvicted);
+        return reservation;
+    }
+
+    public void OnEvicted() => Disconnect("The member is short of memory, and this client's user holds the most.");
+
+    /// <exception cref="DisconnectException">The client has lost its access.</exception>
+    public TreeAccess GetAccess() =>
+        Access ?? throw new DisconnectException("The credentials of the client are no longer valid.");
+
+    /// <summary>Waits until this member has applied every write that was acknowledged before the call.</summary>
+    /// <remarks>Call this method before a denial, because this member may not know of a recent grant yet.</remarks>
+    /// <exception cref="DisconnectException">No quorum has answered, so the client must try elsewhere.</exception>
+    public async Task CatchUpAsync()
+    {
+        if (await _services.Authenticator.CatchUpSharedAsync().WaitAsync(Disconnected) is { } unavailable)
+        {
+            throw new DisconnectException(unavailable.Message);
+        }
+    }
+
+    /// <summary>Checks a permission. After a denial, it catches up and checks again.</summary>
+    public async ValueTask<bool> IsPermittedAsync(Func<TreeAccess, bool> isPermitted)
+    {
+        if (isPermitted(GetAccess()))
+        {
+            return true;
+        }
+
+        await CatchUpAsync();
+        return isPermitted(GetAccess());
+    }
+
     /// <summary>Adds the credentials of an auth request. Returns false if they are rejected.</summary>
     /// <remarks>
     /// ZooKeeper accepts every digest password, and compares it with ACLs later. So does Ordo, with one exception. If
     /// the client still has to authenticate and names an Ordo user, the password must be that user's token.
     /// </remarks>
-    public async Task<bool> AuthenticateAsync(string scheme, string credentials)
+    public async Task<bool> AuthenticateAsync(JuteReader request)
     {
+        request.ReadInt32(); // The type field is unused.
+        var scheme = request.ReadString();
+        var credentials = request.ReadString();
         if (scheme != AclEntry.DigestScheme)
         {
             return scheme == AclEntry.IpScheme;
@@ -84,11 +127,7 @@ internal sealed class ZooKeeperClient : IDisposable
 
         var parts = credentials.Split(':', count: 2);
         var userName = parts[0];
-        if (
-            Access is null
-            && parts is [_, var token]
-            && _services.Authenticator.Users.Any(user => user.Name == userName)
-        )
+        if (Access is null && parts is [_, var token] && await UserExistsAsync(userName))
         {
             var caller = new Caller(_services.Authenticator, Authenticator.HashToken(token), certificate: null, Address)
             {
@@ -144,6 +183,18 @@ internal sealed class ZooKeeperClient : IDisposable
     {
         _stopRegistration.Dispose();
         Disconnect("The connection has ended.");
+    }
+
+    private async ValueTask<bool> UserExistsAsync(string name)
+    {
+        if (!IsKnown())
+        {
+            await CatchUpAsync();
+        }
+
+        return IsKnown();
+
+        bool IsKnown() => _services.Authenticator.Users.Any(user => user.Name == name);
     }
 
     private bool IsSuperUser(string credentials) =>

@@ -1,4 +1,3 @@
-using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 
@@ -10,45 +9,46 @@ namespace Ordo.Server.ZooKeeper;
 /// before it. A read thus sees all earlier writes of its session, and none of the later ones. As in ZooKeeper, a read
 /// uses the member's own copy of the tree, which may lack recent writes of other sessions.
 /// </remarks>
-internal sealed class ZooKeeperConnection : IDisposable
+internal sealed class ZooKeeperConnection : IAsyncDisposable
 {
-    /// <summary>
-    /// How far a reply may exceed the packet limit, so that the largest value can be read with its metadata.
-    /// </summary>
-    private const int ReplyAllowanceBytes = 1024;
+    /// <summary>A request up to this size never waits for memory. This includes pings.</summary>
+    private const int MaxSmallRequestBytes = 1024;
 
     /// <summary>How long a busy connection may keep its thread before other work gets a turn.</summary>
     private const int TimeSliceMs = 1;
 
-    /// <summary>How many writes may wait for the audit log before the connection stops reading.</summary>
-    private const int MaxPendingAudits = 64;
-
-    private readonly Queue<Task> _pendingAudits = new();
     private readonly ZooKeeperServices _services;
     private readonly PacketTransport _transport;
     private readonly ZooKeeperSession _session;
+    private readonly ZooKeeperUser _user;
     private readonly ZooKeeperClient _client;
+    private readonly FairPool.Reservation _watchMemory;
+    private readonly RequestMemory _memory;
     private readonly EventQueue _events;
     private readonly ReplySender _sender;
+    private readonly ReadExecutor _reads;
+    private readonly WriteExecutor _writes;
     private readonly WatchRequests _watchRequests;
-    private long _timeSliceStartedAt;
 
-    /// <summary>The memory that is reserved for the current request, or null if the request is small.</summary>
-    private IDisposable? _requestReservation;
-
-    /// <summary>Whether the client has had access on this connection. If it loses access, it is disconnected.</summary>
-    private bool _hadAccess;
-
-    public ZooKeeperConnection(ZooKeeperServices services, PacketTransport transport, ZooKeeperSession session)
+    public ZooKeeperConnection(
+        ZooKeeperServices services,
+        PacketTransport transport,
+        ZooKeeperSession session,
+        ZooKeeperUser user
+    )
     {
         _services = services;
         _transport = transport;
         _session = session;
+        _user = user;
         _client = session.Client;
-        _hadAccess = _client.Access is not null;
-        _events = new EventQueue(services.Tree, _client);
-        _sender = new ReplySender(transport, _events);
-        _watchRequests = new WatchRequests(services.Tree, _events);
+        _watchMemory = _client.OpenReservation(services.Admission.WatchMemory, user.Flow);
+        _memory = new RequestMemory(session, user.Flow, services.Host.Clock);
+        _events = new EventQueue(_client, _watchMemory);
+        _sender = new ReplySender(transport, _events, user, _memory);
+        _reads = new ReadExecutor(services, session, user.Watches, _events, _sender, _memory);
+        _writes = new WriteExecutor(services.Host, session, user.WriteSlots, _sender, _memory);
+        _watchRequests = new WatchRequests(user.Watches, _events);
     }
 
     /// <summary>
@@ -56,121 +56,134 @@ internal sealed class ZooKeeperConnection : IDisposable
     /// </summary>
     public async Task RunAsync()
     {
+        var clock = _services.Host.Clock;
+        var turnStartedAt = clock.GetTimestamp();
         var isOpen = true;
         while (isOpen)
         {
-            var length = await SendWhileWaitingAsync(_transport.ReadLengthAsync());
-            var maxLength = _client.Access is null
-                ? RequestMemoryLimiter.MaxBytesWithoutReservation
-                : _services.Options.ZooKeeperMaxPacketBytes;
-            if (length <= 0 || length > maxLength)
+            var nextHeader = _transport.ReadHeaderAsync(_services.Options.ZooKeeperMaxPacketBytes);
+            var header = await SendWhileWaitingAsync(nextHeader).ConfigureAwait(false);
+            _session.RecordRequest();
+            var flow = header is { Type: OpCode.Ping, BodyBytes: 0 } ? _user.PriorityFlow : _user.Flow;
+            var isTurnOver = clock.GetElapsedTime(turnStartedAt).TotalMilliseconds > TimeSliceMs;
+            if (isTurnOver || SynchronizationContext.Current != flow)
             {
-                throw new DisconnectException($"The packet has {length} bytes, but the limit is {maxLength}.");
+                await flow.WaitForTurn();
+                turnStartedAt = clock.GetTimestamp();
             }
 
-            _requestReservation = await ReserveMemoryAsync(length);
-            isOpen = await HandleAsync(new JuteReader(await SendWhileWaitingAsync(_transport.ReadAsync(length))));
-            ReleaseRequestReservation();
-
-            if (_services.Host.Clock.GetElapsedTime(_timeSliceStartedAt).TotalMilliseconds > TimeSliceMs)
-            {
-                await Task.Yield();
-                _timeSliceStartedAt = _services.Host.Clock.GetTimestamp();
-            }
+            isOpen = await ReceiveAsync(header);
+            _memory.Resize(0);
         }
 
         await _transport.FlushAsync();
     }
 
-    public void Dispose()
+    /// <summary>Releases the connection's memory once the member no longer holds its watches and writes.</summary>
+    public async ValueTask DisposeAsync()
     {
-        ReleaseRequestReservation();
-        _events.Dispose();
+        await _user.PriorityFlow.WaitForTurn();
+        await _user.Watches.RemoveAsync(_events);
+        await _sender.WaitForOutcomesAsync();
+        _watchMemory.Dispose();
+        _memory.Dispose();
     }
 
-    private void ReleaseRequestReservation()
-    {
-        _requestReservation?.Dispose();
-        _requestReservation = null;
-    }
+    /// <summary>Estimates the memory of a request before it is parsed. Many small operations need the most.</summary>
+    private long EstimateMemory(RequestHeader header) =>
+        Math.Min(header.BodyBytes * (header.Type is OpCode.Multi or OpCode.MultiRead ? 8L : 4L), _memory.MaxBytes);
 
-    private async ValueTask<T> SendWhileWaitingAsync<T>(ValueTask<T> input)
-    {
-        if (input.IsCompleted)
-        {
-            return await input;
-        }
+    private ValueTask<T> SendWhileWaitingAsync<T>(ValueTask<T> input) =>
+        input.IsCompleted ? input : SendUntilCompletedAsync(input.AsTask());
 
-        var task = input.AsTask();
-        await _sender.SendUntilAsync(task);
-        _timeSliceStartedAt = _services.Host.Clock.GetTimestamp();
+    private async ValueTask<T> SendUntilCompletedAsync<T>(Task<T> task)
+    {
+        await _sender.SendUntilAsync(task).ConfigureAwait(false);
         return await task;
     }
 
-    /// <summary>Executes one request. Returns false if its reply is the last one.</summary>
-    private async ValueTask<bool> HandleAsync(JuteReader request)
+    /// <summary>Admits, reads and executes one request. Returns false if its reply is the last one.</summary>
+    private async ValueTask<bool> ReceiveAsync(RequestHeader header)
     {
         _client.Statistics.OnRequest();
-        var xid = request.ReadInt32();
-        var type = (OpCode)request.ReadInt32();
-        if (type == OpCode.Auth)
+        if (header.BodyBytes > TreeAccess.MaxReadOnlyTransactionBytes && !await MaySendLargeAsync(header.Type))
         {
-            return await AuthenticateAsync(xid, request);
+            await _transport.SkipAsync(header.BodyBytes);
+            await _session.EnsureRenewedAsync();
+            await _sender.SendEmptyReplyAsync(header.Xid, ZooKeeperError.NoAuth);
+            return true;
         }
 
-        if (_client.Access is null)
+        if (header.BodyBytes > MaxSmallRequestBytes && !_memory.TryGrowTo(EstimateMemory(header)))
         {
-            return await HandleUnauthenticatedAsync(xid, type);
+            await _sender.FinishWritesAsync();
+            await _transport.FlushAsync();
+            await _memory.WaitForAsync(EstimateMemory(header));
         }
 
-        await _session.OnRequestAsync();
-        if (WriteRequest.Read(type, request) is { } write)
+        var request = new JuteReader(await SendWhileWaitingAsync(_transport.ReadAsync(header.BodyBytes)));
+        await _session.EnsureRenewedAsync();
+        if (WriteRequest.IsWrite(header.Type))
         {
-            await SubmitAsync(xid, write, request.Length);
+            await _writes.ExecuteAsync(header, request);
             return true;
         }
 
         await _sender.FinishWritesAsync();
-        if (ReadRequest.Read(type, request) is { } read)
+        if (ReadRequest.Read(header.Type, request) is { } read)
         {
-            await ReadAsync(xid, read);
+            await _reads.ExecuteAsync(header.Xid, read);
             return true;
         }
 
-        if (type == OpCode.CloseSession)
-        {
-            await _sender.SendReplyAsync(xid, await _session.CloseAsync(), ZooKeeperError.Ok);
-            return false;
-        }
+        return await HandleAsync(header.Xid, header.Type, request);
+    }
 
-        if (type == OpCode.AddWatch)
-        {
-            // The reply must precede the first event of the new watch.
-            var position = _services.Tree.Current.Position;
-            await _sender.SendReplyAsync(xid, position, _watchRequests.AddWatch(request, _sender.Body));
-            return true;
-        }
+    private ValueTask<bool> MaySendLargeAsync(OpCode type)
+    {
+        var permission = WriteRequest.IsWrite(type) ? Permission.Write : Permission.Read;
+        return _client.IsPermittedAsync(access => access.HasPermissionAnywhere(permission));
+    }
 
-        var error = await HandleOtherAsync(type, request, _sender.Body);
-        await _sender.SendReplyAsync(xid, _services.Tree.Current.Position, error);
-        return Enum.IsDefined(type);
+    private async ValueTask<bool> HandleAsync(int xid, OpCode type, JuteReader request)
+    {
+        switch (type)
+        {
+            case OpCode.Ping:
+                await _sender.SendPingReplyAsync(xid, _services.Host.TreeFeed.Current.Position);
+                return true;
+            case OpCode.Auth:
+                var isAccepted = await _client.AuthenticateAsync(request);
+                await _sender.SendEmptyReplyAsync(xid, isAccepted ? ZooKeeperError.Ok : ZooKeeperError.AuthFailed);
+                return isAccepted;
+            case OpCode.CloseSession:
+                await _sender.SendReplyAsync(xid, await _session.CloseAsync(), ZooKeeperError.Ok);
+                return false;
+            case OpCode.AddWatch:
+                var added = await _watchRequests.AddWatchAsync(request, _sender.Body);
+                await _sender.SendReplyAsync(xid, added.Position, added.Error);
+                return true;
+            default:
+                var error = await HandleOtherAsync(type, request, _sender.Body);
+                await _sender.SendReplyAsync(xid, _services.Host.TreeFeed.Current.Position, error);
+                return Enum.IsDefined(type);
+        }
     }
 
     private async ValueTask<ZooKeeperError> HandleOtherAsync(OpCode type, JuteReader request, JuteWriter reply)
     {
         switch (type)
         {
-            case OpCode.Ping:
-                return ZooKeeperError.Ok;
             case OpCode.Sync:
                 reply.WriteString(request.ReadString());
                 await _transport.FlushAsync();
                 await _session.SyncAsync();
                 return ZooKeeperError.Ok;
             case OpCode.SetWatches or OpCode.SetWatches2:
-                return _watchRequests.SetWatches(request, includesPersistent: type == OpCode.SetWatches2);
+                await _watchRequests.SetWatchesAsync(request, includesPersistent: type == OpCode.SetWatches2);
+                return ZooKeeperError.Ok;
             case OpCode.CheckWatches or OpCode.RemoveWatches:
-                return _watchRequests.CheckWatches(request, shouldRemove: type == OpCode.RemoveWatches);
+                return await _watchRequests.CheckWatchesAsync(request, shouldRemove: type == OpCode.RemoveWatches);
             case OpCode.WhoAmI:
                 _client.WriteNames(reply);
                 return ZooKeeperError.Ok;
@@ -183,130 +196,4 @@ internal sealed class ZooKeeperConnection : IDisposable
                 return ZooKeeperError.Unimplemented;
         }
     }
-
-    private async ValueTask SubmitAsync(int xid, WriteRequest write, int requestBytes)
-    {
-        if (_session.CreateWrite(write.Operations) is not { } command)
-        {
-            await ReplyWithoutBodyAsync(xid, ZooKeeperError.BadArguments);
-            return;
-        }
-
-        var permit = await _services.Writes.AcquireAsync(requestBytes, _client.Disconnected);
-        var pending = new PendingWrite(xid, write, requestBytes, permit);
-        _services.Host.TrySubmit(pending, _client.Caller.Principal, command, session: null, _session.Timeout);
-        if (AuditPolicy.DescribeTreeWrite(write.Operations, _client.Caller.LastKnownUser) is { } subject)
-        {
-            _pendingAudits.Enqueue(AuditAsync(pending, command, subject));
-        }
-
-        if (_pendingAudits.Count > MaxPendingAudits)
-        {
-            await _pendingAudits.Dequeue();
-        }
-
-        await _sender.AddPendingWriteAsync(pending);
-    }
-
-    /// <summary>Records a write once its outcome is known, even if the client has disconnected by then.</summary>
-    private async Task AuditAsync(PendingWrite write, Command command, AuditSubject subject)
-    {
-        var caller = _client.Caller;
-        var error = await write.Task switch
-        {
-            { Failure: { } failure } => OperationError.From(failure),
-            { Result.Status: CommandStatus.Ok } => null,
-            { Result: var result } => CommandErrors.FromResult(result, command),
-        };
-        await _services.Host.AuditLog.WriteAsync(caller, TreeOperations.Update, subject, error);
-    }
-
-    private async ValueTask ReadAsync(int xid, ReadRequest read)
-    {
-        // Get the tree before the permissions, so that a revoked user sees nothing that was written after the
-        // revocation.
-        var (tree, position) = read is NodeRead { SetsWatch: true } watchingRead
-            ? AddWatch(watchingRead)
-            : _services.Tree.Current;
-        var maxReplyBytes = _services.Options.ZooKeeperMaxPacketBytes + ReplyAllowanceBytes;
-        var context = new ReadContext(tree, GetAccess(), _session.Id, maxReplyBytes);
-        var body = _sender.Body;
-        var error = read.WriteReply(body, context);
-        if (body.Length > maxReplyBytes)
-        {
-            body.Clear();
-            error = ZooKeeperError.MarshallingError;
-        }
-
-        // Connections that held one reservation while they waited for another could block each other forever.
-        ReleaseRequestReservation();
-
-        // If memory is scarce, release the reply during the wait, and build it again afterward.
-        var pendingReservation = ReserveMemoryAsync(body.Length);
-        var mustWait = !pendingReservation.IsCompleted;
-        if (mustWait)
-        {
-            body.Clear();
-        }
-
-        using var reservation = await pendingReservation;
-        await _sender.SendReplyAsync(xid, position, mustWait ? read.WriteReply(body, context) : error);
-    }
-
-    private PublishedTree AddWatch(NodeRead read) =>
-        _services.Tree.UseWatches((watches, current) => read.AddWatch(watches, _events, current.Tree, GetAccess()));
-
-    private async Task<bool> AuthenticateAsync(int xid, JuteReader request)
-    {
-        await _sender.FinishWritesAsync();
-        ThrowIfAccessWasLost();
-        request.ReadInt32(); // The type field is unused.
-        var isAccepted = await _client.AuthenticateAsync(
-            scheme: request.ReadString(),
-            credentials: request.ReadString()
-        );
-        if (isAccepted && !_hadAccess && _client.Access is not null)
-        {
-            _hadAccess = true;
-            await _session.ClaimAsync();
-        }
-
-        await ReplyWithoutBodyAsync(xid, isAccepted ? ZooKeeperError.Ok : ZooKeeperError.AuthFailed);
-        return isAccepted;
-    }
-
-    /// <summary>Answers a client that has yet to authenticate as an Ordo user. Its session is not renewed.</summary>
-    private async Task<bool> HandleUnauthenticatedAsync(int xid, OpCode type)
-    {
-        ThrowIfAccessWasLost();
-        if (type is OpCode.SetWatches or OpCode.SetWatches2)
-        {
-            // Client libraries ignore an error from this request, so the client would wait for events that never come.
-            throw new DisconnectException("The client has sent its watches before its credentials.");
-        }
-
-        await ReplyWithoutBodyAsync(xid, type == OpCode.Ping ? ZooKeeperError.Ok : ZooKeeperError.NoAuth);
-        return type != OpCode.CloseSession;
-    }
-
-    /// <summary>Sends a reply that shows nothing of the tree, and therefore does not advance the zxid.</summary>
-    private async ValueTask ReplyWithoutBodyAsync(int xid, ZooKeeperError error)
-    {
-        await _sender.FinishWritesAsync();
-        await _sender.SendReplyAsync(xid, position: 0, error);
-    }
-
-    private void ThrowIfAccessWasLost()
-    {
-        if (_hadAccess)
-        {
-            _ = GetAccess();
-        }
-    }
-
-    private TreeAccess GetAccess() =>
-        _client.Access ?? throw new DisconnectException("The credentials of the client are no longer valid.");
-
-    private ValueTask<IDisposable?> ReserveMemoryAsync(int bytes) =>
-        _services.Memory.WaitAndReserveAsync(_client.Caller, bytes, _client.Disconnected);
 }

@@ -10,7 +10,7 @@ internal enum ZooKeeperError
     /// <summary>The operation was not attempted, because an earlier one in the same multi failed.</summary>
     RuntimeInconsistency = -2,
 
-    /// <summary>The reply would exceed the packet limit.</summary>
+    /// <summary>The reply would be too large.</summary>
     MarshallingError = -5,
     Unimplemented = -6,
     BadArguments = -8,

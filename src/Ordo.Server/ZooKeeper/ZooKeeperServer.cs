@@ -1,11 +1,13 @@
 using System.Diagnostics.Metrics;
 using System.Net;
 using System.Net.Sockets;
+using System.Threading.RateLimiting;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 using Ordo.Server.Access;
+using Ordo.Server.Admission;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
 
@@ -30,24 +32,26 @@ internal sealed partial class ZooKeeperServer : IDisposable
     private readonly FourLetterCommands _commands;
     private readonly ILogger _log;
 
+    /// <summary>Anyone can cause a disconnect, so only a few of them are logged each second.</summary>
+    private readonly FixedWindowRateLimiter _logPermits = new(
+        new() { PermitLimit = 20, Window = TimeSpan.FromSeconds(1) }
+    );
+
     /// <summary>Creates the server. The member must not have started yet.</summary>
     public ZooKeeperServer(
         MemberHost host,
         OrdoMemberOptions options,
         Authenticator authenticator,
-        RequestMemoryLimiter memory,
+        AdmissionControl admission,
         ILogger<ZooKeeperServer> log,
         CancellationToken stopping
     )
     {
-        _services = new ZooKeeperServices(host, options, authenticator, memory, stopping);
+        _services = new ZooKeeperServices(host, options, authenticator, admission, stopping);
         _commands = new FourLetterCommands(_services);
         _log = log;
         RegisterMetrics(host.Metrics.Meter);
-
-        // The order matters. After a snapshot is installed, clients must be disconnected before they can read from it.
         host.AddStateListener(_services.Sessions);
-        host.AddStateListener(_services.Tree);
     }
 
     public async Task ServeAsync(ConnectionContext connection)
@@ -60,14 +64,14 @@ internal sealed partial class ZooKeeperServer : IDisposable
         }
         catch (DisconnectException failure)
         {
-            LogDisconnected(client.EndPoint, failure.Message);
+            ReportDisconnect(client, failure.Message);
         }
         catch (Exception failure) when (failure is IOException or TimeoutException or OperationCanceledException)
         {
             // The client has closed the connection or has sent nothing, or another thread has called Disconnect.
             if (failure is OperationCanceledException && client.DisconnectReason is { } reason)
             {
-                LogDisconnected(client.EndPoint, reason);
+                ReportDisconnect(client, reason);
             }
         }
         finally
@@ -76,7 +80,16 @@ internal sealed partial class ZooKeeperServer : IDisposable
         }
     }
 
-    public void Dispose() => _services.Dispose();
+    public void Dispose() => _logPermits.Dispose();
+
+    private void ReportDisconnect(ZooKeeperClient client, string reason)
+    {
+        using var permit = _logPermits.AttemptAcquire();
+        if (permit.IsAcquired)
+        {
+            LogDisconnected(client.EndPoint, reason);
+        }
+    }
 
     /// <summary>
     /// Kestrel closes a socket only after it has sent all output. A client that never reads would prevent that.
@@ -97,7 +110,7 @@ internal sealed partial class ZooKeeperServer : IDisposable
         );
         meter.CreateObservableGauge(
             "ordo.zookeeper.watches",
-            () => _services.Tree.ReadWatches(watches => watches.Count),
+            () => _services.WatchCount,
             description: "The number of watches that ZooKeeper clients have set on this member."
         );
     }
@@ -108,53 +121,94 @@ internal sealed partial class ZooKeeperServer : IDisposable
         PacketTransport transport
     )
     {
-        ConnectRequest request;
-        ZooKeeperSession? session;
-
-        // A client that has given up on this member may be connected elsewhere by now, so its session must not move
-        // here.
-        using (var abandoned = new TimeoutSource(HandshakeTimeout, _services.Host.Clock, connection.ConnectionClosed))
+        var length = await transport.ReadLengthAsync().AsTask().WaitAsync(HandshakeTimeout, _services.Host.Clock);
+        if (FourLetterCommands.Parse(length) is { } command)
         {
-            var length = await transport.ReadLengthAsync().AsTask().WaitAsync(HandshakeTimeout, _services.Host.Clock);
-            if (FourLetterCommands.Parse(length) is { } command)
-            {
-                await _commands.ServeAsync(command, client.Address, connection.Transport.Output);
-                return;
-            }
-
-            if (length is <= 0 or > MaxConnectRequestBytes)
-            {
-                throw new DisconnectException("The first packet is not a connect request.");
-            }
-
-            await using var registration = abandoned.Token.Register(() =>
-                client.Disconnect("The handshake was not completed.")
-            );
-            request = ConnectRequest.Read(new JuteReader(await transport.ReadAsync(length)));
-            if (await _services.Authenticator.WaitUntilUsersAreKnownAsync(isLocalRead: false) is { } unavailable)
-            {
-                throw new DisconnectException(unavailable.Message);
-            }
-
-            session = await ZooKeeperSession.OpenAsync(_services, client, request);
+            await _commands.ServeAsync(command, client, transport);
+            return;
         }
 
-        transport.WriteConnectReply(request.CreateReply(session).WrittenSpan);
-        await (session is null ? transport.FlushAsync().AsTask() : RunSessionAsync(session, transport));
+        if (length is <= 0 or > MaxConnectRequestBytes)
+        {
+            throw new DisconnectException("The first packet is not a connect request.");
+        }
+
+        if (await HandshakeAsync(connection, client, transport, length) is { } session)
+        {
+            await RunSessionAsync(session, transport);
+        }
+    }
+
+    /// <summary>Returns the attached session of an authenticated client, or null if the session has expired.</summary>
+    private async Task<ZooKeeperSession?> HandshakeAsync(
+        ConnectionContext connection,
+        ZooKeeperClient client,
+        PacketTransport transport,
+        int length
+    )
+    {
+        // A client that has given up on this member may be connected elsewhere by now, so its session must not move
+        // here.
+        using var abandoned = new TimeoutSource(HandshakeTimeout, _services.Host.Clock, connection.ConnectionClosed);
+        await using var registration = abandoned.Token.Register(() =>
+            client.Disconnect("The handshake was not completed.")
+        );
+        await _services.Admission.Logins.WaitForTurn();
+        var request = ConnectRequest.Read(new JuteReader(await transport.ReadAsync(length)));
+        if (await _services.Authenticator.WaitUntilUsersAreKnownAsync(isLocalRead: false) is { } unavailable)
+        {
+            throw new DisconnectException(unavailable.Message);
+        }
+
+        if (await ZooKeeperSession.OpenAsync(_services, client, request) is not { } session)
+        {
+            await transport.SendConnectReplyAsync(request.CreateReply(session: null).Written);
+            return null;
+        }
+
+        if (client.Access is not null)
+        {
+            await _services.Admission.GetPriorityFlow(client.Caller).WaitForTurn();
+            await OnAuthenticatedAsync(session);
+            await transport.SendConnectReplyAsync(request.CreateReply(session).Written);
+            return session;
+        }
+
+        session.EnsureId();
+        abandoned.Restart(session.LoginTimeout);
+        await transport.SendConnectReplyAsync(request.CreateReply(session).Written);
+        var login = new Login(session, transport, _services.Admission.Logins);
+        var xid = await login.WaitForTokenAsync();
+        await _services.Admission.GetPriorityFlow(client.Caller).WaitForTurn();
+        await OnAuthenticatedAsync(session);
+        await login.ReplyAsync(xid, ZooKeeperError.Ok);
+        return session;
+    }
+
+    /// <summary>Runs once when the user of a connection is known, or when the cluster needs none.</summary>
+    private async Task OnAuthenticatedAsync(ZooKeeperSession session)
+    {
+        session.Client.Connection?.AssignTo(session.Client.Caller);
+        await session.AttachAsync();
+        session.Client.Disconnected.Register(() => _services.Sessions.Remove(session));
+
+        // The task is not awaited. Its last renewal may wait for a quorum, and the connection must close without delay.
+        _ = session.KeepAliveAsync();
     }
 
     private async Task RunSessionAsync(ZooKeeperSession session, PacketTransport transport)
     {
-        // The task is not awaited. Its last renewal may wait for a quorum, and the connection must close without delay.
-        _ = session.KeepAliveAsync();
+        var user = _services.GetUser(session.Client.Caller);
+        await user.PriorityFlow.WaitForTurn();
+        var connection = new ZooKeeperConnection(_services, transport, session, user);
         try
         {
-            using var connection = new ZooKeeperConnection(_services, transport, session);
             await connection.RunAsync();
         }
         finally
         {
-            await session.DetachAsync();
+            // Pending writes may wait for a quorum, so the socket closes first.
+            _ = connection.DisposeAsync().AsTask();
         }
     }
 

@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using Ordo.Server.Access;
+using Ordo.Server.Admission;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
 
@@ -10,17 +12,26 @@ internal sealed record ZooKeeperServices(
     MemberHost Host,
     OrdoMemberOptions Options,
     Authenticator Authenticator,
-    RequestMemoryLimiter Memory,
+    AdmissionControl Admission,
     CancellationToken Stopping
-) : IDisposable
+)
 {
-    public WatchedTree Tree { get; } = new(maxBytes: Options.EffectiveMemoryBytes / 16);
+    private readonly ConditionalWeakTable<Flow, ZooKeeperUser> _usersByFlow = [];
 
     public AttachedSessions Sessions { get; } = new();
 
-    public WriteLimiter Writes { get; } = new(Options);
-
     public TrafficCounter Traffic { get; } = new();
 
-    public void Dispose() => Writes.Dispose();
+    /// <summary>The watches of each user.</summary>
+    public IEnumerable<WatchedTree> Watches => _usersByFlow.Select(entry => entry.Value.Watches);
+
+    public int WatchCount => Watches.Sum(watches => watches.WatchCount);
+
+    public ZooKeeperUser GetUser(Caller caller) =>
+        _usersByFlow.GetValue(Admission.GetFlow(caller), flow => new ZooKeeperUser(
+            flow,
+            Admission.GetPriorityFlow(caller),
+            new WatchedTree(Host.TreeFeed, flow),
+            new SemaphoreSlim(Math.Max(Options.MaxPendingRequests / 4, 1))
+        ));
 }

@@ -5,9 +5,13 @@ using Ordo.StateMachine;
 namespace Ordo.Server.ZooKeeper;
 
 /// <summary>
-/// A ZooKeeper session while it is attached to one connection. The session is a lease with a password.
+/// A ZooKeeper session as one connection sees it. The session is a lease with a password.
 /// </summary>
 /// <remarks>
+/// <para>
+/// The protocol sends a token only after the handshake. Until <see cref="AttachAsync"/>, this class therefore only
+/// reads. A new session is just a random ID, and a resumed one still belongs to its previous connection.
+/// </para>
 /// <para>
 /// Every request keeps a session alive, but a renewal is a command and too expensive for each request. A timer renews
 /// the lease eight times per timeout, if a request has arrived since the last renewal.
@@ -27,6 +31,9 @@ internal sealed class ZooKeeperSession(
 {
     private const int RenewalsPerTimeout = 8;
 
+    /// <summary>A lease may outlast this member's estimate, so its client always gets a chance to resume it.</summary>
+    private const long MinLoginTimeoutMs = 1000;
+
     private readonly byte[] _passwordHash = SHA256.HashData(password);
     private ConnectionWrite _lastWrite;
     private volatile bool _hasRequestSinceRenewal;
@@ -34,8 +41,13 @@ internal sealed class ZooKeeperSession(
     /// <summary>The timestamp at which the last successful renewal was submitted.</summary>
     private long _renewedAt;
 
-    /// <summary>Whether the lease was granted to a client that has yet to authenticate as an Ordo user.</summary>
-    private bool _isUnclaimed;
+    /// <summary>The lease as it was during the handshake, or null for a new session.</summary>
+    private LeaseState? _resumedLease;
+
+    public bool IsResumed => _resumedLease is not null;
+
+    /// <summary>How long the client may stay without credentials. It must not outlast the lease by much.</summary>
+    public TimeSpan LoginTimeout { get; private set; }
 
     /// <summary>The ID of the session and of its lease.</summary>
     public ulong Id { get; private set; }
@@ -54,7 +66,7 @@ internal sealed class ZooKeeperSession(
     /// </summary>
     private TimeSpan CommandTimeout => timeout / 2;
 
-    /// <summary>Creates or resumes a session. Returns null if it has expired or the password is wrong.</summary>
+    /// <summary>Prepares a new or resumed session. Returns null if it has expired or the password is wrong.</summary>
     /// <exception cref="DisconnectException">This member cannot decide that now.</exception>
     public static async Task<ZooKeeperSession?> OpenAsync(
         ZooKeeperServices services,
@@ -68,21 +80,54 @@ internal sealed class ZooKeeperSession(
         return await session.TryOpenAsync(request) ? session : null;
     }
 
-    /// <summary>Makes the user who has just authenticated the owner of the session.</summary>
-    /// <exception cref="DisconnectException">
-    /// The session belongs to another user, or the user has too many leases.
-    /// </exception>
-    public Task ClaimAsync()
+    /// <summary>Gives a new session an ID before its lease exists.</summary>
+    public void EnsureId()
     {
-        services.Sessions.Remove(this);
-        _isUnclaimed = false;
-        return ResumeAsync(ConnectionId);
+        if (Id == 0)
+        {
+            var random = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
+            Id = LeaseRules.MinRandomId + (random % LeaseRules.MinRandomId);
+        }
     }
 
-    /// <summary>Records that a request has arrived, and waits until it is safe to reply.</summary>
-    public async ValueTask OnRequestAsync()
+    /// <summary>Grants the lease or moves it to this connection. The client must have authenticated.</summary>
+    /// <exception cref="DisconnectException">
+    /// The session has ended or belongs to another user, or the user has too many leases.
+    /// </exception>
+    public async Task AttachAsync()
     {
-        _hasRequestSinceRenewal = true;
+        client.Disconnected.ThrowIfCancellationRequested();
+        var userId = client.GetAccess().User?.Id;
+        if (_resumedLease is { OwnerUserId: not 0 and var ownerId } && ownerId != userId)
+        {
+            throw new DisconnectException("The session belongs to another user.");
+        }
+
+        var ttlMs = (long)timeout.TotalMilliseconds;
+        Command command = _resumedLease switch
+        {
+            { } lease => new ResumeLeaseCommand(Id, _passwordHash, ttlMs, lease.LastWrite.ConnectionId),
+            null when Id == 0 => new GrantLeaseCommand(ttlMs, _passwordHash),
+            null => new GrantLeaseWithIdCommand(Id, ttlMs, _passwordHash),
+        };
+        Volatile.Write(ref _renewedAt, services.Host.Clock.GetTimestamp());
+        var outcome = await SubmitAsync(command).WaitAsync(client.Disconnected);
+        Id = (outcome.Result.Payload as GrantedLease)?.LeaseId ?? Id;
+        _lastWrite = new ConnectionWrite(outcome.Position, Number: 0);
+        if (!await ReadAsync(state => services.Sessions.TryAdd(this, state), local: true))
+        {
+            throw new DisconnectException("The session has already moved to another connection.");
+        }
+    }
+
+    /// <summary>Records that a request has arrived, which keeps the session alive.</summary>
+    public void RecordRequest() => _hasRequestSinceRenewal = true;
+
+    /// <summary>Waits until it is safe to reply to a request.</summary>
+    /// <exception cref="DisconnectException">The session has ended, or the client has lost its access.</exception>
+    public async ValueTask EnsureRenewedAsync()
+    {
+        _ = client.GetAccess();
         if (services.Host.Clock.GetElapsedTime(Volatile.Read(ref _renewedAt)) > timeout / 4 && !await RenewAsync())
         {
             throw new DisconnectException("The session has ended.");
@@ -142,31 +187,29 @@ internal sealed class ZooKeeperSession(
         // The connection must outlive the lease, because the client waits for a reply.
         services.Sessions.Remove(this);
         _hasRequestSinceRenewal = false;
-        return (await SubmitAsync(client.Caller.Principal, new CloseLeaseCommand(Id, _lastWrite.GetNext()))).Position;
-    }
-
-    /// <summary>Call this method when the connection has ended. The client can still resume the session.</summary>
-    /// <remarks>
-    /// A session that no user has claimed is closed, so that unauthenticated clients cannot use up the quota for
-    /// leases. If it has ephemeral nodes from before the cluster had users, it must expire instead, because its client
-    /// may still rely on them.
-    /// </remarks>
-    public async Task DetachAsync()
-    {
-        services.Sessions.Remove(this);
-        if (_isUnclaimed && services.Tree.Current.Tree.GetEphemerals(Id).IsEmpty)
-        {
-            var close = new CloseLeaseCommand(Id, _lastWrite.GetNext());
-            await services.Host.SubmitAsync(Principal.System, close, session: null, CommandTimeout);
-        }
+        return (await SubmitAsync(new CloseLeaseCommand(Id, _lastWrite.GetNext()))).Position;
     }
 
     private async Task<bool> TryOpenAsync(ConnectRequest request)
     {
-        // The read is linearizable, so a member that lags behind never reports that a live session has expired.
-        var (position, lease) = await ReadAsync(
-            state => (state.Position, FindResumableLease(state, request.SessionId)),
-            local: false
+        // A member that lags behind must never report that a live session has expired, or miss the first user.
+        await client.CatchUpAsync();
+        LoginTimeout = timeout;
+        if (request is { SessionId: 0, SeenZxid: 0 })
+        {
+            return true;
+        }
+
+        var (position, lease, remainingMs) = await ReadAsync(
+            state =>
+            {
+                var found = FindResumableLease(state, request.SessionId);
+                var leftMs = found is null
+                    ? request.TimeoutMs
+                    : services.Host.LeaseCountdown.GetRemainingMs(found.Value);
+                return (state.Position, found, leftMs);
+            },
+            local: true
         );
         if (request.SeenZxid > (long)position)
         {
@@ -176,26 +219,13 @@ internal sealed class ZooKeeperSession(
             );
         }
 
-        _isUnclaimed = client.Access is null && lease is not { OwnerUserId: > 0 };
-        if (request.SessionId == 0)
-        {
-            await AttachAsync(new GrantLeaseCommand(request.TimeoutMs, _passwordHash));
-            return true;
-        }
-
-        if (lease is null)
-        {
-            return false;
-        }
-
         Id = request.SessionId;
-        await ResumeAsync(lease.Value.LastWrite.ConnectionId);
-        return true;
+        _resumedLease = lease;
+        LoginTimeout = TimeSpan.FromMilliseconds(Math.Max(remainingMs, MinLoginTimeoutMs));
+        return Id == 0 || IsResumed;
     }
 
-    /// <remarks>
-    /// The session of a revoked user counts as expired. The user could otherwise keep it by reconnecting.
-    /// </remarks>
+    /// <remarks>The session of a revoked user counts as expired, because nobody can attach to it.</remarks>
     private LeaseState? FindResumableLease(IStateView state, ulong id) =>
         state.Leases.Find(id) is { } lease
         && lease.CanBeResumedWith(_passwordHash)
@@ -203,33 +233,12 @@ internal sealed class ZooKeeperSession(
             ? lease
             : null;
 
-    private Task ResumeAsync(ulong previousConnectionId) =>
-        AttachAsync(new ResumeLeaseCommand(Id, _passwordHash, (long)timeout.TotalMilliseconds, previousConnectionId));
-
-    private async Task AttachAsync(Command grantOrResume)
-    {
-        client.Disconnected.ThrowIfCancellationRequested();
-        Volatile.Write(ref _renewedAt, services.Host.Clock.GetTimestamp());
-
-        // The protocol sends a token only after the session exists. Until then, the member acts for the client.
-        var outcome = await SubmitAsync(
-            client.Access is null ? Principal.System : client.Caller.Principal,
-            grantOrResume
-        );
-        Id = (outcome.Result.Payload as GrantedLease)?.LeaseId ?? Id;
-        _lastWrite = new ConnectionWrite(outcome.Position, Number: 0);
-        if (!await ReadAsync(state => services.Sessions.TryAdd(this, state), local: true))
-        {
-            throw new DisconnectException("The session has already moved to another connection.");
-        }
-    }
-
     /// <summary>Renews the lease. Returns false if it has ended.</summary>
     private async Task<bool> RenewAsync()
     {
         _hasRequestSinceRenewal = false;
         var submittedAt = services.Host.Clock.GetTimestamp();
-        var outcome = await SubmitAsync(client.Caller.Principal, new RenewLeasesCommand([Id]));
+        var outcome = await SubmitAsync(new RenewLeasesCommand([Id]));
         var isAlive = outcome.Result.GetPayload<RenewedLeases>().TtlsMs[0] > 0;
         if (isAlive)
         {
@@ -239,9 +248,10 @@ internal sealed class ZooKeeperSession(
         return isAlive;
     }
 
-    private async Task<CommandOutcome> SubmitAsync(Principal principal, Command command)
+    private async Task<CommandOutcome> SubmitAsync(Command command)
     {
-        var outcome = await services.Host.SubmitAsync(principal, command, session: null, CommandTimeout);
+        _ = client.GetAccess();
+        var outcome = await services.Host.SubmitAsync(client.Caller.Principal, command, session: null, CommandTimeout);
         if (outcome.Failure is { } failure)
         {
             throw new DisconnectException(failure.Reason);

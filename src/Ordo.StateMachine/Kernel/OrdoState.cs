@@ -32,6 +32,9 @@ public sealed class OrdoState : IStateView
     private readonly AccessTable _access;
     private readonly StateModule[] _modules;
 
+    /// <summary>The command at which <see cref="TryApply"/> has paused. Keeping it saves decoding it again.</summary>
+    private Command? _pausedCommand;
+
     /// <summary>Creates an empty state with the default modules.</summary>
     public OrdoState()
         : this(OrdoModules.Default) { }
@@ -87,6 +90,12 @@ public sealed class OrdoState : IStateView
     /// <summary>The cluster configuration that was applied last, or empty if it has never changed.</summary>
     public ReadOnlyMemory<byte> EncodedClusterConfiguration => _core.ClusterConfiguration;
 
+    /// <summary>The work that this instance has done so far. One unit is roughly a nanosecond of CPU time.</summary>
+    public long WorkDone => _contentHash.Work.Total;
+
+    /// <summary>The value of <see cref="WorkDone"/> when a command was last begun or continued.</summary>
+    public long WorkDoneBeforeLastCommand { get; private set; }
+
     internal ModuleRegistry Registry { get; } = new();
 
     /// <inheritdoc/>
@@ -97,8 +106,24 @@ public sealed class OrdoState : IStateView
     /// <param name="entry">The encoded command.</param>
     /// <param name="events">The list to which the events of the command are appended, or null.</param>
     /// <exception cref="MalformedCommandException">The bytes are not a valid command. Nothing changed.</exception>
-    public ApplyResult Apply(ReadOnlySpan<byte> entry, List<StateEvent>? events = null)
+    public ApplyResult Apply(ReadOnlySpan<byte> entry, List<StateEvent>? events = null) =>
+        TryApply(entry, workLimit: long.MaxValue, events)!.Value;
+
+    /// <summary>
+    /// Works like <see cref="Apply"/>, but pauses a long command when <see cref="WorkDone"/> reaches a limit.
+    /// </summary>
+    /// <returns>
+    /// Null if the command has paused. Reads, snapshots and the hash then still show the state before the command.
+    /// The caller must pass the same entry again before it applies any other.
+    /// </returns>
+    public ApplyResult? TryApply(ReadOnlySpan<byte> entry, long workLimit, List<StateEvent>? events = null)
     {
+        WorkDoneBeforeLastCommand = WorkDone;
+        if (_pausedCommand is null)
+        {
+            _contentHash.Work.CountParsing(entry.Length);
+        }
+
         var command = ReadCommand(entry);
         var origin = command.Header.Origin;
         var outcome = _core.Origins.CheckForDuplicateOrOutOfOrder(origin);
@@ -107,6 +132,13 @@ public sealed class OrdoState : IStateView
             return new ApplyResult(outcome, origin, Result: default, Position);
         }
 
+        if (!TryPrepare(command, workLimit))
+        {
+            _pausedCommand = command.ToCommand();
+            return null;
+        }
+
+        _pausedCommand = null;
         _core.Origins.RecordApplied(origin);
         var result = ExecuteAtNextPosition(command, events);
         return new ApplyResult(ApplyOutcome.Applied, origin, result, Position);
@@ -164,6 +196,9 @@ public sealed class OrdoState : IStateView
         _core.Progress = _core.Progress with { LastAppliedPosition = position };
     }
 
+    /// <summary>Returns the user who currently has a credential, or null if there is none.</summary>
+    public AccessUser? FindUser(Principal principal) => _access.TryResolveUser(principal, out var user) ? user : null;
+
     /// <summary>
     /// Revokes the existing client certificates for a user name. A user who is later created with that name cannot
     /// authenticate with them. Existing users are not affected.
@@ -185,6 +220,7 @@ public sealed class OrdoState : IStateView
         if (
             !_access.TryResolveUser(principal, out var user)
             || user?.HasPermission(command.RequiredPermission, command.TargetName) == false
+            || LacksExtraPermission(user, command)
         )
         {
             return false;
@@ -225,17 +261,35 @@ public sealed class OrdoState : IStateView
     internal void FinishLoading() => _idempotencyKeys.FinishLoading();
 
     private EncodedCommand ReadCommand(ReadOnlySpan<byte> entry) =>
-        EncodedCommand.TryRead(entry, Modules, out var command)
+        EncodedCommand.TryRead(entry, Modules, out var command, _pausedCommand)
             ? command
             : throw new MalformedCommandException(Position, entry.Length);
 
-    private CommandResult ExecuteAtNextPosition(in EncodedCommand command, List<StateEvent>? events)
+    /// <summary>Continues to prepare a command. Returns true if the command is ready to be executed.</summary>
+    private bool TryPrepare(in EncodedCommand command, long workLimit)
     {
-        var context = new CommandContext(Position + 1, Math.Max(ClusterTimeMs, command.Header.ClusterTimeMs))
+        if (
+            Registry.FindPreparer(command.Definition) is not { } prepare
+            || !_access.TryResolveUser(command.Header.Principal, out var user)
+            || user?.HasPermission(command.Definition.RequiredPermission, command.TargetName) == false
+        )
+        {
+            return true;
+        }
+
+        return prepare(command.ToCommand(), CreateContext(command, events: null) with { User = user }, workLimit);
+    }
+
+    private CommandContext CreateContext(in EncodedCommand command, List<StateEvent>? events) =>
+        new(Position + 1, Math.Max(ClusterTimeMs, command.Header.ClusterTimeMs))
         {
             WallClockMs = command.Header.WallClockMs,
             Events = events,
         };
+
+    private CommandResult ExecuteAtNextPosition(in EncodedCommand command, List<StateEvent>? events)
+    {
+        var context = CreateContext(command, events);
         _idempotencyKeys.RemoveExpired(context.ClusterTimeMs);
         foreach (var module in _modules)
         {
@@ -266,12 +320,23 @@ public sealed class OrdoState : IStateView
             return CommandResult.Forbidden;
         }
 
+        if (command.Decoded is { } decoded && LacksExtraPermission(user, decoded))
+        {
+            return CommandResult.Forbidden;
+        }
+
         context = context with { User = user };
         var registration = Registry.GetCommand(definition);
         return command.Header.SessionRequestId is { } request
             ? ExecuteInSession(request, registration, command, context)
             : ExecuteIfFenceHolds(registration, command, context);
     }
+
+    private bool LacksExtraPermission(AccessUser? user, Command command) =>
+        user is not null
+        && command.ExtraPermission is var (permission, name)
+        && !user.HasPermission(permission, name)
+        && !command.OnlyConfirms(this);
 
     /// <summary>Executes a request of a session at most once. A repeated request gets the stored result.</summary>
     private CommandResult ExecuteInSession(
@@ -336,6 +401,7 @@ public sealed class OrdoState : IStateView
         _scratch.Clear();
         Registry.Results.Write(_scratch, result);
         _scratch.WriteUInt64(_contentHash.Value);
+        _contentHash.Work.CountParsing(_scratch.Length);
         var chainHash = Hash64.Compute(_scratch.WrittenSpan, _core.Progress.ResultChainHash);
         _core.Progress = new ApplyProgressRow(Position + 1, clusterTimeMs, chainHash);
     }

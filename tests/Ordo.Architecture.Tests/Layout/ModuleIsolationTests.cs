@@ -39,9 +39,19 @@ public sealed partial class ModuleIsolationTests
     [Fact]
     public void Event_loop_and_waiting_reads_know_no_feature_module() =>
         Assert.Equal(
-            // The first two types are exempt, because they choose each feature's name in metrics and traces. The other
-            // three are services of leases and the tree. The event loop does not refer to them.
-            ["CommandLatencyRecorder", "FeatureMetrics", "LeaseCountdown", "TreeHistory", "TreeSweeper"],
+            // CommandLatencyRecorder and FeatureMetrics choose each feature's name in metrics and traces. The others
+            // belong to services of leases and the tree. The event loop does not refer to them.
+            [
+                "ChangeBatch",
+                "CommandLatencyRecorder",
+                "FeatureMetrics",
+                "LeaseCountdown",
+                "PublishedTree",
+                "RecordedChange",
+                "TreeFeed",
+                "TreeHistory",
+                "TreeSweeper",
+            ],
             FindUsersOfFeatures(
                 ProjectAssembly.Load("Ordo.Server").GetTypes().Where(type => type.Namespace == "Ordo.Server.Runtime")
             )

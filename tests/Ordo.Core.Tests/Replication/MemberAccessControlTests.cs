@@ -91,6 +91,44 @@ public sealed class MemberAccessControlTests
         _cluster.RunUntil(() => later.Result is not null);
     }
 
+    [Fact]
+    public void Keep_alives_at_every_member_delay_another_user_by_about_one_window_each()
+    {
+        var (heavyUser, lightUser) = (GrantAdmin("greedy"), GrantAdmin("modest"));
+        _cluster.RunFor(100);
+        var keepAlive = new RenewLeasesCommand([.. Enumerable.Repeat(1UL, 1000)]);
+        var flood = Enumerable
+            .Range(0, 600)
+            .Select(i => _cluster.SubmitCommand(MemberIds[i % 3], keepAlive, principal: heavyUser))
+            .ToList();
+        _cluster.RunFor(1);
+
+        var other = _cluster.SubmitCommand(_cluster.FirstFollowerId, new NextIdsCommand("ids"), principal: lightUser);
+        _cluster.RunUntil(() => other.Result is not null);
+
+        Assert.InRange(flood.Count(callback => callback.Result is not null), 0, 60);
+        _cluster.RunUntil(() => flood.TrueForAll(callback => callback.Result is not null));
+    }
+
+    [Fact]
+    public void Many_due_leases_of_one_user_do_not_delay_the_expiry_of_another_lease()
+    {
+        var (heavyUser, lightUser) = (GrantAdmin("greedy"), GrantAdmin("modest"));
+        var leases = _cluster[_cluster.LeaderId].State.Leases;
+        for (var i = 0; i < 5000; i++)
+        {
+            _cluster.SubmitCommand(_cluster.LeaderId, new GrantLeaseCommand(1000), principal: heavyUser);
+        }
+
+        _cluster.RunUntil(() => leases.Count == 5000);
+        var grant = _cluster.SubmitCommand(_cluster.LeaderId, new GrantLeaseCommand(1000), principal: lightUser);
+        _cluster.RunUntil(() => grant.Result is not null);
+
+        _cluster.RunUntil(() => leases.Find(grant.Result!.Value.GetPayload<GrantedLease>().LeaseId) is null);
+
+        Assert.InRange(leases.Count, 2000, 5000);
+    }
+
     private Principal GrantAdmin(string name)
     {
         SubmitAndAssertOk(new SetAccessCommand(name, default, [new AccessRule(Permission.Admin, "")]));

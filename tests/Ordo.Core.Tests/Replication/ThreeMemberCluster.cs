@@ -40,6 +40,9 @@ internal sealed class ThreeMemberCluster
     /// <summary>The correct wall-clock time when the simulation starts, in Unix milliseconds.</summary>
     public const long StartUnixMs = 1_790_812_800_000;
 
+    public const int MaxInflightBytes = 256 * 1024;
+    public const int MaxRetainedLogBytes = 1024 * 1024;
+
     private static readonly MemberId[] MemberIds = [new(1), new(2), new(3)];
 
     /// <summary>Preallocating segments of the default size would take longer than most tests.</summary>
@@ -151,6 +154,8 @@ internal sealed class ThreeMemberCluster
                 ElectionTimeoutMin = TimeSpan.FromMilliseconds(300),
                 ElectionTimeoutMax = TimeSpan.FromMilliseconds(600),
                 HeartbeatInterval = TimeSpan.FromMilliseconds(50),
+                MaxInflightBytes = MaxInflightBytes,
+                MaxRetainedLogBytes = MaxRetainedLogBytes,
             },
             SnapshotIntervalBytes = _snapshotIntervalBytes,
             MaxEntriesRetainedAfterSnapshot = 10,

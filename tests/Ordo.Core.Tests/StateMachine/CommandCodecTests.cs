@@ -150,6 +150,10 @@ public sealed class CommandCodecTests
         AssertEncodingAfterHeader("7400" + "07", new RevokeLeaseCommand(7));
         AssertEncodingAfterHeader("7500" + "07" + "09", new ExpireLeaseCommand(7, 9));
         AssertEncodingAfterHeader(
+            "7600" + "808080808080808040" + "D00F" + "20" + new string('0', 64),
+            new GrantLeaseWithIdCommand(LeaseRules.MinRandomId, 1000, new byte[32])
+        );
+        AssertEncodingAfterHeader(
             "80" + "0161" + "07" + "01" + "02" + "0176",
             new AcquireLockCommand("a", 7, true, 2, "v")
         );

@@ -224,7 +224,7 @@ internal static class CommandGenerators
         var lease = NextPositiveUInt64(random);
         var ttlMs = random.NextInRange(LeaseRules.MinTtlMs, LeaseRules.MaxTtlMs);
         var passwordHash = SHA256.HashData(NextBytes(random));
-        return random.Next(9) switch
+        return random.Next(10) switch
         {
             0 => new GrantLeaseCommand(ttlMs, random.NextBool(0.5) ? passwordHash : null),
             1 => new RenewLeasesCommand([.. Enumerable.Range(0, 1 + random.Next(5)).Select(_ => random.NextUInt64())]),
@@ -234,6 +234,7 @@ internal static class CommandGenerators
             5 => new ExpireLeaseCommand(lease, NextPositiveUInt64(random)),
             6 => new ReleaseLockCommand(NextName(random), lease),
             7 => new WithdrawLockClaimCommand(NextName(random), lease, NextPositiveUInt64(random)),
+            8 => new GrantLeaseWithIdCommand(LeaseRules.MinRandomId + (lease >> 2), ttlMs, passwordHash),
             _ => new AcquireLockCommand(
                 NextName(random),
                 lease,

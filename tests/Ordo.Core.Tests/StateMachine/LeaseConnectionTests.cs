@@ -20,6 +20,17 @@ public sealed class LeaseConnectionTests
     private LeaseState Lease => _driver.State.Leases.Find(_lease)!.Value;
 
     [Fact]
+    public void A_lease_with_a_random_id_is_granted_once_and_survives_a_restart()
+    {
+        var grant = new GrantLeaseWithIdCommand(long.MaxValue, TtlMs, PasswordHash);
+        Assert.Equal(grant.LeaseId, _driver.Apply(grant).GetPayload<GrantedLease>().LeaseId);
+        _driver = _driver.Restart();
+
+        Assert.Equal(CommandStatus.StaleConnection, _driver.Apply(grant).Status);
+        Assert.NotNull((grant with { LeaseId = _lease + 100 }).Validate());
+    }
+
+    [Fact]
     public void Only_the_next_write_is_accepted_even_after_a_restart()
     {
         Assert.Equal(CommandStatus.Ok, Create("/a", _lease, number: 1));

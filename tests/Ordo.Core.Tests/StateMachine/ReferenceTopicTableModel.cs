@@ -68,7 +68,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
                         new ModelCheckpoint(
                             0,
                             description.CheckpointOffset,
-                            [.. (checkpoint?.Parts ?? []).Select(part => part.ToArray())]
+                            [.. checkpoint?.Parts.Select(part => part.ToArray()) ?? []]
                         )
                     );
                 })

@@ -112,10 +112,11 @@ internal static class StateRecordBitFlipper
             );
         }
 
-        foreach (var offset in topic.SkippedOffsets)
+        var skipped = topic.OwnersBySkippedOffset;
+        foreach (var (offset, owner) in skipped)
         {
-            yield return (topic.SkippedOffsets.GetType(), bit =>
-                _ = topic.SkippedOffsets.Remove(offset) && topic.SkippedOffsets.Add(offset ^ (1L << (bit % 64)))
+            yield return (typeof(SkipMessageCommand), bit =>
+                _ = skipped.Remove(offset) && skipped.TryAdd(offset ^ (1L << (bit % 64)), owner)
             );
         }
 

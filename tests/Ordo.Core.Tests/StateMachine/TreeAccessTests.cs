@@ -159,7 +159,6 @@ public sealed class TreeAccessTests
 
         AssertAllowed(isAllowed, new SetNodeData("/app", null));
         Assert.Equal(isAllowed, Read(access, "/app") == CommandStatus.Ok);
-        Assert.Equal(isAllowed, access.MayObserve(_driver.Events.OfType<TreeChanged>().First().Changes[0]));
     }
 
     [Fact]

@@ -22,6 +22,7 @@ public sealed class TreeLimitsTests
         ["path"] = size => [new DeleteNode(new string('€', size), int.MinValue)],
         ["unpaired surrogates"] = size => [new CheckNode(new string('\uD800', size), int.MinValue)],
         ["ACL entries"] = size => [new SetNodeAcl("/", CreateAcl(size), int.MinValue)],
+        ["updates"] = size => [.. Enumerable.Repeat(new SetNodeData("", new byte[128], int.MinValue), size)],
         ["creations"] = size =>
             [.. Enumerable.Repeat(new CreateNode("", new byte[128], TtlMs: long.MinValue, Acl: CreateAcl(1)), size)],
     };

@@ -1,37 +1,39 @@
 namespace Ordo.StateMachine.Tests;
 
-/// <summary>Tests which watchers a <see cref="WatchTable"/> notifies, and its limit on the work per command.</summary>
+/// <summary>Tests which watchers a <see cref="WatchTable"/> notifies, and how it divides its work.</summary>
 public sealed class WatchTableTests
 {
-    private const int WatchersAtLimit = WatchTable.MaxWorkPerCommand / TreeRules.MaxOperations;
+    private const int ChangeCount = 100;
 
     private readonly WatchTable _table = new();
+    private readonly StateMachineDriver _driver = new();
 
     [Fact]
-    public void Commands_within_the_limit_notify_every_watcher()
+    public void Each_step_checks_at_most_one_recursive_watcher()
     {
-        var watchers = AddWatchers(WatchersAtLimit, "/", WatchKinds.Recursive);
+        var watchers = AddWatchers(20, "/", WatchKinds.Recursive);
+        var previousCount = 0;
 
-        FireLargestCommand();
-        FireLargestCommand();
+        foreach (var _ in _table.FireInSteps([new(TreeChangeKind.Created, "/a")], position: 1))
+        {
+            var count = watchers.Sum(watcher => watcher.EventCount);
+            Assert.InRange(count - previousCount, 0, 1);
+            previousCount = count;
+        }
 
-        Assert.All(watchers, watcher => Assert.Equal(2 * TreeRules.MaxOperations, watcher.EventCount));
-        Assert.DoesNotContain(watchers, watcher => watcher.IsEvicted);
+        Assert.Equal(watchers.Count, previousCount);
     }
 
-    [Theory]
-    [InlineData("/", WatchKinds.Recursive)]
-    [InlineData("/a", WatchKinds.Persistent)]
-    public void A_command_above_the_limit_evicts_only_the_watchers_that_miss_events(string path, WatchKinds kinds)
+    [Fact]
+    public void A_watch_holds_memory_until_it_has_fired()
     {
-        var watchers = AddWatchers(WatchersAtLimit + 1, path, kinds);
-        var others = AddWatchers(1, "/", WatchKinds.Persistent).Concat(AddWatchers(1, "/a", WatchKinds.Children));
+        var watcher = AddWatchers(1, "/a", WatchKinds.Data)[0];
+        Assert.NotEqual(0, watcher.MemoryBytes);
 
-        FireLargestCommand();
+        Fire();
 
-        Assert.Equal(WatchTable.MaxWorkPerCommand, watchers.Sum(watcher => watcher.EventCount));
-        Assert.All(watchers, watcher => Assert.True(watcher.IsEvicted));
-        Assert.Equal(others, _table.Enumerate().Select(watch => watch.Watcher));
+        Assert.Equal(0, watcher.MemoryBytes);
+        Assert.Empty(_table.Watchers);
     }
 
     [Theory]
@@ -41,7 +43,7 @@ public sealed class WatchTableTests
     {
         var watcher = new CountingWatcher();
 
-        _table.Resume(watcher, "/", watch, seenPosition: 1, new StateMachineDriver().State.Tree, position: 1);
+        _table.Resume(watcher, "/", watch, seenPosition: 1, _driver.State.Tree.Find("/")?.Stat, position: 1);
 
         Assert.Equal(0, watcher.EventCount);
         Assert.True(_table.Contains(watcher, "/", kind));
@@ -53,9 +55,10 @@ public sealed class WatchTableTests
         var watchers = AddWatchers(2, "/", WatchKinds.Recursive);
         _table.Remove(watchers[0], "/", WatchKinds.Recursive);
 
-        FireLargestCommand();
+        Fire();
 
-        Assert.Equal([0, TreeRules.MaxOperations], watchers.Select(watcher => watcher.EventCount));
+        Assert.Equal([0, ChangeCount], watchers.Select(watcher => watcher.EventCount));
+        Assert.Equal(0, watchers[0].MemoryBytes);
     }
 
     [Theory]
@@ -65,20 +68,64 @@ public sealed class WatchTableTests
     {
         var watcher = AddWatchers(1, "/a", kinds)[0];
 
-        FireLargestCommand();
+        Fire();
 
         Assert.Equal(eventCount, watcher.EventCount);
     }
 
     [Fact]
-    public void Checking_a_long_acl_counts_as_work()
+    public void A_recursive_watch_obeys_the_acls_from_its_own_node_down()
     {
-        var watcher = AddWatchers(1, "/", WatchKinds.Recursive)[0];
-        var entry = new AclEntry(NodePermissions.All, AclEntry.DigestScheme, "user:" + new string('x', 4000));
+        var hidden = AddWatchers(1, "/a", WatchKinds.Recursive)[0];
+        var below = AddWatchers(1, "/a/b", WatchKinds.Recursive)[0];
+        var reader = new CountingWatcher(new AclIdentity(["ann:hash"]));
+        var superUser = new CountingWatcher(AclIdentity.Anyone with { IsSuperUser = true });
+        _table.Add(reader, "/", WatchKinds.Recursive);
+        _table.Add(superUser, "/", WatchKinds.Recursive);
+        _driver.ChangeTree(CreateRestricted("/a"), new CreateNode("/a/b", null));
 
-        FireLargestCommand(NodeAcl.Resolve([entry], AclIdentity.Anyone)!.Value);
+        Fire(Change(new CreateNode("/a/b/c", null), new DeleteNode("/a/b/c")).Changes);
 
-        Assert.True(watcher.IsEvicted);
+        Assert.Equal((0, 2, 2, 2), (hidden.EventCount, below.EventCount, reader.EventCount, superUser.EventCount));
+    }
+
+    [Fact]
+    public void A_large_acl_is_copied_and_parsed_once_for_many_commands()
+    {
+        AddWatchers(1, "/", WatchKinds.Recursive);
+        var creation = Change(CreateRestricted("/a"));
+        var firstWork = Fire(creation.Changes);
+
+        var update = Change(new SetNodeData("/a", null), new SetNodeData("/a", null));
+
+        var copy = creation.Changes[0].Restriction!.Acl;
+        Assert.All(update.Changes, change => Assert.Same(copy, change.Restriction!.Acl));
+        Assert.InRange(update.RestrictionBytes, 1, creation.RestrictionBytes / 10);
+        Assert.InRange(Fire(update.Changes), 1, firstWork / 10);
+    }
+
+    [Fact]
+    public void A_node_that_is_replaced_in_a_transaction_loses_its_restriction()
+    {
+        _driver.ChangeTree(CreateRestricted("/a"), CreateRestricted("/b"));
+
+        var changed = Change(new DeleteNode("/a"), new CreateNode("/a", null));
+
+        Assert.Equal([true, false], changed.Changes.Select(change => change.Restriction is not null));
+    }
+
+    private static CreateNode CreateRestricted(string path)
+    {
+        var ann = new AclEntry(NodePermissions.Read, AclEntry.DigestScheme, "ann:hash");
+        var padding = ann with { Id = "bob:".PadRight(4000, 'x') };
+        var others = AclEntry.Open with { Permissions = NodePermissions.All & ~NodePermissions.Read };
+        return new CreateNode(path, null, Acl: [ann, padding, others]);
+    }
+
+    private TreeChanged Change(params TreeOperation[] operations)
+    {
+        _driver.ChangeTree(operations);
+        return _driver.Events.OfType<TreeChanged>().Last();
     }
 
     private List<CountingWatcher> AddWatchers(int count, string path, WatchKinds kinds)
@@ -88,22 +135,22 @@ public sealed class WatchTableTests
         return watchers;
     }
 
-    private void FireLargestCommand(NodeAcl acl = default)
-    {
-        var change = new TreeChange(TreeChangeKind.DataChanged, "/a", acl);
-        _table.Fire(new TreeChanged([.. Enumerable.Repeat(change, TreeRules.MaxOperations)]));
-    }
+    private void Fire() => Fire(Enumerable.Repeat(new TreeChange(TreeChangeKind.DataChanged, "/a"), ChangeCount));
 
-    private sealed class CountingWatcher : IWatcher
+    private int Fire(IEnumerable<TreeChange> changes) => _table.FireInSteps(changes, position: 1).Sum();
+
+    private sealed class CountingWatcher(AclIdentity? identity = null) : IWatcher
     {
         public int EventCount { get; private set; }
 
-        public bool IsEvicted { get; private set; }
+        public long MemoryBytes { get; private set; }
 
-        public TreeAccess? Access => new TreeAccess(User: null, AclIdentity.Anyone);
+        public TreeAccess? Access => new TreeAccess(User: null, identity ?? AclIdentity.Anyone);
 
         public void Notify(in WatchEvent watchEvent) => EventCount++;
 
-        public void OnEvicted() => IsEvicted = true;
+        public void OnEventsMissed() => Assert.Fail("The table loses no events.");
+
+        public void OnMemoryChanged(long bytes) => MemoryBytes += bytes;
     }
 }

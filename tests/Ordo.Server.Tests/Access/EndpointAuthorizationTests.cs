@@ -90,7 +90,7 @@ public sealed class EndpointAuthorizationTests
         }
 
         Assert.Equal(
-            ["/", "/health/live", "/health/ready", "/openapi/{documentName}.json"],
+            ["/", "/health/live", "/health/ready", "/openapi/v1.json"],
             publicRoutes
                 .Where(route => !route.StartsWith("/console/", StringComparison.Ordinal))
                 .Order(StringComparer.Ordinal)
@@ -104,9 +104,10 @@ public sealed class EndpointAuthorizationTests
         var member = await cluster.StartMemberAsync(1);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseTestServer();
-        builder.Services.AddRoutingCore().AddSingleton(member.Services.GetRequiredService<Authenticator>());
-        EndpointAuthorization.AddServices(builder.Services);
+        builder.Services.AddRoutingCore();
         await using var app = builder.Build();
+        CallerMiddleware.Use(app, member.Services.GetRequiredService<Authenticator>());
+        EndpointAuthorization.Use(app);
         app.MapGet("/declared", _ => Task.CompletedTask).RequireAnyUser();
         app.MapGet("/forgotten", _ => Task.CompletedTask);
         await app.StartAsync(TestCancellationToken);

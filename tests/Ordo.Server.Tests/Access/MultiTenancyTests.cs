@@ -1,9 +1,7 @@
-using System.Buffers.Binary;
 using System.Net;
 using Ordo.Client;
 using Ordo.Server.Access;
 using Ordo.Server.Tests.Hosting;
-using Ordo.StateMachine;
 using static Ordo.Server.Tests.Access.TestUsers;
 
 namespace Ordo.Server.Tests.Access;
@@ -142,116 +140,6 @@ public sealed class MultiTenancyTests
             .CreateApiClient(1)
             .SendAsync("GET", "/v1/access", headers: ("Authorization", $"Bearer {token}"));
         Assert.Equal("admin", (string?)users.BodyJson["users"]![0]!["name"]);
-    }
-
-    [Fact]
-    public async Task Incomplete_gRPC_messages_beyond_the_memory_limit_are_rejected()
-    {
-        var cancellation = TestContext.Current.CancellationToken;
-        await using var cluster = new TestCluster(1)
-        {
-            ConfigureOptions = options => options with { MemoryBytes = 128 * 1024 * 1024 },
-        };
-        await cluster.StartMemberAsync(1);
-        using var http = new HttpClient
-        {
-            BaseAddress = cluster.CreateApiClient(1).BaseAddress,
-            Timeout = Eventually.DefaultTimeout,
-        };
-        using var abort = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-
-        // Each of these six unfinished requests holds about 1 MB. Together they exceed the limit of 4 MiB, so the
-        // member cannot accept all of them.
-        var calls = Enumerable
-            .Range(0, 6)
-            .Select(_ => new HttpRequestMessage(HttpMethod.Post, "/ordo.v1.Topics/Publish")
-            {
-                Version = HttpVersion.Version20,
-                VersionPolicy = HttpVersionPolicy.RequestVersionExact,
-                Content = new StalledGrpcMessageContent(abort.Token),
-            })
-            .Select(request => http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, abort.Token))
-            .ToList();
-
-        using var first = await await Task.WhenAny(calls);
-        Assert.Equal(["14"], first.Headers.GetValues("grpc-status"));
-        await abort.CancelAsync();
-    }
-
-    [Fact]
-    public async Task Rejects_reads_when_unread_responses_exceed_the_user_memory_share()
-    {
-        var cancellation = TestContext.Current.CancellationToken;
-        await using var cluster = new TestCluster(1)
-        {
-            ConfigureOptions = options => options with { MemoryBytes = 256 * 1024 * 1024 },
-        };
-        await cluster.StartMemberAsync(1);
-        var api = cluster.CreateApiClient(1);
-        var admin = await CreateUserAndGetAuthHeaderAsync(api, "root", "admin");
-        var (header, token) = await CreateUserAndGetAuthHeaderAsync(api, "greedy", "read", admin);
-        const string path = "/v1/topics/events/messages";
-        await api.SendAsync("POST", path, new string('\u0001', 500_000), "text/plain", admin);
-        using var http = new HttpClient
-        {
-            BaseAddress = api.BaseAddress,
-            DefaultRequestVersion = HttpVersion.Version20,
-            DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
-        };
-        http.DefaultRequestHeaders.Add(header, token);
-
-        // The client does not read the first response, so the member must keep its 3 MB of JSON in memory.
-        using var unread = await http.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, cancellation);
-        using var second = await http.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, cancellation);
-
-        Assert.Equal((HttpStatusCode.OK, HttpStatusCode.ServiceUnavailable), (unread.StatusCode, second.StatusCode));
-        Assert.Equal(HttpStatusCode.OK, (await api.SendAsync("GET", path, headers: admin)).Status);
-    }
-
-    [Fact]
-    public void One_user_cannot_reserve_all_request_memory()
-    {
-        var limiter = new RequestMemoryLimiter(maxBytes: 1000, new TestClock());
-        var heavyUser = new AccessUser("greedy", default, [new AccessRule(Permission.Write, "")]) { Id = 1 };
-
-        using (limiter.TryReserve(heavyUser, 200))
-        {
-            Assert.Null(limiter.TryReserve(heavyUser, 200));
-            using var other = limiter.TryReserve(heavyUser with { Id = 2 }, 200);
-            Assert.NotNull(other);
-            using var third = limiter.TryReserve(user: null, 500);
-            Assert.Null(limiter.TryReserve(user: null, 101));
-        }
-
-        Assert.NotNull(limiter.TryReserve(user: null, 500));
-        Assert.NotNull(limiter.TryReserve(user: null, 500));
-    }
-
-    /// <summary>A gRPC message of 1,000,000 bytes whose last byte is never sent.</summary>
-    private sealed class StalledGrpcMessageContent : HttpContent
-    {
-        private readonly CancellationToken _cancellation;
-
-        public StalledGrpcMessageContent(CancellationToken cancellation)
-        {
-            _cancellation = cancellation;
-            Headers.ContentType = new("application/grpc");
-        }
-
-        protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context)
-        {
-            var bytes = new byte[5 + 999_999];
-            BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(1), 1_000_000);
-            await stream.WriteAsync(bytes, _cancellation);
-            await stream.FlushAsync(_cancellation);
-            await Task.Delay(Timeout.Infinite, _cancellation);
-        }
-
-        protected override bool TryComputeLength(out long length)
-        {
-            length = 0;
-            return false;
-        }
     }
 
     private sealed class SumState : IReplicatedState<int, int>

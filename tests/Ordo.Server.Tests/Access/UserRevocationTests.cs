@@ -19,6 +19,7 @@ public sealed class UserRevocationTests
         var api = cluster.CreateApiClient(1);
         var admin = await CreateUserAndGetAuthHeaderAsync(api, "root", "admin");
         var reader = await CreateUserAndGetAuthHeaderAsync(api, "reader", "read", admin);
+        await api.PutAsync("/v1/access/reader", """{"read":[""],"write":["news/mailer"]}""", admin);
         await api.SendAsync("POST", TopicMessagesUrlPath, "before", "text/plain", admin);
 
         // The long poll stores the consumer's offset before it waits for messages. Once that offset is visible, the

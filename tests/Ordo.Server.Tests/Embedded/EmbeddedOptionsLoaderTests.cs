@@ -154,8 +154,7 @@ public sealed class EmbeddedOptionsLoaderTests
     public void Options_set_in_code_are_validated_by_the_same_rules()
     {
         Assert.Equal(
-            "Ordo:requests:maxPending is '0'; allowed: 1 to 65536 (the limit applies separately to pending "
-                + "commands and pending reads).",
+            "Ordo:requests:maxPending is '0'; allowed: 1 to 65536.",
             GetValidationError(new OrdoMemberOptions { MaxPendingRequests = 0 })
         );
         Assert.Equal(

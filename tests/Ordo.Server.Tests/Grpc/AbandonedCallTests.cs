@@ -2,7 +2,8 @@ using System.IO.Pipelines;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
-using Ordo.Server.Grpc;
+using Ordo.Server.Admission;
+using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Tests.Grpc;
 
@@ -17,7 +18,10 @@ public sealed class AbandonedCallTests
         var body = new Pipe();
         var context = new DefaultHttpContext();
         context.Features.Set<IRequestBodyPipeFeature>(new BodyFeature(body.Reader));
-        using var reader = new MemoryLimitedBodyReader(context, memory: null!); // No bytes arrive.
+        var flow = new Flow(new FairScheduler(maxWorkers: 1, new TestClock()), new FairPool(1));
+        context.Features.Set(new CallMemory(flow, flow.OpenReservation(), abort: default));
+        context.SetEndpoint(new Endpoint(requestDelegate: null, metadata: null, displayName: null));
+        var reader = new AdmittingBodyReader(context, isStream: false, new TestClock()); // No bytes arrive.
         var pendingRead = isReadPending ? ReadAsync() : null;
 
         await body.Writer.CompleteAsync(new IOException("The client reset the request stream."));

@@ -127,9 +127,12 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
     public async Task Message_size_limit_applies_after_decompression(string language)
     {
         var tooLong = new { name = new string('n', RequestStream.MaxRequestFrameBytes) };
-        Assert.Equal((StatusCode.ResourceExhausted, ""), GetStatusAndReason(await CallNextRpcAsync(language, tooLong)));
         Assert.Equal(
-            (StatusCode.ResourceExhausted, ""),
+            (StatusCode.ResourceExhausted, "body-too-large"),
+            GetStatusAndReason(await CallNextRpcAsync(language, tooLong))
+        );
+        Assert.Equal(
+            (StatusCode.ResourceExhausted, "body-too-large"),
             GetStatusAndReason(
                 await clients.CallRpcFromLanguageAsync(
                     language,

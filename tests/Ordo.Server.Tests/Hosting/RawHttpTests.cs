@@ -150,19 +150,20 @@ public sealed class RawHttpTests(ListeningMemberFixture member) : IClassFixture<
     }
 
     [Fact]
-    public async Task Connections_over_the_limit_are_closed_and_existing_ones_still_work()
+    public async Task Silent_connections_over_the_limit_displace_only_each_other()
     {
         await using var cluster = new TestCluster(1)
         {
-            ConfigureOptions = options => options with { MaxConnections = 2 },
+            ConfigureOptions = options => options with { MaxConnections = 3 },
         };
         await cluster.StartMemberAsync(1);
         using var first = await ConnectToApiPortAsync(cluster.MemberConfigEntries[0]);
         using var second = await ConnectToApiPortAsync(cluster.MemberConfigEntries[0]);
-        await AssertGetSucceedsAsync(first);
-        await AssertGetSucceedsAsync(second);
+        await AssertGetSucceedsAsync(first, "/v1/cluster", "leader");
+        await AssertGetSucceedsAsync(second, "/v1/cluster", "leader");
         using var third = await ConnectToApiPortAsync(cluster.MemberConfigEntries[0]);
-        Assert.Equal(0, await third.ReceiveAsync(new byte[1], TestContext.Current.CancellationToken));
+        using var fourth = await ConnectToApiPortAsync(cluster.MemberConfigEntries[0]);
+        await Eventually.TrueAsync("the third connection is closed", () => third.Poll(0, SelectMode.SelectRead));
         await AssertGetSucceedsAsync(first);
         await AssertGetSucceedsAsync(second, "/metrics", "\nordo_connections_rejected_total 1\n");
     }

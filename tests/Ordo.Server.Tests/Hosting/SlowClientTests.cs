@@ -49,7 +49,7 @@ public sealed class SlowClientTests
     [Theory]
     [InlineData("HTTP/1.1", true)]
     [InlineData("HTTP/2", false)]
-    public async Task Minimum_response_data_rate_applies_only_to_HTTP1(string protocol, bool expectMinRate)
+    public async Task Minimum_data_rates_apply_only_to_HTTP1(string protocol, bool expectMinRate)
     {
         using var services = new ServiceCollection().BuildServiceProvider();
         var app = new ApplicationBuilder(services);
@@ -59,8 +59,11 @@ public sealed class SlowClientTests
         var context = new DefaultHttpContext();
         context.Request.Protocol = protocol;
         context.Features.Set<IHttpMinResponseDataRateFeature>(rateFeature);
+        var bodyRateFeature = new FakeDataRateFeature { MinDataRate = new MinDataRate(240, TimeSpan.FromSeconds(5)) };
+        context.Features.Set<IHttpMinRequestBodyDataRateFeature>(bodyRateFeature);
         await app.Build()(context);
         Assert.Equal(expectMinRate, rateFeature.MinDataRate is { BytesPerSecond: 240 });
+        Assert.Equal(expectMinRate, bodyRateFeature.MinDataRate is not null);
     }
 
     [Theory]
@@ -113,7 +116,7 @@ public sealed class SlowClientTests
         return received;
     }
 
-    private sealed class FakeDataRateFeature : IHttpMinResponseDataRateFeature
+    private sealed class FakeDataRateFeature : IHttpMinResponseDataRateFeature, IHttpMinRequestBodyDataRateFeature
     {
         public MinDataRate? MinDataRate { get; set; }
     }

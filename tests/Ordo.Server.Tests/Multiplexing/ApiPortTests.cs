@@ -40,11 +40,11 @@ public sealed class ApiPortTests
     }
 
     [Fact]
-    public async Task Metrics_count_rejections_under_a_limit_shared_by_both_protocols()
+    public async Task Metrics_count_evictions_under_a_limit_shared_by_both_protocols()
     {
         await using var cluster = new TestCluster(1)
         {
-            ConfigureOptions = options => options with { MaxConnections = 2 },
+            ConfigureOptions = options => options with { MaxConnections = 3 },
         };
         await cluster.StartMemberAsync(1);
         var port = cluster.MemberConfigEntries[0].ApiPort;
@@ -52,10 +52,9 @@ public sealed class ApiPortTests
         using var http2Client = CreateHttpClient(port, HttpVersion.Version20);
         await PostNextIdAsync(http1Client);
         await PostNextIdAsync(http2Client);
-        using (var third = await RawTcpConnection.ConnectAsync(new IPEndPoint(IPAddress.Loopback, port)))
-        {
-            await third.AssertClosedAsync();
-        }
+        using var third = await RawTcpConnection.ConnectAsync(new IPEndPoint(IPAddress.Loopback, port));
+        using var fourth = await RawTcpConnection.ConnectAsync(new IPEndPoint(IPAddress.Loopback, port));
+        await third.AssertAbortedAsync();
 
         var metrics = await http2Client.GetStringAsync("/metrics", TestContext.Current.CancellationToken);
         Assert.Contains("\nordo_connections_rejected_total 1\n", metrics, StringComparison.Ordinal);

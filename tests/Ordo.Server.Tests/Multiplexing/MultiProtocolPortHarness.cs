@@ -7,7 +7,9 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.Logging;
+using Ordo.Server.Admission;
 using Ordo.Server.Multiplexing;
+using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Tests.Multiplexing;
 
@@ -19,38 +21,21 @@ internal sealed class MultiProtocolPortHarness : ILoggerProvider, ILogger, IAsyn
     private readonly ConcurrentQueue<string> _loggedErrors = new();
     private readonly WebApplication _app;
 
-    private MultiProtocolPortHarness(
-        IPAddress address,
-        int maxConnections,
-        int maxPending,
-        TlsHandshakeCallbackOptions? tls
-    )
+    private MultiProtocolPortHarness(IPAddress address, int maxConnections, TlsHandshakeCallbackOptions? tls)
     {
         ListenEndPoint = new IPEndPoint(address, TestPortAllocator.AllocateTcp());
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Logging.AddProvider(this);
-        var loggerFactory = new LoggerFactory([this]);
-        ConnectionLimiter = new ConnectionLimiter(
-            "API",
-            () => maxConnections,
-            "",
-            loggerFactory.CreateLogger<ConnectionLimiter>(),
-            Clock
-        );
-        PendingConnectionLimiter = new ConnectionLimiter(
-            "API",
-            () => maxPending,
-            "",
-            loggerFactory.CreateLogger<ConnectionLimiter>(),
-            Clock,
-            "silent connections"
-        );
-        PortUnderTest = new MultiProtocolPort(ConnectionLimiter, PendingConnectionLimiter, Clock);
-        builder
-            .WebHost.UseKestrelCore()
-            .ConfigureKestrel(kestrel => PortUnderTest.Listen(kestrel, ListenEndPoint, tls));
+        Admission = new ConnectionAdmission(new FairScheduler(maxWorkers: 2, Clock), heapBytes: 0, this, Clock)
+        {
+            GetLimit = () => maxConnections,
+        };
+        PortUnderTest = new MultiProtocolPort(Clock);
+        var port = new AdmittingEndPoint(address, ListenEndPoint.Port, Admission);
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => PortUnderTest.Listen(kestrel, port, tls));
         MultiProtocolPort.AddServices(builder.Services);
         _app = builder.Build();
+        ConnectionMiddleware.UseHeaderMetering(_app);
         _app.Run(EchoProtocolAndBodyAsync);
     }
 
@@ -58,9 +43,7 @@ internal sealed class MultiProtocolPortHarness : ILoggerProvider, ILogger, IAsyn
 
     public TestClock Clock { get; } = new();
 
-    public ConnectionLimiter ConnectionLimiter { get; }
-
-    public ConnectionLimiter PendingConnectionLimiter { get; }
+    public ConnectionAdmission Admission { get; }
 
     public MultiProtocolPort PortUnderTest { get; }
 
@@ -68,19 +51,17 @@ internal sealed class MultiProtocolPortHarness : ILoggerProvider, ILogger, IAsyn
 
     public static Task<MultiProtocolPortHarness> StartAsync(
         int maxConnections = 100,
-        int maxPending = 100,
         TlsHandshakeCallbackOptions? tls = null
-    ) => StartAsync(IPAddress.Loopback, maxConnections, maxPending, tls);
+    ) => StartAsync(IPAddress.Loopback, maxConnections, tls);
 
     public static Task<MultiProtocolPortHarness> StartAsync(
         IPAddress address,
         int maxConnections = 100,
-        int maxPending = 100,
         TlsHandshakeCallbackOptions? tls = null
     ) =>
         TestSetup.RetryOnSetupFailureAsync(async () =>
         {
-            var harness = new MultiProtocolPortHarness(address, maxConnections, maxPending, tls);
+            var harness = new MultiProtocolPortHarness(address, maxConnections, tls);
             try
             {
                 await harness._app.StartAsync(TestContext.Current.CancellationToken);

@@ -82,10 +82,7 @@ public sealed class MultiProtocolPortTests
         await connection.SendAsync(prefix);
         await server.Clock.AdvanceToTimerAsync(TimeSpan.FromSeconds(10));
         await connection.AssertClosedAsync();
-        Assert.Equal(
-            (1L, 0L),
-            (server.PortUnderTest.ProtocolDetectionTimeoutCount, server.PendingConnectionLimiter.RejectedCount)
-        );
+        Assert.Equal((1L, 0L), (server.PortUnderTest.ProtocolDetectionTimeoutCount, server.Admission.EvictionCount));
         await AssertServesBothProtocolsAsync(server);
         Assert.Empty(server.LoggedErrors);
     }
@@ -128,37 +125,20 @@ public sealed class MultiProtocolPortTests
     }
 
     [Fact]
-    public async Task Reset_before_the_first_byte_releases_the_pending_slot()
+    public async Task Reset_before_the_first_byte_releases_the_slot()
     {
-        await using var server = await MultiProtocolPortHarness.StartAsync(maxPending: 1);
+        await using var server = await MultiProtocolPortHarness.StartAsync();
         for (var i = 0; i < 3; i++)
         {
             using var connection = await server.OpenRawConnectionAsync();
             await server.WaitForPendingConnectionsAsync(1);
             connection.CloseWithTcpReset();
             await server.WaitForPendingConnectionsAsync(0);
+            await Eventually.TrueAsync("the slot is free", () => server.Admission.AnonymousSlots.Held == 0);
         }
 
         Assert.Equal(0, server.PortUnderTest.ProtocolDetectionTimeoutCount);
         Assert.Empty(server.LoggedErrors);
-    }
-
-    [Fact]
-    public async Task Closes_and_counts_connections_over_the_pending_limit()
-    {
-        await using var server = await MultiProtocolPortHarness.StartAsync(maxPending: 2);
-        using var first = await server.OpenRawConnectionAsync();
-        using var second = await server.OpenRawConnectionAsync();
-        await server.WaitForPendingConnectionsAsync(2);
-        using var third = await server.OpenRawConnectionAsync();
-        await third.AssertClosedAsync();
-        Assert.Equal((1L, 0L), (server.PendingConnectionLimiter.RejectedCount, server.ConnectionLimiter.RejectedCount));
-        await first.SendAsync(Http1Request);
-        Assert.Equal(Http1OkStatusLine, await first.ReceiveAsync(Http1OkStatusLine.Length));
-        await server.WaitForPendingConnectionsAsync(1);
-        using var fourth = await server.OpenRawConnectionAsync();
-        await fourth.SendAsync(Http1Request);
-        Assert.Equal(Http1OkStatusLine, await fourth.ReceiveAsync(Http1OkStatusLine.Length));
     }
 
     [Fact]
@@ -170,8 +150,7 @@ public sealed class MultiProtocolPortTests
         await http1Client.GetStringAsync("/", TestContext.Current.CancellationToken);
         await http2Client.GetStringAsync("/", TestContext.Current.CancellationToken);
         using var third = await server.OpenRawConnectionAsync();
-        await third.AssertClosedAsync();
-        Assert.Equal(1, server.ConnectionLimiter.RejectedCount);
+        await Eventually.TrueAsync("a connection is evicted", () => server.Admission.EvictionCount == 1);
         Assert.Equal("HTTP/2", await http2Client.GetStringAsync("/", TestContext.Current.CancellationToken));
     }
 

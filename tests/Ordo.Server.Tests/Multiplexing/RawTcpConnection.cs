@@ -60,5 +60,18 @@ internal sealed class RawTcpConnection : IDisposable
     /// <summary>Asserts that the server closes the connection without sending more data.</summary>
     public async Task AssertClosedAsync() => Assert.Empty(await ReceiveAsync(1));
 
+    /// <summary>Asserts that the server closes or resets the connection without sending more data.</summary>
+    public async Task AssertAbortedAsync()
+    {
+        try
+        {
+            await AssertClosedAsync();
+        }
+        catch (SocketException failure)
+        {
+            Assert.Equal(SocketError.ConnectionReset, failure.SocketErrorCode);
+        }
+    }
+
     public void Dispose() => _socket.Dispose();
 }

@@ -95,11 +95,11 @@ public sealed class TlsProtocolNegotiationTests : IDisposable
     public async Task Connection_limit_applies_to_TLS_connections()
     {
         await using var server = await StartTlsServerAsync(maxConnections: 1);
-        using var first = await OpenUnauthenticatedSslStreamAsync(server);
-        await first.AuthenticateAsClientAsync(CreateClientTlsOptions(), TestCancellationToken);
-        using var second = await server.OpenRawConnectionAsync();
-        await second.AssertClosedAsync();
-        Assert.Equal(1, server.ConnectionLimiter.RejectedCount);
+        using var first = await server.OpenRawConnectionAsync();
+        using var second = await OpenUnauthenticatedSslStreamAsync(server);
+        await second.AuthenticateAsClientAsync(CreateClientTlsOptions(), TestCancellationToken);
+        await first.AssertAbortedAsync();
+        Assert.Equal(1, server.Admission.EvictionCount);
     }
 
     private static SslClientAuthenticationOptions CreateClientTlsOptions() =>

@@ -38,27 +38,4 @@ public sealed class CleanupSubmitterTests
 
         Assert.Equal(1, attempts);
     }
-
-    [Fact]
-    public async Task Commands_beyond_the_limit_wait_for_earlier_ones()
-    {
-        var attempts = 0;
-        var applied = new TaskCompletionSource<bool>();
-        var submitter = new CleanupSubmitter(
-            _ =>
-            {
-                Interlocked.Increment(ref attempts);
-                return applied.Task;
-            },
-            _clock,
-            CancellationToken.None
-        );
-
-        var all = Task.WhenAll(Enumerable.Repeat(Withdrawal, 1000).Select(submitter.SubmitUntilAppliedAsync));
-        Assert.Equal(CleanupSubmitter.MaxConcurrentCommands, attempts);
-
-        applied.SetResult(true);
-        await all;
-        Assert.Equal(1000, attempts);
-    }
 }

@@ -36,7 +36,7 @@ public sealed class TreeHistoryTests
         }
 
         Assert.InRange(await wait, 1UL, commandCount);
-        Assert.NotNull(_history.ReadAfter(0));
+        Assert.NotNull(ReadAfter(0));
     }
 
     [Fact]
@@ -44,8 +44,8 @@ public sealed class TreeHistoryTests
     {
         Record(5, LongPath, count: (TreeHistory.MaxBytes / LongPath.Length) + 1);
         Record(6, "/a");
-        Assert.Null(_history.ReadAfter(4));
-        Assert.Equal("/a", Assert.Single(_history.ReadAfter(5)!).Change.Path);
+        Assert.Null(ReadAfter(4));
+        Assert.Equal("/a", Assert.Single(ReadAfter(5)!).Change.Path);
     }
 
     [Fact]
@@ -54,18 +54,29 @@ public sealed class TreeHistoryTests
         var wait = WaitAsync("/a", isRecursive: true);
         Record(5, "/b");
         _history.OnEvents([new SnapshotInstalled(9)], state: null!);
-        Assert.Null(_history.ReadAfter(await wait));
-        Assert.Empty(_history.ReadAfter(9)!);
+        Assert.Null(ReadAfter(await wait));
+        Assert.Empty(ReadAfter(9)!);
     }
+
+    [Fact]
+    public void Changes_of_other_nodes_are_not_decoded()
+    {
+        Record(1, LongPath, count: 500);
+        Record(2, "/n/a");
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.Single(_history.ReadAfter(0, "/n", isRecursive: true)!);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 100 * LongPath.Length);
+    }
+
+    private IEnumerable<RecordedChange>? ReadAfter(ulong position) =>
+        _history.ReadAfter(position, "/", isRecursive: true);
 
     private Task<ulong> WaitAsync(string path, bool isRecursive) =>
         _history.WaitAsync(path, isRecursive, Cancellation).WaitAsync(Eventually.DefaultTimeout, Cancellation);
 
     private void Record(ulong position, string path, int count = 1)
     {
-        var changed = new TreeChanged([
-            .. Enumerable.Repeat(new TreeChange(TreeChangeKind.DataChanged, path, Acl: default), count),
-        ]);
+        var changed = new TreeChanged([.. Enumerable.Repeat(new TreeChange(TreeChangeKind.DataChanged, path), count)]);
 
         // Only the state machine has access to the setter.
         typeof(StateEvent).GetProperty(nameof(StateEvent.Position))!.SetValue(changed, position);

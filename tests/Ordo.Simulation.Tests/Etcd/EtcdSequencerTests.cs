@@ -93,6 +93,27 @@ public sealed class EtcdSequencerTests
         Assert.False(sequencer.IsMemberLagging);
     }
 
+    [Fact]
+    public void Reports_a_member_as_lagging_if_few_large_entries_are_waiting()
+    {
+        var writer = new ByteWriter();
+        var publish = new PublishCommand("t", [new MessageContent(new byte[1_000_000])]);
+        CommandCodec.Encode(writer, new Origin(LocalMemberId, DefaultIncarnation, 1), timeMs: 0, null, publish);
+        var proposer = CreateSequencer();
+        proposer.HandleRequest(new EtcdRequest.Propose(FirstCommandNumber: 1, [writer.WrittenMemory]));
+        var (name, value) = proposer.DequeueBatchToPut(Now)!.Value;
+        var sequencer = CreateSequencer(DefaultIncarnation + 1);
+
+        for (var revision = 10; revision < 30; revision++)
+        {
+            sequencer.AppendBatches([new EtcdKeyValue(name, revision, revision, value)], Now);
+        }
+
+        Assert.True(sequencer.IsMemberLagging);
+        sequencer.HandleRequest(new EtcdRequest.AcknowledgeEntries(new LogIndex(10)));
+        Assert.False(sequencer.IsMemberLagging);
+    }
+
     private static EtcdSequencer CreateSequencer(ulong incarnation = DefaultIncarnation)
     {
         var sequencer = new EtcdSequencer(

@@ -68,6 +68,7 @@ internal sealed class SampleLog
         var passwordHash = new byte[LeaseRules.PasswordHashLength];
         var resumable = log.Append(new GrantLeaseCommand(TtlMs, passwordHash)).GetPayload<GrantedLease>().LeaseId;
         log.Append(new ResumeLeaseCommand(resumable, passwordHash, TtlMs, log.State.Position));
+        log.Append(new GrantLeaseWithIdCommand(LeaseRules.MinRandomId, TtlMs, passwordHash));
         return log;
     }
 

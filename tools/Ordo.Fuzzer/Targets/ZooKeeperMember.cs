@@ -3,8 +3,8 @@ using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.Extensions.Logging.Abstractions;
-using Ordo.Server;
 using Ordo.Server.Access;
+using Ordo.Server.Admission;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
 using Ordo.Server.ZooKeeper;
@@ -39,11 +39,12 @@ internal sealed class ZooKeeperMember : IAsyncDisposable, IConnectionSocketFeatu
             AllowsBootstrap = true,
         };
         _host = MemberHost.Open(hostOptions, NullLoggerFactory.Instance, new MemoryDisk());
+        var authenticator = new Authenticator(_host, firstAdminToken: "", Timeout, _throttle);
         _server = new ZooKeeperServer(
             _host,
             options,
-            new Authenticator(_host, firstAdminToken: "", Timeout, _throttle),
-            new RequestMemoryLimiter(options.MaxRequestBytes, options.Clock),
+            authenticator,
+            new AdmissionControl(authenticator, options.EffectiveMemoryBytes),
             NullLogger<ZooKeeperServer>.Instance,
             CancellationToken.None
         );

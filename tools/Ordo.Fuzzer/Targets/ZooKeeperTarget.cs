@@ -168,6 +168,6 @@ internal sealed class ZooKeeperTarget : AsyncFuzzTarget
                 break;
         }
 
-        return writer.WrittenSpan.ToArray();
+        return writer.Written.Span.ToArray();
     }
 }

@@ -1,4 +1,5 @@
 using Ordo.Primitives;
+using Ordo.Replication;
 using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
@@ -114,6 +115,7 @@ internal sealed class LabExperiment
             MaxThinkTime = TimeSpan.FromMilliseconds(780),
             MaxPendingCommands = 16_384,
             MaxAppliedEntriesPerStep = 4096,
+            MaxWorkPerStep = MemberOptions.DefaultMaxWorkPerStep,
             HasTopicClients = true,
             HasRollingUpgrade = false,
             TopicQuotaBytes = Quotas.Default.MaxTotalTopicBytes,

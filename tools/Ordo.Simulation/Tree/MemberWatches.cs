@@ -18,7 +18,8 @@ internal sealed class MemberWatches(EventOrderChecker checker) : IStateListener
         {
             if (stateEvent is TreeChanged changed)
             {
-                Table.Fire(changed);
+                // Counting runs all steps.
+                _ = Table.FireInSteps(changed.Changes.Select(IgnoreAncestors), changed.Position).Count();
             }
             else if (stateEvent is SnapshotInstalled)
             {
@@ -27,4 +28,10 @@ internal sealed class MemberWatches(EventOrderChecker checker) : IStateListener
             }
         }
     }
+
+    /// <summary>The model does not cover the ACLs of ancestors, so they count as open.</summary>
+    private static TreeChange IgnoreAncestors(TreeChange change) =>
+        change.Restriction is { } own && own.PathLength == change.Path.Length
+            ? new TreeChange(change.Kind, change.Path, own with { Above = null })
+            : new TreeChange(change.Kind, change.Path);
 }

@@ -41,12 +41,18 @@ internal sealed class TreeConnection(
         {
             IsClosed = true;
             process.Watches.Connections.Remove(this);
-            Watches.Remove(this);
+            foreach (var path in Watches.GetPaths(this))
+            {
+                Watches.Remove(this, path, WatchKinds.Any);
+            }
+
             onClosed();
         }
     }
 
-    public void OnEvicted() => throw new InvalidOperationException("No simulated command matches that many watches.");
+    public void OnEventsMissed() => throw new InvalidOperationException("Simulated watches never fall behind.");
+
+    public void OnMemoryChanged(long bytes) { }
 
     public void Submit(Command command, Action<CommandResult, ulong> onReply)
     {
@@ -86,7 +92,7 @@ internal sealed class TreeConnection(
                 { Kind: WatchKinds.Data } => ResumedWatch.Data,
                 _ => ResumedWatch.Children,
             };
-            Watches.Resume(this, watch.Path, resumed, seenPosition, state.Tree, state.Position);
+            Watches.Resume(this, watch.Path, resumed, seenPosition, state.Tree.Find(watch.Path)?.Stat, state.Position);
         }
 
         _missedEvents = null;

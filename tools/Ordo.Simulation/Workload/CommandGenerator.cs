@@ -397,6 +397,7 @@ internal sealed class CommandGenerator
                     PickOneOf(Permission.Read, Permission.Write, Permission.Admin),
                     PickOneOf("", "", GeneratedNamePrefix)
                 ),
+                new(Permission.Write, $"{GeneratedNamePrefix}topic.0/a"),
             ];
         var digest = Enumerable.Repeat((byte)_random.Next(256), PickOneOf(0, AccessUser.TokenHashLength)).ToArray();
         return new SetAccessCommand(

@@ -42,6 +42,7 @@ internal static class StateReads
         new("ITopicsView.List", (state, _) =>
             JoinWithCommas(state.Topics.List("", MaxListedNames).Select(FormatTopic))
         ),
+        new("ITopicsView.Contains", (state, random) => $"{state.Topics.Contains(PickTopicName(random))}"),
         new("ITopicsView.Find", (state, random) => FormatTopic(state.Topics.Find(PickTopicName(random)))),
         new("ITopicsView.BindCursorToTopicId", (state, random) =>
             $"{state.Topics.BindCursorToTopicId(PickTopicName(random), new TopicCursor(0, 1))}"

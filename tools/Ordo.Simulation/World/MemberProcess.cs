@@ -521,8 +521,6 @@ internal sealed class MemberProcess
         var effects = RunConvertingErrorsToViolations(() => member.Step(time, CollectionsMarshal.AsSpan(_stepInputs)));
         _world.Counters.MemberSteps++;
         _stepInputs.Clear();
-        _entriesAppliedInStep.Clear();
-        _entriesAppliedInStep.AddRange(member.LogBackend.CommittedEntries);
         Lifecycle.Progress.OnStepBegun(member);
         _isInStep = true;
         _backendDriver!(effects);
@@ -532,11 +530,7 @@ internal sealed class MemberProcess
             return; // The disk has failed.
         }
 
-        RunConvertingErrorsToViolations(() =>
-        {
-            member.EndStep();
-            return effects;
-        });
+        EndStep(member, effects);
         Lifecycle.Progress.OnStepEnded(member);
         _world.Observer.OnStepCompleted(this, member, effects, _entriesAppliedInStep);
         effects.InvokeCallbacks(member.State, Watches);
@@ -557,6 +551,24 @@ internal sealed class MemberProcess
         {
             ArmStepTimer(effects.NextStepAt);
         }
+    }
+
+    private void EndStep(Member member, MemberEffects effects)
+    {
+        var workBefore = member.State.WorkDone;
+        _entriesAppliedInStep.Clear();
+        _entriesAppliedInStep.AddRange(member.LogBackend.CommittedEntries);
+        RunConvertingErrorsToViolations(() =>
+        {
+            member.EndStep();
+            return effects;
+        });
+        _entriesAppliedInStep.RemoveAll(entry => entry.Index > member.AppliedIndex);
+        StepWorkChecker.Check(
+            MemberId,
+            member.State.WorkDoneBeforeLastCommand - workBefore,
+            _world.Profile.MaxWorkPerStep
+        );
     }
 
     private void ReportShutdownProgress(Member member)

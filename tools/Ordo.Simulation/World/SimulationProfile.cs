@@ -82,11 +82,20 @@ internal sealed record SimulationProfile
     public required TimeSpan MaxThinkTime { get; init; }
 
     /// <summary>
-    /// The maximum number of pending commands per member. Some seeds use a small value to test overload.
+    /// The maximum number of pending commands per user and member. Some seeds use a small value to test overload.
     /// </summary>
     public required int MaxPendingCommands { get; init; }
 
+    /// <summary>The window of each member's proposals. In some seeds, it holds only a few commands.</summary>
+    public long MaxWorkInFlight { get; init; } = MemberOptions.DefaultMaxWorkInFlight;
+
+    /// <summary>The limit of the log in memory. In some seeds, lagging followers exceed it.</summary>
+    public long MaxRetainedLogBytes { get; init; } = long.MaxValue;
+
     public required int MaxAppliedEntriesPerStep { get; init; }
+
+    /// <summary>With a small value, committed entries wait, and changes of the tree take several steps.</summary>
+    public required long MaxWorkPerStep { get; init; }
 
     /// <summary>Whether some clients use topics.</summary>
     public required bool HasTopicClients { get; init; }
@@ -179,6 +188,11 @@ internal sealed record SimulationProfile
             TopicQuotaBytes = random.NextBool(0.5) ? random.NextInRange(1_500, 8_000) : 1_000_000,
             HasRandomCommandClients = random.NextBool(0.4) || theme.StressesLocks,
             HasLockClients = random.NextBool(0.25) || theme.StressesLocks,
+            MaxWorkPerStep = random.NextBool(0.5) ? random.NextInRange(1, 8_000) : MemberOptions.DefaultMaxWorkPerStep,
+            MaxWorkInFlight = random.NextBool(0.3)
+                ? random.NextInRange(10, 100) * CommandWork.PerItem
+                : MemberOptions.DefaultMaxWorkInFlight,
+            MaxRetainedLogBytes = random.NextBool(0.3) ? random.NextInRange(10_000, 40_000) : long.MaxValue,
         };
     }
 
@@ -193,6 +207,8 @@ internal sealed record SimulationProfile
             MinStateBytesToDiscardEntries = SnapshotCatchUpEntries == 0 ? 0 : long.MaxValue,
             MaxEntriesRetainedAfterSnapshot = SnapshotCatchUpEntries,
             MaxPendingCommands = MaxPendingCommands,
+            MaxWorkPerStep = MaxWorkPerStep,
+            MaxWorkInFlight = MaxWorkInFlight,
             QuotaCapacity = Quotas.Default with { MaxTotalTopicBytes = TopicQuotaBytes },
             MaxForwardedBatchBytes = Math.Max(MaxAppendBytes, MaxCommandBytes),
             RaftOptions = new RaftOptions
@@ -210,6 +226,7 @@ internal sealed record SimulationProfile
                     : TimeSpan.Zero,
                 MaxAppendBytes = MaxAppendBytes,
                 MaxInflightAppends = MaxAppendBytes == 1 ? 256 : 16,
+                MaxRetainedLogBytes = MaxRetainedLogBytes,
                 MaxPersistBatchBytes = SegmentBytes / 4,
                 SnapshotChunkBytes = Math.Max(256, SegmentBytes / 8),
                 MaxAppliedEntriesPerStep = MaxAppliedEntriesPerStep,

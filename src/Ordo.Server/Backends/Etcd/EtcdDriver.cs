@@ -466,6 +466,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
     {
         var status = await _connection.GetStatusAndSwitchToLeaderAsync();
         var freeBytes = _options.MaxDatabaseBytes - status.DbSizeInUse;
+        _context.PostInput(new EtcdInput.SizeMeasured(status.DbSizeInUse, _options.MaxDatabaseBytes));
         if (status.Errors.Any(alarm => alarm.Contains("NOSPACE", StringComparison.Ordinal)))
         {
             _health.Set(EtcdProblem.NoSpace, EtcdStorageQuotaExceededMessage);

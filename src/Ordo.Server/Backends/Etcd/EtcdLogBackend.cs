@@ -22,10 +22,12 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
 
     private readonly ProposalQueue _proposals = setup.Proposals;
     private readonly LinearizableReadQueue _reads = setup.Reads;
+    private readonly ClusterConfiguration _configuration = setup.Configuration;
     private readonly List<EtcdRequest> _requests = [];
     private readonly List<SnapshotPart> _snapshotPartsToWrite = [];
     private StepTime _stepTime = setup.Start;
     private LogIndex _lastIndex = setup.Recovered.RaftState.SnapshotIndex;
+    private LogIndex _acknowledgedIndex = setup.Recovered.RaftState.SnapshotIndex;
     private LogBackendHealth _etcdHealth = new(ConnectingMessage);
     private bool _hasFreeDiskSpace = true;
 
@@ -55,12 +57,16 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
 
     public bool ShouldPublishStatus => false;
 
+    /// <remarks>Each member writes its status to etcd, and reads those of its peers, only once a second.</remarks>
+    public TimeSpan StatusDelay => TimeSpan.FromSeconds(2);
+
     public List<RaftEntry> CommittedEntries { get; } = [];
 
-    public Instant NextStepAt =>
-        _etcdHealth.IsAvailable && (_proposals.HasUnsentCommands || _reads.CanStartBarrier)
-            ? _stepTime.Now
-            : Instant.DistantFuture;
+    public Instant NextStepAt => CommittedEntries.Count > 0 || CanDispatch ? _stepTime.Now : Instant.DistantFuture;
+
+    private bool CanDispatch => _etcdHealth.IsAvailable && (_proposals.HasCommandsToSend || _reads.CanStartBarrier);
+
+    private LogIndex AppliedIndex => _lastIndex - CommittedEntries.Count;
 
     public void BeginStep(StepTime time) => _stepTime = time;
 
@@ -73,6 +79,9 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
                 break;
             case EtcdInput.ReadBarrierConfirmed barrier:
                 _reads.OnBarrierConfirmed(barrier.BarrierId, barrier.Index);
+                break;
+            case EtcdInput.SizeMeasured size:
+                _proposals.LogSpace.Report(size.UsedBytes, size.MaxBytes, _configuration.Members.Count);
                 break;
             case EtcdInput.HealthChanged changed:
                 _etcdHealth = changed.Health;
@@ -108,7 +117,7 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
             return;
         }
 
-        _proposals.NumberAndEncodeCommands(_stepTime.WallClockUnixMs);
+        _proposals.NumberAndEncodeCommands(_stepTime.WallClockUnixMs, state, effects);
         while (_proposals.TakeUnsentBatch(_stepTime.Now) is { } batch)
         {
             _requests.Add(new EtcdRequest.Propose(batch.FirstCommandNumber, batch.Commands));
@@ -125,9 +134,10 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
 
     public void CollectEffects(MemberEffects effects, ref MemberMetadata metadata)
     {
-        if (CommittedEntries.Count > 0)
+        if (AppliedIndex > _acknowledgedIndex)
         {
-            _requests.Add(new EtcdRequest.AcknowledgeEntries(_lastIndex));
+            _acknowledgedIndex = AppliedIndex;
+            _requests.Add(new EtcdRequest.AcknowledgeEntries(_acknowledgedIndex));
         }
 
         effects.BackendRequests.AddRange(_requests);
@@ -138,9 +148,9 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
 
     public void PersistCommitIndex() { }
 
-    public void EndStep(MemberEffects effects)
+    public void EndStep(int appliedCount, MemberEffects effects)
     {
-        CommittedEntries.Clear();
+        CommittedEntries.RemoveRange(0, appliedCount);
         effects.SnapshotPartsToWrite.AddRange(_snapshotPartsToWrite);
         _snapshotPartsToWrite.Clear();
     }
@@ -150,13 +160,13 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
     public bool TryInstallSnapshot(LogIndex index, Term term, ClusterConfiguration configuration)
     {
         _requests.Add(new EtcdRequest.AcknowledgeSnapshot());
-        if (index <= _lastIndex)
+        if (index <= AppliedIndex)
         {
             return false;
         }
 
-        CommittedEntries.Clear(); // The snapshot already includes the effects of these entries.
-        _lastIndex = index;
+        CommittedEntries.RemoveAll(entry => entry.Index <= index); // The snapshot includes their effects.
+        _lastIndex = LogIndex.Max(_lastIndex, index);
         return true;
     }
 

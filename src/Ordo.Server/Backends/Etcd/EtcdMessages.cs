@@ -21,7 +21,7 @@ internal abstract record EtcdRequest : LogBackendRequest
     /// <summary>Store this status, so that the other members can read it.</summary>
     public sealed record PublishStatus(MemberStatus Status) : EtcdRequest;
 
-    /// <summary>The member has taken the entries up to this index out of its inbox, so more may follow.</summary>
+    /// <summary>The member has applied the entries up to this index, so more may follow.</summary>
     public sealed record AcknowledgeEntries(LogIndex LastIndex) : EtcdRequest;
 
     /// <summary>The member has written an incoming snapshot up to this offset, so the next part may follow.</summary>
@@ -55,6 +55,9 @@ internal abstract record EtcdInput : LogBackendInput
     /// deleted from etcd.
     /// </summary>
     public sealed record SnapshotPartReceived(SnapshotPart Part) : EtcdInput;
+
+    /// <summary>The size of etcd's database, and the size at which the members stop writing.</summary>
+    public sealed record SizeMeasured(long UsedBytes, long MaxBytes) : EtcdInput;
 
     public sealed record HealthChanged(LogBackendHealth Health) : EtcdInput;
 }

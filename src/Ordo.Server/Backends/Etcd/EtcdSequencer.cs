@@ -25,10 +25,12 @@ internal sealed class EtcdSequencer
     private const int BatchOffsetBits = 16;
 
     /// <summary>
-    /// Delivery pauses when more than this many log entries are waiting for the member to process them. The limit keeps
-    /// their memory use to a few megabytes.
+    /// Delivery pauses when more than this many log entries are waiting for the member to process them.
     /// </summary>
     private const int MaxUnacknowledgedEntries = 1 << 16;
+
+    /// <summary>Delivery also pauses when the waiting entries exceed this size.</summary>
+    private const long MaxUnacknowledgedBytes = 16 * 1024 * 1024;
 
     /// <summary>
     /// The limit on key ranges in one read. It stays below etcd's default limit of 128 operations per transaction.
@@ -42,6 +44,7 @@ internal sealed class EtcdSequencer
     private readonly List<long> _pendingReadIds = [];
     private readonly List<(long Revision, long RequestId)> _confirmedReadsAwaitingAppend = [];
     private readonly Queue<(LogIndex LastIndex, long Revision)> _batchPositionsAfterSnapshot = new();
+    private readonly Queue<(LogIndex LastIndex, long Bytes)> _unacknowledgedBatches = new();
     private readonly List<ReadOnlyMemory<byte>> _decodedCommands = [];
 
     /// <summary>
@@ -52,6 +55,7 @@ internal sealed class EtcdSequencer
 
     private LogIndex _lastIndex;
     private LogIndex _acknowledgedIndex;
+    private long _unacknowledgedBytes;
     private Term _lastTerm;
     private long _lastAppendedRevision;
     private bool _hasReceivedPeerSnapshot;
@@ -113,7 +117,8 @@ internal sealed class EtcdSequencer
     public bool HasEntriesAfterSnapshot => _batchPositionsAfterSnapshot.Count > 0;
 
     /// <summary>Whether delivery must pause because the member has too many unprocessed log entries.</summary>
-    public bool IsMemberLagging => _lastIndex - _acknowledgedIndex > MaxUnacknowledgedEntries;
+    public bool IsMemberLagging =>
+        _lastIndex - _acknowledgedIndex > MaxUnacknowledgedEntries || _unacknowledgedBytes > MaxUnacknowledgedBytes;
 
     /// <summary>
     /// The time at which the next batch stops waiting for more commands. Call <see cref="DequeueBatchToPut"/> again at
@@ -146,6 +151,7 @@ internal sealed class EtcdSequencer
                 break;
             case EtcdRequest.AcknowledgeEntries entries:
                 _acknowledgedIndex = LogIndex.Max(_acknowledgedIndex, entries.LastIndex);
+                ForgetAcknowledgedBatches();
                 break;
             case EtcdRequest.AcknowledgeSnapshotPart part:
                 AcknowledgedSnapshotBytes = Math.Max(AcknowledgedSnapshotBytes, part.EndOffset);
@@ -402,6 +408,18 @@ internal sealed class EtcdSequencer
         {
             _batchPositionsAfterSnapshot.Enqueue((_lastIndex, LastBatchRevision));
             InputsForMember.Add(new EtcdInput.EntriesCommitted(entries));
+            var bytes = entries.Sum(static entry => (long)entry.EstimatedBytes);
+            _unacknowledgedBatches.Enqueue((_lastIndex, bytes));
+            _unacknowledgedBytes += bytes;
+            ForgetAcknowledgedBatches(); // After a snapshot transfer, the member may already have these entries.
+        }
+    }
+
+    private void ForgetAcknowledgedBatches()
+    {
+        while (_unacknowledgedBatches.TryPeek(out var batch) && batch.LastIndex <= _acknowledgedIndex)
+        {
+            _unacknowledgedBytes -= _unacknowledgedBatches.Dequeue().Bytes;
         }
     }
 

@@ -1,10 +1,14 @@
 const levels = ['read', 'write', 'admin'];
 
 const isPath = prefix => prefix.startsWith('/');
+const isName = prefix => !prefix.includes('/');
 
-/** A name prefix matches any continuation. A path matches its subtree, so /app does not match /apple. */
+/**
+ * A name prefix matches any continuation. Paths and consumers match whole segments, so /app does not match /apple, and
+ * orders/billing does not match orders/billing2.
+ */
 const matches = (prefix, name) =>
-  isPath(prefix) && prefix !== '/' ? `${name}/`.startsWith(`${prefix}/`) : name.startsWith(prefix);
+  isName(prefix) || prefix.endsWith('/') ? name.startsWith(prefix) : `${name}/`.startsWith(`${prefix}/`);
 
 /** What the signed-in user may do. This only decides what the console offers. The cluster checks every request. */
 export class Permissions {
@@ -24,7 +28,7 @@ export class Permissions {
 
   /** The prefixes of the sequences, topics and locks on which the user has a permission. */
   namePrefixes(level) {
-    return this.#prefixes(level).filter(prefix => !isPath(prefix));
+    return this.#prefixes(level).filter(isName);
   }
 
   /** The roots of the subtrees on which the user has a permission. */

@@ -87,11 +87,6 @@ internal static class OpenApiSetup
             "Ordo is a distributed sequencer and coordination service. Errors are problem details with a `code`. "
             + "Status 503 means that the request had no effect. Status 504 means that the request's outcome is "
             + "unknown, so retry with the same idempotency key. A cluster without users needs no credentials.";
-        foreach (var server in document.Servers ?? [])
-        {
-            // Remove the trailing slash, because clients append paths that start with a slash.
-            server.Url = server.Url?.TrimEnd('/');
-        }
 
         document.Components ??= new OpenApiComponents();
 

@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.DependencyInjection;
 using Ordo.Client;
+using Ordo.Server.Admission;
 using Ordo.Server.Operations;
 
 namespace Ordo.Server.Http;
@@ -19,6 +20,9 @@ internal sealed record JsonBodyLimit(int MaxBytes);
 /// <remarks>The methods throw a <see cref="BindingException"/> if they reject a body.</remarks>
 internal static class RequestBody
 {
+    /// <summary>A JSON body becomes a document, records with UTF-16 strings, a request and a command.</summary>
+    private const int CopiesPerJsonBody = 10;
+
     private const string NoBodyAllowedMessage = "This request takes no body. Send it without one.";
 
     /// <summary>
@@ -80,7 +84,7 @@ internal static class RequestBody
             ?? request.HttpContext.GetEndpoint()?.Metadata.GetMetadata<JsonBodyLimit>()?.MaxBytes
             ?? request.HttpContext.RequestServices.GetRequiredService<JsonBodyLimit>().MaxBytes;
         RequireWithinLimit(request.ContentLength, limit);
-        var isReserved = false;
+        var copies = maxBytes is null ? CopiesPerJsonBody : CallMemory.CopiesPerMessage;
         while (true)
         {
             var read = await ReadAvailableAsync(request, limit);
@@ -91,10 +95,10 @@ internal static class RequestBody
             // Kestrel logs a stack trace when it looks for the next request.
             request.BodyReader.AdvanceTo(read.IsCompleted ? read.Buffer.End : read.Buffer.Start, read.Buffer.End);
             RequireWithinLimit(length, limit);
-            if (!isReserved && (request.ContentLength ?? length) > RequestMemoryLimiter.MaxBytesWithoutReservation)
+            Reserve(request, copies * (request.ContentLength ?? length));
+            if (body?.Length > CallMemory.MaxSmallRequestBytes)
             {
-                ReserveUntilRequestEnds(request.HttpContext, request.ContentLength ?? limit);
-                isReserved = true;
+                await Task.Yield();
             }
 
             if (body is not null)
@@ -115,7 +119,7 @@ internal static class RequestBody
     )
     {
         RequireWithinLimit(request.ContentLength, maxBytes);
-        ReserveUntilRequestEnds(request.HttpContext, partBytes);
+        Reserve(request, CallMemory.CopiesPerMessage * partBytes);
         var part = new byte[partBytes];
         var (partLength, totalLength, isComplete) = (0, 0L, false);
         while (!isComplete)
@@ -184,12 +188,13 @@ internal static class RequestBody
         }
     }
 
-    private static void ReserveUntilRequestEnds(HttpContext context, long bytes)
+    /// <summary>Sets how much memory the request holds until it ends.</summary>
+    public static void Reserve(HttpRequest request, long bytes)
     {
-        var memory = context.RequestServices.GetRequiredService<RequestMemoryLimiter>();
-        var reservation = memory.TryReserve(context.GetCaller().User, bytes)
-            ?? throw new BindingException(RequestMemoryLimiter.LimitReachedError);
-        context.Response.RegisterForDispose(reservation);
+        if (request.HttpContext.Features.Get<CallMemory>()?.TryHoldRequest(bytes) == false)
+        {
+            throw new BindingException(AdmissionControl.BusyError);
+        }
     }
 
     private static void RequireWithinLimit(long? bytes, int maxBytes)

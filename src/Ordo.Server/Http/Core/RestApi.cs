@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -32,7 +31,7 @@ internal static class RestApi
     {
         services.AddSingleton(new JsonBodyLimit(maxBodyBytes));
         services.ConfigureHttpJsonOptions(json => RestJson.Configure(json.SerializerOptions));
-        services.AddOpenApi("v1", OpenApiSetup.Configure);
+        services.AddOpenApi(OpenApiEndpoint.DocumentName, OpenApiSetup.Configure);
     }
 
     public static void MapEndpoints(IEndpointRouteBuilder routes)
@@ -42,6 +41,6 @@ internal static class RestApi
             feature.Map(routes);
         }
 
-        routes.MapOpenApi().AllowAnonymous();
+        OpenApiEndpoint.Map(routes);
     }
 }

@@ -19,7 +19,8 @@ internal static class RestJson
 {
     public const string ContentType = "application/json";
 
-    public static JsonSerializerOptions Options { get; } = Configure(new JsonSerializerOptions());
+    public static JsonSerializerOptions Options { get; } =
+        Configure(new JsonSerializerOptions { Converters = { new SegmentedStringConverter() } });
 
     /// <summary>Applies the conventions. The OpenAPI generator derives its schemas from the same settings.</summary>
     public static JsonSerializerOptions Configure(JsonSerializerOptions options)

@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Ordo.Client;
 using Ordo.Protocol.V1;
 using Ordo.Server.Access;
+using Ordo.Server.Admission;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 using ReadLevel = Ordo.Protocol.V1.ReadLevel;
@@ -15,14 +16,8 @@ namespace Ordo.Server.Operations;
 /// through that front end share this object.
 /// </summary>
 /// <param name="RequestTimeout">The longest time that a call waits for one command or read.</param>
-/// <param name="Memory">Limits the memory of large replies, or null if replies are not buffered for a network.</param>
 /// <param name="Stopping">Canceled just before the member stops, which ends all streams.</param>
-internal sealed record OperationHost(
-    MemberHost Member,
-    TimeSpan RequestTimeout,
-    RequestMemoryLimiter? Memory,
-    CancellationToken Stopping
-)
+internal sealed record OperationHost(MemberHost Member, TimeSpan RequestTimeout, CancellationToken Stopping)
 {
     public CleanupSubmitter Cleanup { get; } =
         new(
@@ -34,14 +29,12 @@ internal sealed record OperationHost(
 }
 
 /// <summary>One call of an operation, independent of its transport.</summary>
-/// <remarks>The front end disposes the call after it has sent the reply, which releases the reply's memory.</remarks>
 /// <param name="deadline">The client's deadline in UTC, or <see cref="DateTime.MaxValue"/> if it has none.</param>
-internal sealed class OperationCall(OperationHost host, Caller caller, DateTime deadline) : IDisposable
+internal sealed class OperationCall(OperationHost host, Caller caller, DateTime deadline)
 {
     // The deadline is converted once, so that a later change of the wall clock does not affect the call.
     private readonly TimeSpan _clientTimeout = GrpcDeadline.GetRemainingTime(deadline);
     private readonly long _startedAt = host.Member.Clock.GetTimestamp();
-    private IDisposable? _memoryReservation;
 
     public OperationHost Host => host;
 
@@ -53,6 +46,9 @@ internal sealed class OperationCall(OperationHost host, Caller caller, DateTime 
 
     /// <summary>Canceled when the client abandons the call. A command that was already submitted continues.</summary>
     public CancellationToken Cancellation { get; init; }
+
+    /// <summary>The memory that the call holds, or null for the application that embeds the member.</summary>
+    public CallMemory? Memory { get; init; }
 
     public ActivityContext Trace { get; init; }
 
@@ -220,28 +216,9 @@ internal sealed class OperationCall(OperationHost host, Caller caller, DateTime 
             : result;
     }
 
-    /// <summary>
-    /// Reserves memory for a reply until the call is disposed. Returns an error if the memory limit has been reached.
-    /// </summary>
-    public OperationError? ReserveMemory(IMessage reply)
-    {
-        var bytes = MeasureReply(reply);
-        if (host.Memory is null || bytes <= RequestMemoryLimiter.MaxBytesWithoutReservation)
-        {
-            return null;
-        }
+    /// <summary>Returns how much memory a reply holds until the client has read it.</summary>
+    public long GetReplyBytes(object reply) => CallMemory.CopiesPerMessage * MeasureReply((IMessage)reply);
 
-        _memoryReservation?.Dispose();
-        _memoryReservation = host.Memory.TryReserve(caller.User, bytes);
-        return _memoryReservation is null ? RequestMemoryLimiter.LimitReachedError : null;
-    }
-
-    /// <summary>
-    /// Waits until memory is reserved for one reply of a stream. Returns the reservation, or null if the reply does not
-    /// need one.
-    /// </summary>
-    public ValueTask<IDisposable?> WaitForMemoryAsync(IMessage reply, CancellationToken cancellation) =>
-        host.Memory?.WaitAndReserveAsync(caller, MeasureReply(reply), cancellation) ?? default;
-
-    public void Dispose() => Interlocked.Exchange(ref _memoryReservation, null)?.Dispose();
+    /// <summary>Reserves memory for a reply. Returns false if the caller has used up its share.</summary>
+    public bool TryHoldReply(object reply) => Memory is null || Memory.TryHoldReply(GetReplyBytes(reply));
 }

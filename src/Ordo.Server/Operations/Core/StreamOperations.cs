@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Google.Protobuf.Reflection;
+using Ordo.Server.Admission;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.Operations;
@@ -60,6 +61,15 @@ internal sealed class ServerStreamOperation<TRequest, TReply>(
         var isFirstReply = true;
         while (await ReadNextAsync(replies, stopping) is { } result)
         {
+            if (!result.IsError && !isFirstReply)
+            {
+                call.Memory?.HoldReply(call.GetReplyBytes(result.Value));
+            }
+            else if (!result.IsError && !call.TryHoldReply(result.Value))
+            {
+                result = AdmissionControl.BusyError;
+            }
+
             // Check the permission before every reply, because it can be revoked while the stream is open.
             if (await call.Caller.CheckPermissionCatchingUpIfDeniedAsync(permission, target) is { } denial)
             {

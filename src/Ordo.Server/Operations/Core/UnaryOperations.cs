@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Ordo.Client;
 using Ordo.Protocol.V1;
+using Ordo.Server.Admission;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.Operations;
@@ -16,11 +17,19 @@ internal abstract class UnaryOperation<TRequest, TReply>(ServiceDescriptor servi
     public async ValueTask<OperationResult<TReply>> ExecuteAsync(TRequest request, OperationCall call)
     {
         var result = await ExecuteCoreAsync(request, call);
+        if (!result.IsError && !TryHoldReply(result.Value, call))
+        {
+            result = AdmissionControl.BusyError;
+        }
+
         await AuditAsync(request, call, result.Error);
         return result;
     }
 
     public sealed override void Accept(IOperationVisitor visitor) => visitor.Visit(this);
+
+    /// <summary>Reserves memory for the reply. If that fails, the client is told to repeat the request.</summary>
+    protected virtual bool TryHoldReply(TReply reply, OperationCall call) => call.TryHoldReply(reply);
 
     protected abstract ValueTask<OperationResult<TReply>> ExecuteCoreAsync(TRequest request, OperationCall call);
 }
@@ -39,6 +48,10 @@ internal sealed class CommandOperation<TRequest, TReply>(ServiceDescriptor servi
 
     /// <summary>Returns the client session and request number, if the request has them.</summary>
     public required Func<TRequest, SessionRequest?> Session { get; init; }
+
+    /// <summary>Checks the permissions that a command needs besides that on its target.</summary>
+    public Func<TRequest, Command, OperationCall, ValueTask<OperationError?>> Authorize { get; init; } =
+        static (_, command, call) => call.CheckExtraPermissionAsync(command);
 
     /// <summary>Creates the reply from a successful result. By default, the reply is empty.</summary>
     public Func<TRequest, CommandResult, TReply> ToReply { get; init; } = static (_, _) => new TReply();
@@ -71,6 +84,11 @@ internal sealed class CommandOperation<TRequest, TReply>(ServiceDescriptor servi
             return rejection;
         }
 
+        if (await Authorize(request, command, call) is { } denial)
+        {
+            return denial;
+        }
+
         var result = await call.SubmitAsync(command, Session(request));
         if (result.IsError)
         {
@@ -79,6 +97,12 @@ internal sealed class CommandOperation<TRequest, TReply>(ServiceDescriptor servi
 
         var reply = ToReply(request, result.Value);
         return CompleteReply is null ? reply : await CompleteAsync(request, reply, call);
+    }
+
+    protected override bool TryHoldReply(TReply reply, OperationCall call)
+    {
+        call.Memory?.HoldReply(call.GetReplyBytes(reply));
+        return true;
     }
 
     private ValueTask<OperationResult<TReply>> CompleteAsync(TRequest request, TReply reply, OperationCall call) =>
@@ -111,9 +135,6 @@ internal sealed class ReadOperation<TRequest, TReply>(ServiceDescriptor service,
     /// <summary>Creates the reply. It runs on the event loop, so it must be quick.</summary>
     public required Func<TRequest, IStateView, OperationResult<TReply>> Read { get; init; }
 
-    /// <summary>Whether the reply carries bulk data, which counts against the member's memory limit.</summary>
-    public bool ReservesMemory { get; init; }
-
     public override Permission Permission => permission;
 
     protected override async ValueTask<OperationResult<TReply>> ExecuteCoreAsync(TRequest request, OperationCall call)
@@ -124,8 +145,7 @@ internal sealed class ReadOperation<TRequest, TReply>(ServiceDescriptor service,
             return rejection;
         }
 
-        var result = await call.ReadAsync(permission, target, GetLevel(request), state => Read(request, state));
-        return ReservesMemory && !result.IsError && call.ReserveMemory(result.Value) is { } busy ? busy : result;
+        return await call.ReadAsync(permission, target, GetLevel(request), state => Read(request, state));
     }
 }
 

@@ -35,6 +35,7 @@ internal sealed partial class PeerConnectionHandler(
             return;
         }
 
+        connection.Features.Get<IPeerAdmissionFeature>()?.AssignToMember();
         ReplaceConnection(peer, connection)
             ?.Abort(
                 new ConnectionAbortedException(

@@ -15,7 +15,7 @@ public enum Permission : byte
     /// <summary>Read resources and their contents.</summary>
     Read = 1,
 
-    /// <summary>Get IDs and publish messages.</summary>
+    /// <summary>Get IDs, publish messages, acquire locks and move consumers.</summary>
     Write = 2,
 
     /// <summary>
@@ -30,11 +30,14 @@ public enum Permission : byte
 /// </summary>
 /// <remarks>
 /// A prefix that starts with a slash is a path in the tree. For example, <c>/app</c> matches <c>/app</c> and
-/// <c>/app/config</c>, but not <c>/apple</c>. An empty prefix also matches every path.
+/// <c>/app/config</c>, but not <c>/apple</c>. An empty prefix also matches every path. A prefix with a slash after a
+/// topic's name, such as <c>orders/billing</c>, selects consumers. See <see cref="ConsumerAccess"/>.
 /// </remarks>
 public readonly record struct AccessRule(Permission Permission, string NamePrefix)
 {
     private bool IsPath => NamePrefix.StartsWith('/');
+
+    private bool IsForConsumers => !IsPath && NamePrefix.Contains('/', StringComparison.Ordinal);
 
     /// <summary>Returns an error message if the rule is invalid, and otherwise null.</summary>
     public string? Validate()
@@ -51,11 +54,29 @@ public readonly record struct AccessRule(Permission Permission, string NamePrefi
                 : "A path in a permission must have at most 200 characters and no trailing slash, such as /app/config.";
         }
 
+        if (IsForConsumers)
+        {
+            return ConsumerAccess.Validate(this);
+        }
+
         return NamePrefix.Length == 0 ? null : ResourceNameRules.Validate(NamePrefix, subject: "prefix");
     }
 
-    internal bool Matches(ReadOnlySpan<char> name) =>
-        IsPath ? TreePath.IsInSubtree(name, NamePrefix) : name.StartsWith(NamePrefix, StringComparison.Ordinal);
+    internal bool Allows(Permission permission, ReadOnlySpan<char> name)
+    {
+        if (Permission < permission)
+        {
+            return false;
+        }
+
+        if (IsForConsumers)
+        {
+            // This rule must not allow reading. A user who may read a name may also list all names that start with it.
+            return permission == Permission.Write && ConsumerAccess.Matches(NamePrefix, name);
+        }
+
+        return IsPath ? TreePath.IsInSubtree(name, NamePrefix) : name.StartsWith(NamePrefix, StringComparison.Ordinal);
+    }
 }
 
 /// <summary>A user of the cluster.</summary>
@@ -122,7 +143,7 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IRe
     {
         for (var i = 0; i < Rules.Count; i++)
         {
-            if (Rules[i].Permission >= permission && Rules[i].Matches(name))
+            if (Rules[i].Allows(permission, name))
             {
                 return true;
             }
@@ -137,16 +158,9 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IRe
     /// </summary>
     internal bool HasPermission(Permission permission, ReadOnlySpan<byte> name)
     {
-        for (var i = 0; i < Rules.Count; i++)
-        {
-            var (granted, prefix) = Rules[i];
-            if (granted >= permission && name.Length >= prefix.Length && Ascii.Equals(name[..prefix.Length], prefix))
-            {
-                return true;
-            }
-        }
-
-        return permission == Permission.None;
+        var text = name.Length <= ResourceNameRules.MaxLength ? stackalloc char[name.Length] : new char[name.Length];
+        Encoding.ASCII.GetChars(name, text);
+        return HasPermission(permission, text);
     }
 
     /// <summary>Returns a message that describes the first invalid field, or null if all are valid.</summary>

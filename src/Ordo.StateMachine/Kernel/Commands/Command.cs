@@ -26,6 +26,16 @@ public abstract record Command
     public Permission RequiredPermission => GetDefinition().RequiredPermission;
 
     /// <summary>
+    /// A permission that the sender needs besides <see cref="RequiredPermission"/>, or null. The sender does not need
+    /// it if the command <see cref="OnlyConfirms"/> a resource.
+    /// </summary>
+    /// <remarks>
+    /// Declare such a permission here instead of checking it in the handler, so that members can keep a forbidden
+    /// command out of the log. A command that is validated in place cannot have one.
+    /// </remarks>
+    public virtual (Permission Permission, string Name)? ExtraPermission => null;
+
+    /// <summary>
     /// The lowest feature level at which the cluster can apply this command. The feature level is the version of the
     /// command set.
     /// </summary>
@@ -36,11 +46,27 @@ public abstract record Command
     /// </summary>
     public virtual long PayloadSizeBytes => 0;
 
-    /// <summary>Whether an overloaded member should still accept the command, as it should a keep-alive.</summary>
-    public virtual bool IsUrgent => false;
+    /// <inheritdoc cref="CommandDefinition.IsRenewal"/>
+    public bool IsRenewal => GetDefinition().IsRenewal;
+
+    /// <summary>Estimates what the command will cost each member, in the units of <see cref="CommandWork"/>.</summary>
+    /// <remarks>
+    /// The estimate decides only when the command is proposed, so it may be rough and may change between versions.
+    /// </remarks>
+    /// <param name="state">The proposing member's state, which may lack the effects of the latest commands.</param>
+    public virtual long EstimateWork(IStateView state) => CommandWork.Expensive;
+
+    /// <summary>
+    /// If members propose this command to clean up after a user, returns the ID of that user, or 0 if there is no such
+    /// user. Returns null for all other commands.
+    /// </summary>
+    public virtual ulong? FindCleanupUserId(IStateView state) => null;
 
     /// <summary>Returns a message that describes the first invalid field, or null if the command is valid.</summary>
     public abstract string? Validate();
+
+    /// <summary>Returns whether the command changes nothing, because the resource that it creates exists.</summary>
+    public virtual bool OnlyConfirms(IStateView state) => false;
 
     /// <summary>Returns the fields that <c>ordo wal</c> prints after the target name.</summary>
     /// <remarks>Each value is a string, a long or a bool. Leave out secrets and user data.</remarks>

@@ -103,6 +103,18 @@ public static class CommandCodec
         return reader.ReadByte() == SetAccessCommand.Definition.Kind;
     }
 
+    /// <summary>Returns who sent a valid encoded command, and what sort it is, without decoding its fields.</summary>
+    public static (Principal Sender, Permission RequiredPermission, bool IsRenewal) Classify(
+        ReadOnlySpan<byte> command,
+        ModuleSet modules
+    )
+    {
+        var reader = new ByteReader(command);
+        var header = CommandHeader.Read(ref reader);
+        var definition = modules.FindCommand(reader.ReadByte())!;
+        return (header.Principal, definition.RequiredPermission, definition.IsRenewal);
+    }
+
     /// <summary>Decodes one command. Returns false if it is malformed, out of range, or of an unknown kind.</summary>
     /// <param name="modules">
     /// The modules that define the commands, or null for <see cref="OrdoModules.Default"/>.

@@ -34,6 +34,9 @@ internal abstract class CommandDefinition(byte kind, Permission requiredPermissi
     /// </summary>
     public bool NotifiesAllMembers { get; init; }
 
+    /// <summary>Whether the command keeps a lease alive. It may then overtake its sender's other commands.</summary>
+    public bool IsRenewal { get; init; }
+
     /// <summary>
     /// A function that validates the encoded bytes directly, or null. Only the most frequent commands set this
     /// property, to avoid allocating a command object. The module executes those commands with an

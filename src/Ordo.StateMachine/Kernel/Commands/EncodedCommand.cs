@@ -26,11 +26,17 @@ internal readonly ref struct EncodedCommand
     /// <summary>
     /// The command object that was decoded during validation. Null if the bytes were validated without decoding.
     /// </summary>
-    private Command? Decoded { get; init; }
+    public Command? Decoded { get; private init; }
 
     /// <summary>Reads and validates a whole log entry.</summary>
+    /// <param name="decoded">The command that an earlier call has decoded from the same bytes, or null.</param>
     /// <returns>False if the entry is malformed, out of range, too long, or unknown to these modules.</returns>
-    public static bool TryRead(ReadOnlySpan<byte> bytes, ModuleSet modules, out EncodedCommand command)
+    public static bool TryRead(
+        ReadOnlySpan<byte> bytes,
+        ModuleSet modules,
+        out EncodedCommand command,
+        Command? decoded = null
+    )
     {
         command = default;
         var reader = new ByteReader(bytes);
@@ -44,10 +50,9 @@ internal readonly ref struct EncodedCommand
         }
 
         var fields = bytes[reader.Position..];
-        Command? decoded = null;
         var isValid = definition.ValidateInPlace is { } validate
             ? validate(targetName, fields)
-            : TryDecode(definition, targetName, fields, out decoded);
+            : decoded is not null || TryDecode(definition, targetName, fields, out decoded);
 
         // A command may raise the feature level (the version of the command set) beyond what this build supports. Treat
         // such a command as invalid. The member then stops at this entry, even if it could decode all later entries.

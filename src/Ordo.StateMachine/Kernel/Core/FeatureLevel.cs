@@ -33,6 +33,8 @@ public sealed record RaiseFeatureLevelCommand(int TargetLevel) : Command
 
     public override IEnumerable<(string Name, object Value)> DescribeFields() => [("level", (long)TargetLevel)];
 
+    public override long EstimateWork(IStateView state) => CommandWork.Simple;
+
     internal override CommandDefinition GetDefinition() => Definition;
 
     internal override void WriteFields(ByteWriter writer) => writer.WriteByte((byte)TargetLevel);

@@ -86,6 +86,7 @@ internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, Stat
     /// <summary>Removes all idempotency keys of a sequence or topic that is being removed.</summary>
     public void RemoveTable(IdempotencyKeyTable table)
     {
+        contentHash.Work.CountScan(_queuesByExpiry.Count);
         foreach (var queue in table.NonEmptyQueues)
         {
             contentHash.Remove(queue.RecordHashSum);

@@ -87,6 +87,8 @@ public sealed record SetQuotasCommand(Quotas Quotas, bool OnlyIfLower = false) :
 
     public override string? Validate() => Quotas.IsValid ? null : "A quota must be between 0 bytes and 1 TiB.";
 
+    public override long EstimateWork(IStateView state) => CommandWork.Simple;
+
     internal override CommandDefinition GetDefinition() => Definition;
 
     internal override void WriteFields(ByteWriter writer)

@@ -11,6 +11,8 @@ public sealed record OpenSessionCommand : Command
 
     public override string? Validate() => null;
 
+    public override long EstimateWork(IStateView state) => CommandWork.Simple;
+
     internal override CommandDefinition GetDefinition() => Definition;
 }
 
@@ -23,6 +25,8 @@ public sealed record CloseSessionCommand(ulong SessionId) : Command
     public override string? Validate() => SessionId == 0 ? "The session ID must be at least 1." : null;
 
     public override IEnumerable<(string Name, object Value)> DescribeFields() => [("id", (long)SessionId)];
+
+    public override long EstimateWork(IStateView state) => CommandWork.Moderate;
 
     internal override CommandDefinition GetDefinition() => Definition;
 

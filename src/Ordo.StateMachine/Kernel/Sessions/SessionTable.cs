@@ -284,8 +284,11 @@ internal sealed class SessionTable(
     }
 
     /// <summary>Ends the sessions of one user.</summary>
-    internal void CloseAllOwnedBy(ulong owner) =>
+    internal void CloseAllOwnedBy(ulong owner)
+    {
+        contentHash.Work.CountScan(Count);
         _byLastUse.Where(session => session.Row.OwnerUserId == owner).ToList().ForEach(Remove);
+    }
 
     private static bool HasIdleTimeoutExpired(Session session, long timeMs) =>
         timeMs - session.Row.LastUsedAtMs > IdleTimeoutMs;
@@ -340,6 +343,7 @@ internal sealed class SessionTable(
             contentHash.ReplaceRecordAndUpdateHash(ref session.Row, row);
             var (dropped, hashSum) = session.RemoveResponsesBelow(row.LowestPendingRequestNumber);
             contentHash.Remove(hashSum);
+            contentHash.Work.CountBytes(dropped.MemoryBytes);
             quotas.SubtractUsage(QuotaResource.Responses, row.OwnerUserId, dropped);
         }
 

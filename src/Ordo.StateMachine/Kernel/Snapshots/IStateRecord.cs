@@ -1,3 +1,4 @@
+using System;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
@@ -18,12 +19,18 @@ internal interface ISnapshotPart
     void WriteTo(StateSnapshotWriter writer);
 }
 
-/// <summary>Holds copies of a module's records for a snapshot, and writes them in array order.</summary>
-internal sealed class RowsSnapshotPart<TRow>(TRow[] rows) : ISnapshotPart
+/// <summary>Holds copies of a module's records for a snapshot.</summary>
+/// <param name="order">Sorts the rows on the thread that writes them. Null keeps the order of the array.</param>
+internal sealed class RowsSnapshotPart<TRow>(TRow[] rows, Comparison<TRow>? order = null) : ISnapshotPart
     where TRow : struct, IStateRecord
 {
     public void WriteTo(StateSnapshotWriter writer)
     {
+        if (order is not null)
+        {
+            Array.Sort(rows, order);
+        }
+
         foreach (var row in rows)
         {
             writer.WriteRecord(row);

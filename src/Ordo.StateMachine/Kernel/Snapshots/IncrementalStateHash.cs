@@ -18,6 +18,9 @@ internal sealed class IncrementalStateHash
 
     public ulong Value { get; private set; }
 
+    /// <summary>The work meter of the state. It belongs here because every change passes through the hash.</summary>
+    public WorkMeter Work { get; } = new();
+
     /// <summary>
     /// Computes the hash of an encoded record. The seed identifies the resource that the record belongs to, so that
     /// equal records of different resources hash differently.
@@ -38,15 +41,25 @@ internal sealed class IncrementalStateHash
         Value += ComputeRecordHash(record);
     }
 
-    public void Add(ulong hashSum) => Value += hashSum;
+    public void Add(ulong hashSum)
+    {
+        Value += hashSum;
+        Work.CountRecords(1);
+    }
 
-    public void Remove(ulong hashSum) => Value -= hashSum;
+    public void Remove(ulong hashSum)
+    {
+        Value -= hashSum;
+        Work.CountRecords(1);
+    }
 
-    private ulong ComputeRecordHash<TRecord>(in TRecord record)
+    public ulong ComputeRecordHash<TRecord>(in TRecord record)
         where TRecord : struct, IStateRecord
     {
         _scratch.Clear();
         record.WriteTo(_scratch);
+        Work.CountRecords(1);
+        Work.CountBytes(_scratch.Length);
         return ComputeRecordHash(_scratch.WrittenSpan, seed: 0);
     }
 }

@@ -1,6 +1,7 @@
 using System;
 using System.Collections.Generic;
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 
 namespace Ordo.StateMachine;
 
@@ -18,6 +19,9 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
     // own.
     private const int DefaultMinBlockBytes = 1024;
     private const int MaxBlockBytes = 128 * 1024;
+
+    /// <summary>Smaller blocks keep no summaries, which would add too much to their memory.</summary>
+    private const int MinSummarizedBlockBytes = 4096;
 
     private readonly List<RecordBlock> _blocks = [];
 
@@ -60,7 +64,8 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
             // Make the new block about as large as all existing records together. The allocated memory then stays
             // within about twice the size of the records.
             var size = (int)Math.Clamp(SizeBytes, minBlockBytes, MaxBlockBytes);
-            _blocks.Add(new RecordBlock(NextOffset, Math.Max(size, record.Length)));
+            var startByte = _blocks.Count == 0 ? 0 : GetBytePosition(NextOffset);
+            _blocks.Add(new RecordBlock(NextOffset, startByte, Math.Max(size, record.Length)));
         }
 
         _blocks[^1].Add(record);
@@ -68,16 +73,82 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
         SizeBytes += record.Length;
     }
 
-    /// <summary>Removes the oldest record. The log must not be empty.</summary>
-    public void RemoveFirst()
+    /// <summary>
+    /// Adds a record, and includes it in the summaries of its block. Use the same overload for all records of a log.
+    /// </summary>
+    public void Add(ReadOnlySpan<byte> record, in RecordSummary summary)
     {
-        SizeBytes -= this[FirstOffset].Length;
-        FirstOffset++;
-        Count--;
-        if (FirstOffset == _blocks[0].NextRecordOffset)
+        Add(record);
+        if (_blocks[^1] is { CapacityBytes: >= MinSummarizedBlockBytes } block)
         {
-            _blocks.RemoveAt(0);
+            var summaries = block.SummariesByOwner ??= [];
+            ref var total = ref CollectionsMarshal.GetValueRefOrAddDefault(summaries, summary.OwnerUserId, out _);
+            total = summary.Plus(total);
         }
+    }
+
+    /// <summary>Returns the total size of the oldest records without reading them.</summary>
+    public long GetSizeOfFirst(int count) =>
+        count == 0 ? 0 : GetBytePosition(FirstOffset + count) - GetBytePosition(FirstOffset);
+
+    /// <summary>
+    /// Counts the oldest records that meet a condition. This is an exponential search, so the number of tests is
+    /// logarithmic in the result.
+    /// </summary>
+    /// <param name="condition">
+    /// Receives the index of a record, which is 0 for the oldest. Once false, it must be false for all later records.
+    /// </param>
+    public int CountFirstWhile(Func<int, bool> condition)
+    {
+        var (low, high) = (0, Count);
+        while (low < high)
+        {
+            var index = low + (Math.Min(low, high - low) / 2);
+            (low, high) = condition(index) ? (index + 1, high) : (low, index);
+        }
+
+        return low;
+    }
+
+    /// <summary>
+    /// Returns summaries that together cover the oldest records. Only the records of small blocks and of the blocks at
+    /// both ends are read. The grouping differs between members, so only the sums may affect the state.
+    /// </summary>
+    public IEnumerable<RecordSummary> SummarizeFirst(int count, RecordSummarizer summarize, ulong seed, WorkMeter work)
+    {
+        var end = FirstOffset + count;
+        for (var i = 0; i < _blocks.Count && _blocks[i].FirstRecordOffset < end; i++)
+        {
+            var block = _blocks[i];
+            var from = Math.Max(FirstOffset, block.FirstRecordOffset);
+            var to = Math.Min(end, block.NextRecordOffset);
+            if (from == block.FirstRecordOffset && to == block.NextRecordOffset && block.SummariesByOwner is not null)
+            {
+                work.CountScan(block.SummariesByOwner.Count);
+                foreach (var summary in block.SummariesByOwner.Values)
+                {
+                    yield return summary;
+                }
+
+                continue;
+            }
+
+            for (var offset = from; offset < to; offset++)
+            {
+                var record = block.GetRecord(offset);
+                work.CountBytes(record.Length);
+                yield return summarize(record.Span, seed);
+            }
+        }
+    }
+
+    /// <summary>Removes the oldest records. The log must have at least that many.</summary>
+    public void RemoveFirst(int count = 1)
+    {
+        SizeBytes -= GetSizeOfFirst(count);
+        _blocks.RemoveRange(0, count == Count ? _blocks.Count : FindBlockIndex(FirstOffset + count));
+        FirstOffset += count;
+        Count -= count;
 
         // Replace a mostly empty block with a smaller copy. Quotas count only the remaining records, so they would not
         // account for the unused memory.
@@ -87,14 +158,32 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
         }
     }
 
+    /// <summary>
+    /// Returns a copy that lacks the oldest records. Both logs share their blocks, so only one of them may be changed.
+    /// </summary>
+    public RecordLog WithoutFirst(int count)
+    {
+        var copy = new RecordLog(minBlockBytes)
+        {
+            FirstOffset = FirstOffset,
+            Count = Count,
+            SizeBytes = SizeBytes,
+        };
+        copy._blocks.AddRange(_blocks);
+        copy.RemoveFirst(count);
+        return copy;
+    }
+
     /// <summary>Captures the current records. The result may be read on another thread.</summary>
     public RecordLogSnapshot CaptureSnapshot() => new([.. _blocks], FirstOffset, NextOffset);
 
+    private long GetBytePosition(long offset) => _blocks[FindBlockIndex(offset)].GetBytePosition(offset);
+
     private int FindBlockIndex(long offset)
     {
-        if (offset == FirstOffset)
+        if (offset < _blocks[0].NextRecordOffset)
         {
-            return 0; // Expiry and trimming always read the oldest record.
+            return 0; // Expiry and trimming mostly read the oldest records.
         }
 
         int low = 0,
@@ -127,7 +216,7 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
         }
     }
 
-    internal sealed class RecordBlock(long first, int size)
+    internal sealed class RecordBlock(long first, long startByte, int size)
     {
         private readonly byte[] _bytes = GC.AllocateUninitializedArray<byte>(size);
         private int[] _recordEndByteOffsets = new int[4];
@@ -141,6 +230,12 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
 
         public int UnusedBytes => _bytes.Length - GetByteLengthOfFirstRecords(_recordCount);
 
+        /// <summary>The summaries of all records in the block, or null if the block keeps none.</summary>
+        public Dictionary<ulong, RecordSummary>? SummariesByOwner { get; set; }
+
+        /// <summary>Returns where a record would begin if the records of all blocks were concatenated.</summary>
+        public long GetBytePosition(long offset) => startByte + GetByteLengthOfFirstRecords((int)(offset - first));
+
         public bool HasCapacity(int length) => UnusedBytes >= length;
 
         /// <summary>Copies the records at and after an offset into a new block of exactly the required size.</summary>
@@ -150,8 +245,12 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
             var from = Math.Max(offset, first);
             var copy = new RecordBlock(
                 from,
+                GetBytePosition(from),
                 GetByteLengthOfFirstRecords(_recordCount) - GetByteLengthOfFirstRecords((int)(from - first))
-            );
+            )
+            {
+                SummariesByOwner = from == first ? SummariesByOwner : null,
+            };
             for (var next = from; next < NextRecordOffset; next++)
             {
                 copy.Add(GetRecord(next).Span);

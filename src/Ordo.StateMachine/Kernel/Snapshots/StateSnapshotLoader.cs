@@ -12,10 +12,10 @@ namespace Ordo.StateMachine;
 public sealed class StateSnapshotLoader
 {
     /// <summary>
-    /// The maximum size of a snapshot record, in bytes. A record can hold the data of the largest command, plus 1 KiB
-    /// of other fields.
+    /// The maximum size of a snapshot record, in bytes. The largest record is the stored result of a tree transaction,
+    /// which is larger than any command.
     /// </summary>
-    private const int MaxRecordBytes = CommandCodec.MaxCommandBytes + 1024;
+    private const int MaxRecordBytes = 3 * 1024 * 1024;
 
     private readonly OrdoState _state;
     private readonly ByteWriter _partialRecord = new(1024);

@@ -18,6 +18,8 @@ public sealed record GrantLeaseCommand(long TtlMs, ReadOnlyMemory<byte> Password
 
     public override IEnumerable<(string Name, object Value)> DescribeFields() => [("ttlMs", TtlMs)];
 
+    public override long EstimateWork(IStateView state) => CommandWork.IndexChange;
+
     internal override CommandDefinition GetDefinition() => Definition;
 
     internal override void WriteFields(ByteWriter writer)
@@ -27,14 +29,48 @@ public sealed record GrantLeaseCommand(long TtlMs, ReadOnlyMemory<byte> Password
     }
 }
 
+/// <summary>Works like <see cref="GrantLeaseCommand"/>, but the member has chosen the ID at random.</summary>
+/// <remarks>
+/// A ZooKeeper client needs its session ID before it sends its credentials. With this command, the member can promise
+/// an ID first, and write to the log only after the client has authenticated.
+/// </remarks>
+public sealed record GrantLeaseWithIdCommand(ulong LeaseId, long TtlMs, ReadOnlyMemory<byte> PasswordHash) : Command
+{
+    internal static CommandDefinition<GrantLeaseWithIdCommand> Definition { get; } =
+        new(kind: 118, Permission.None, static (_, ref reader) =>
+            new(reader.ReadVarUInt64(), reader.ReadVarInt64(), reader.ReadLengthPrefixedBytes().ToArray())
+        );
+
+    public override long EstimateWork(IStateView state) => CommandWork.IndexChange;
+
+    public override string? Validate() =>
+        LeaseRules.ValidateRandomId(LeaseId)
+        ?? LeaseRules.ValidateTtl(TtlMs)
+        ?? LeaseRules.ValidatePasswordHash(PasswordHash);
+
+    public override IEnumerable<(string Name, object Value)> DescribeFields() =>
+        [("lease", (long)LeaseId), ("ttlMs", TtlMs)];
+
+    internal override CommandDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer)
+    {
+        writer.WriteVarUInt64(LeaseId);
+        writer.WriteVarInt64(TtlMs);
+        writer.WriteLengthPrefixedBytes(PasswordHash.Span);
+    }
+}
+
 /// <summary>Restarts the TTLs of leases. The payload of a success is <see cref="RenewedLeases"/>.</summary>
 public sealed record RenewLeasesCommand(IReadOnlyList<ulong> LeaseIds) : Command
 {
-    internal static CommandDefinition<RenewLeasesCommand> Definition { get; } = new(kind: 113, Permission.None, Read);
+    /// <summary>The work of updating one lease and restarting its timer.</summary>
+    private const long WorkPerLease = 4 * CommandWork.PerItem;
+
+    internal static CommandDefinition<RenewLeasesCommand> Definition { get; } =
+        new(kind: 113, Permission.None, Read) { IsRenewal = true };
 
     public override long PayloadSizeBytes => LeaseIds.Count * sizeof(ulong);
-
-    public override bool IsUrgent => true;
 
     public override string? Validate() =>
         LeaseIds.Count is > 0 and <= LeaseRules.MaxLeasesPerRenewal
@@ -43,6 +79,8 @@ public sealed record RenewLeasesCommand(IReadOnlyList<ulong> LeaseIds) : Command
 
     public override IEnumerable<(string Name, object Value)> DescribeFields() =>
         [("leases", string.Join(',', LeaseIds))];
+
+    public override long EstimateWork(IStateView state) => CommandWork.Simple + (WorkPerLease * LeaseIds.Count);
 
     internal override CommandDefinition GetDefinition() => Definition;
 
@@ -71,8 +109,7 @@ public sealed record RenewLeasesCommand(IReadOnlyList<ulong> LeaseIds) : Command
 /// <remarks>
 /// This command is for protocols in which a client reconnects to its session with a password. The new TTL may take
 /// effect even if the reply is lost, so the client must assume the shorter of the two TTLs until it has the reply.
-/// A ZooKeeper client authenticates only after it has connected, so Ordo itself may resume the lease of any user. If a
-/// user resumes a lease that has no owner, that user becomes the owner.
+/// If a user resumes a lease that has no owner, that user becomes the owner.
 /// </remarks>
 /// <param name="PreviousConnectionId">
 /// The connection that the lease must have, or 0 for any. This keeps a delayed command from undoing a later one.
@@ -94,16 +131,17 @@ public sealed record ResumeLeaseCommand(
             )
         )
         {
+            IsRenewal = true,
             NotifiesAllMembers = true,
         };
-
-    public override bool IsUrgent => true;
 
     public override string? Validate() =>
         LeaseRules.ValidateTtl(TtlMs) ?? LeaseRules.ValidatePasswordHash(PasswordHash);
 
     public override IEnumerable<(string Name, object Value)> DescribeFields() =>
         [("lease", (long)LeaseId), ("ttlMs", TtlMs)];
+
+    public override long EstimateWork(IStateView state) => CommandWork.IndexChange;
 
     internal override CommandDefinition GetDefinition() => Definition;
 
@@ -135,6 +173,8 @@ public sealed record CloseLeaseCommand(ulong LeaseId, ConnectionWrite? Connectio
 
     public override IEnumerable<(string Name, object Value)> DescribeFields() => [("lease", (long)LeaseId)];
 
+    public override long EstimateWork(IStateView state) => LeaseEndWork.Estimate(state, LeaseId);
+
     internal override CommandDefinition GetDefinition() => Definition;
 
     internal override void WriteFields(ByteWriter writer)
@@ -157,6 +197,8 @@ public sealed record RevokeLeaseCommand(ulong LeaseId) : Command
 
     public override IEnumerable<(string Name, object Value)> DescribeFields() => [("lease", (long)LeaseId)];
 
+    public override long EstimateWork(IStateView state) => LeaseEndWork.Estimate(state, LeaseId);
+
     internal override CommandDefinition GetDefinition() => Definition;
 
     internal override void WriteFields(ByteWriter writer) => writer.WriteVarUInt64(LeaseId);
@@ -178,12 +220,14 @@ public sealed record ExpireLeaseCommand(ulong LeaseId, ulong RenewalPosition) : 
             NotifiesAllMembers = true,
         };
 
-    public override bool IsUrgent => true;
-
     public override string? Validate() => null;
 
     public override IEnumerable<(string Name, object Value)> DescribeFields() =>
         [("lease", (long)LeaseId), ("renewal", (long)RenewalPosition)];
+
+    public override long EstimateWork(IStateView state) => LeaseEndWork.Estimate(state, LeaseId);
+
+    public override ulong? FindCleanupUserId(IStateView state) => state.Leases.Find(LeaseId)?.OwnerUserId ?? 0;
 
     internal override CommandDefinition GetDefinition() => Definition;
 

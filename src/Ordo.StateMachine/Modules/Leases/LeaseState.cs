@@ -5,7 +5,9 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>A lease. It contains no deadline, because each member measures the TTL with its own clock.</summary>
-/// <param name="Id">The log position of the command that granted the lease, so an ID is never reused.</param>
+/// <param name="Id">
+/// The log position of the command that granted the lease, or the ID in a <see cref="GrantLeaseWithIdCommand"/>.
+/// </param>
 /// <param name="OwnerUserId">The only user who may use the lease, or 0 if no user requested it.</param>
 /// <param name="TtlMs">How long the lease lasts without a renewal.</param>
 /// <param name="RenewalPosition">The log position of the last command that restarted the TTL.</param>

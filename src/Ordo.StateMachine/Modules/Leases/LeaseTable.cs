@@ -74,7 +74,12 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
 
     public override void Register(ModuleRegistry registry)
     {
-        registry.AddCommand(GrantLeaseCommand.Definition, Grant);
+        registry.AddCommand(GrantLeaseCommand.Definition, (command, context) =>
+            Grant(context.LogPosition, command.TtlMs, command.PasswordHash, context)
+        );
+        registry.AddCommand(GrantLeaseWithIdCommand.Definition, (command, context) =>
+            Grant(command.LeaseId, command.TtlMs, command.PasswordHash, context)
+        );
         registry.AddCommand(RenewLeasesCommand.Definition, Renew);
         registry.AddCommand(ResumeLeaseCommand.Definition, Resume);
         registry.AddCommand(CloseLeaseCommand.Definition, Close);
@@ -93,17 +98,8 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
         }
     }
 
-    public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)
-    {
-        var rows = new LeaseState[Count];
-        var index = 0;
-        foreach (var id in _sortedIds)
-        {
-            rows[index++] = _leasesById[id];
-        }
-
-        parts.Add(new RowsSnapshotPart<LeaseState>(rows));
-    }
+    public override void CaptureSnapshot(ICollection<ISnapshotPart> parts) =>
+        parts.Add(new RowsSnapshotPart<LeaseState>([.. _leasesById.Values], static (x, y) => x.Id.CompareTo(y.Id)));
 
     public override bool TryLoadRecord(
         byte kind,
@@ -118,7 +114,7 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
             && !fields.HasFailed
             && Count < services.Limits.MaxLeases
             && lease.Id > _sortedIds.Max
-            && lease.Id <= lease.RenewalPosition
+            && (lease.Id <= lease.RenewalPosition || LeaseRules.ValidateRandomId(lease.Id) is null)
             && lease.RenewalPosition <= context.LogPosition
             && lease.PasswordHash.Length is 0 or LeaseRules.PasswordHashLength
             && LeaseRules.ValidateTtl(lease.TtlMs) is null;
@@ -130,19 +126,23 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
         return isValid;
     }
 
-    private CommandResult Grant(GrantLeaseCommand command, CommandContext context)
+    private CommandResult Grant(ulong id, long ttlMs, ReadOnlyMemory<byte> passwordHash, CommandContext context)
     {
+        if (_leasesById.ContainsKey(id))
+        {
+            return CommandResult.FromStatus(CommandStatus.StaleConnection);
+        }
+
         if (services.Quotas.CheckQuota(QuotaResource.Leases, context.User, Footprint) is { } rejection)
         {
             return rejection;
         }
 
-        var id = context.LogPosition;
         Add(
-            new LeaseState(id, context.OwnerUserId, command.TtlMs, id)
+            new LeaseState(id, context.OwnerUserId, ttlMs, context.LogPosition)
             {
-                PasswordHash = command.PasswordHash,
-                LastWrite = new ConnectionWrite(id, Number: 0),
+                PasswordHash = passwordHash,
+                LastWrite = new ConnectionWrite(context.LogPosition, Number: 0),
             }
         );
         context.Emit(new LeaseChanged(id));

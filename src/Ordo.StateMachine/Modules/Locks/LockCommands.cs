@@ -45,6 +45,9 @@ public sealed record AcquireLockCommand(
     public override IEnumerable<(string Name, object Value)> DescribeFields() =>
         [("lease", (long)LeaseId), ("enqueue", Enqueue), ("limit", (long)Limit)];
 
+    public override long EstimateWork(IStateView state) =>
+        CommandWork.IndexChange + CommandWork.ForPayload(Value.Length);
+
     internal override CommandDefinition GetDefinition() => Definition;
 
     internal override void WriteFields(ByteWriter writer)
@@ -70,6 +73,8 @@ public sealed record ReleaseLockCommand(string LockName, ulong LeaseId) : Comman
     public override string? Validate() => LockRules.ValidateName(LockName);
 
     public override IEnumerable<(string Name, object Value)> DescribeFields() => [("lease", (long)LeaseId)];
+
+    public override long EstimateWork(IStateView state) => CommandWork.IndexChange;
 
     internal override CommandDefinition GetDefinition() => Definition;
 
@@ -99,6 +104,10 @@ public sealed record WithdrawLockClaimCommand(string LockName, ulong LeaseId, ul
     public override string? Validate() => LockRules.ValidateName(LockName);
 
     public override IEnumerable<(string Name, object Value)> DescribeFields() => [("lease", (long)LeaseId)];
+
+    public override long EstimateWork(IStateView state) => CommandWork.IndexChange;
+
+    public override ulong? FindCleanupUserId(IStateView state) => state.Leases.Find(LeaseId)?.OwnerUserId ?? 0;
 
     internal override CommandDefinition GetDefinition() => Definition;
 

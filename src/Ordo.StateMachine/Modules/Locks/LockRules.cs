@@ -8,6 +8,9 @@ public static class LockRules
     public const int MaxHolders = 1000;
     public const int MaxValueBytes = 1024;
 
+    /// <summary>How many locks a lease can hold or wait for. Ending the lease removes them all in one step.</summary>
+    public const int MaxClaimsPerLease = 10_000;
+
     public static string? ValidateName(string name) => ResourceNameRules.Validate(name, subject: "lock");
 
     public static string? ValidateLimit(int limit) =>

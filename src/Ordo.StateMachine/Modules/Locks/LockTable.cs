@@ -51,6 +51,7 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
     /// <summary>Removes the lease from all queues. The locks that it holds stay blocked until it is removed.</summary>
     public void OnLeaseRevoked(ulong leaseId, CommandContext context)
     {
+        services.ContentHash.Work.CountRecords(CountClaims(leaseId));
         foreach (var node in CopyClaimsOf(leaseId))
         {
             if (node.Value.IsGranted)
@@ -66,6 +67,7 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
 
     public void OnLeaseRemoved(ulong leaseId, CommandContext context)
     {
+        services.ContentHash.Work.CountRecords(CountClaims(leaseId));
         foreach (var node in CopyClaimsOf(leaseId))
         {
             RemoveAndGrantNext(node, context);
@@ -74,8 +76,21 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
 
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)
     {
-        var claims = _locks.EnumerateAfter("").SelectMany(state => state.Holders.Concat(state.Waiters));
-        parts.Add(new RowsSnapshotPart<LockClaim>([.. claims]));
+        var claims = new LockClaim[services.Quotas.GetUsage(QuotaResource.Locks).RecordCount];
+        var count = 0;
+        foreach (var state in _locks.Values)
+        {
+            state.Holders.CopyTo(claims, count);
+            state.Waiters.CopyTo(claims, count + state.Holders.Count);
+            count += state.Holders.Count + state.Waiters.Count;
+        }
+
+        parts.Add(new RowsSnapshotPart<LockClaim>(claims, Compare));
+
+        static int Compare(LockClaim x, LockClaim y) =>
+            x.LockName == y.LockName
+                ? x.QueuePosition.CompareTo(y.QueuePosition)
+                : string.CompareOrdinal(x.LockName, y.LockName);
     }
 
     public override bool TryLoadRecord(
@@ -137,6 +152,11 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
             }
 
             return CommandResult.Ok(new ClaimedLock(existing.Value.Token, position));
+        }
+
+        if (CountClaims(lease.Id) >= LockRules.MaxClaimsPerLease)
+        {
+            return CommandResult.Transient(CommandStatus.TooManyLockClaims);
         }
 
         var claim = new LockClaim(

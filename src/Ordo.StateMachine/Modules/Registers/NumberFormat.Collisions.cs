@@ -6,6 +6,9 @@ namespace Ordo.StateMachine;
 // This file decides whether two formats may be used in the same register.
 public sealed partial class NumberFormat
 {
+    /// <summary>An upper bound of the size of all layouts, which determines the cost of a comparison.</summary>
+    internal long MaxLayoutCellCount => (HasSeries ? SeriesRules.MaxLength : 1) * MaxIdDigits * MaxNumberLength;
+
     /// <summary>
     /// Returns whether switching between two formats could duplicate a document number. A duplicate arises if one
     /// format prints a text in one period, and the other format prints the same text in another period.
@@ -39,7 +42,7 @@ public sealed partial class NumberFormat
 
     private List<Cell> GetLayout(int idDigits, int seriesLength, bool ignoreCase)
     {
-        var cells = new List<Cell>();
+        var cells = new List<Cell>(_segments.Sum(segment => segment.GetLength(idDigits, seriesLength)));
         foreach (var segment in _segments)
         {
             var length = segment.GetLength(idDigits, seriesLength);

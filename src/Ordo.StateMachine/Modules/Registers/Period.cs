@@ -7,7 +7,7 @@ namespace Ordo.StateMachine;
 
 /// <summary>
 /// Holds the numbers that a register has issued in one period, such as the year 2026. Only <see cref="Register"/>
-/// changes a period.
+/// and <see cref="ArchiveDraft"/> change a period.
 /// </summary>
 /// <remarks>
 /// A register with series has one instance for each series in a period. Its instance without a series issues no
@@ -26,10 +26,10 @@ internal sealed class Period(PeriodRow row)
     /// <summary>
     /// The issued numbers that the register still stores. Archiving removes numbers after a client has exported them.
     /// </summary>
-    public RecordLog IssuedNumbers { get; } = new(MinRecordLogBlockBytes);
+    public RecordLog IssuedNumbers { get; set; } = new(MinRecordLogBlockBytes);
 
     /// <summary>The voided numbers, sorted by ID.</summary>
-    public List<VoidedNumberRow> VoidedNumbers { get; } = [];
+    public List<VoidedNumberRow> VoidedNumbers { get; set; } = [];
 
     /// <summary>The seed of the record hashes. It makes equal records of different periods hash differently.</summary>
     public ulong HashSeed { get; } =
@@ -69,6 +69,13 @@ internal sealed class Period(PeriodRow row)
             ? IssuedNumberRow.Read(IssuedNumbers[IssuedNumbers.FirstOffset + (id - Row.FirstRetainedId)].Span)
             : default;
         return isRetained;
+    }
+
+    /// <summary>Returns whether a number in a range is void. The range includes both ends.</summary>
+    public bool HasVoidedNumberBetween(long firstId, long lastId)
+    {
+        var index = FindVoidedNumberIndex(firstId);
+        return index >= 0 || (~index < VoidedNumbers.Count && VoidedNumbers[~index].NumberId <= lastId);
     }
 
     /// <summary>

@@ -24,6 +24,7 @@ internal sealed class Register(
     private readonly List<NumberFormat> _parsedFormats = []; // Has the same indexes as _formatRows.
 
     private RegisterRow _row = row;
+    private Period? _latestUsedPeriod;
 
     public RegisterRow Row => _row;
 
@@ -39,9 +40,7 @@ internal sealed class Register(
     /// The latest period that has issued a number. If no period has issued one, this is the latest period. Null if no
     /// period exists.
     /// </summary>
-    public Period? LatestUsedOrNewestPeriod =>
-        _periods.Values.LastOrDefault(static period => period.Row.LastIssuedId >= period.Row.StartId)
-        ?? _periods.Values.LastOrDefault();
+    public Period? LatestUsedOrNewestPeriod => _latestUsedPeriod ?? _periods.Values.LastOrDefault();
 
     /// <summary>The formats, ordered by the period in which they take effect.</summary>
     public IReadOnlyList<NumberFormatRow> FormatRows => _formatRows;
@@ -110,7 +109,9 @@ internal sealed class Register(
     {
         var added = new Period(period);
         _periods.Add(period.Key, added);
+        contentHash.Work.CountScan(_periods.Count - _periods.IndexOfKey(period.Key));
         Series.Add(period);
+        UpdateLatestUsedPeriod(added);
         contentHash.Add(period);
         quotas.AddUsage(
             QuotaResource.Registers,
@@ -175,11 +176,7 @@ internal sealed class Register(
     )
     {
         IssuedNumberRow.Write(_scratch, context.LogPosition, date, timeMs, context.OwnerUserId, key);
-        for (var remaining = count; remaining > 0; remaining--)
-        {
-            AddIssuedNumberRecord(period, _scratch.WrittenSpan);
-        }
-
+        AddIssuedNumberRecord(period, _scratch.WrittenSpan, count);
         contentHash.ReplaceRecordAndUpdateHash(
             ref period.Row,
             period.Row with
@@ -188,6 +185,7 @@ internal sealed class Register(
                 LastDocumentDate = date > period.Row.LastDocumentDate ? date : period.Row.LastDocumentDate,
             }
         );
+        UpdateLatestUsedPeriod(period);
     }
 
     /// <summary>
@@ -206,25 +204,31 @@ internal sealed class Register(
                     FirstRetainedId = id + 1,
                 }
             );
+            UpdateLatestUsedPeriod(period);
         }
     }
 
-    /// <summary>Appends the record of an issued number to its period.</summary>
-    public void AddIssuedNumberRecord(Period period, ReadOnlySpan<byte> record)
+    /// <summary>Appends the record of an issued number to its period, once for each number of a request.</summary>
+    public void AddIssuedNumberRecord(Period period, ReadOnlySpan<byte> record, long count = 1)
     {
-        contentHash.Add(IncrementalStateHash.ComputeRecordHash(record, period.HashSeed));
-        period.IssuedNumbers.Add(record);
-        var number = IssuedNumberRow.Read(record);
-        quotas.AddUsage(
-            QuotaResource.Registers,
-            number.OwnerUserId,
-            RegisterFootprint.ForIssuedNumbers(1, number.IdempotencyKey.Length)
-        );
+        var summary = SummarizeIssuedNumber(record, period.HashSeed);
+        RecordSummary total = default;
+        for (var remaining = count; remaining > 0; remaining--)
+        {
+            period.IssuedNumbers.Add(record, summary);
+            total = summary.Plus(total);
+        }
+
+        contentHash.Work.CountBytes(total.Usage.MemoryBytes);
+        contentHash.Add(total.HashSum);
+        quotas.AddUsage(QuotaResource.Registers, total.OwnerUserId, total.Usage);
     }
 
     public void AddVoidedNumber(Period period, VoidedNumberRow voidRow)
     {
-        period.VoidedNumbers.Insert(~period.FindVoidedNumberIndex(voidRow.NumberId), voidRow);
+        var index = ~period.FindVoidedNumberIndex(voidRow.NumberId);
+        contentHash.Work.CountScan(period.VoidedNumbers.Count - index);
+        period.VoidedNumbers.Insert(index, voidRow);
         contentHash.Add(voidRow);
         quotas.AddUsage(QuotaResource.Registers, voidRow.OwnerUserId, GetMemoryFootprint(voidRow));
     }
@@ -237,8 +241,9 @@ internal sealed class Register(
     public void RecomputeLastDocumentDate(Period period)
     {
         var last = period.Row.LastIssuedId;
-        while (last >= period.Row.FirstRetainedId && period.FindVoidedNumberIndex(last) >= 0)
+        for (var i = period.VoidedNumbers.Count - 1; i >= 0 && period.VoidedNumbers[i].NumberId == last; i--)
         {
+            contentHash.Work.CountScan(1);
             last--;
         }
 
@@ -260,49 +265,6 @@ internal sealed class Register(
 
     public void SetPeriodClosedAt(Period period, long closedAtMs) =>
         contentHash.ReplaceRecordAndUpdateHash(ref period.Row, period.Row with { ClosedAtMs = closedAtMs });
-
-    /// <summary>
-    /// Removes a period's oldest numbers after a client has exported them. Numbers stay if they were issued after the
-    /// log position <paramref name="maxPosition"/>. Returns how many numbers were removed.
-    /// </summary>
-    public int RemoveArchivedNumbers(Period period, ulong maxPosition)
-    {
-        var firstRetainedId = period.Row.FirstRetainedId;
-        while (
-            firstRetainedId <= period.Row.LastIssuedId
-            && IssuedNumberRow.Read(period.IssuedNumbers[period.IssuedNumbers.FirstOffset].Span).IssuedAtLogPosition
-                <= maxPosition
-        )
-        {
-            var record = period.IssuedNumbers[period.IssuedNumbers.FirstOffset].Span;
-            var number = IssuedNumberRow.Read(record);
-            contentHash.Remove(IncrementalStateHash.ComputeRecordHash(record, period.HashSeed));
-            quotas.SubtractUsage(
-                QuotaResource.Registers,
-                number.OwnerUserId,
-                RegisterFootprint.ForIssuedNumbers(1, number.IdempotencyKey.Length)
-            );
-            period.IssuedNumbers.RemoveFirst();
-            firstRetainedId++;
-        }
-
-        var archivedCount = (int)(firstRetainedId - period.Row.FirstRetainedId);
-        if (archivedCount == 0)
-        {
-            return 0;
-        }
-
-        var voids = period.VoidedNumbers.TakeWhile(voidRow => voidRow.NumberId < firstRetainedId).ToList();
-        foreach (var voidRow in voids)
-        {
-            contentHash.Remove(voidRow);
-            quotas.SubtractUsage(QuotaResource.Registers, voidRow.OwnerUserId, GetMemoryFootprint(voidRow));
-        }
-
-        period.VoidedNumbers.RemoveRange(0, voids.Count);
-        contentHash.ReplaceRecordAndUpdateHash(ref period.Row, period.Row with { FirstRetainedId = firstRetainedId });
-        return archivedCount;
-    }
 
     /// <summary>
     /// Subtracts the register from the content hash and the quota usage. All of its numbers must already be archived.
@@ -329,12 +291,34 @@ internal sealed class Register(
         quotas.SubtractUsage(QuotaResource.Registers, owner, RegisterFootprint.ForRegister(Row.RegisterName.Length));
     }
 
+    /// <summary>Counts the work of a command that may search all periods and formats.</summary>
+    public void CountSearch() => contentHash.Work.CountRecords(_periods.Count + _formatRows.Count);
+
+    public static RecordSummary SummarizeIssuedNumber(ReadOnlySpan<byte> record, ulong hashSeed)
+    {
+        var number = IssuedNumberRow.Read(record);
+        return new RecordSummary(
+            number.OwnerUserId,
+            IncrementalStateHash.ComputeRecordHash(record, hashSeed),
+            RegisterFootprint.ForIssuedNumbers(1, number.IdempotencyKey.Length)
+        );
+    }
+
+    private void UpdateLatestUsedPeriod(Period period)
+    {
+        var isLater = _latestUsedPeriod is null || period.Row.Key.CompareTo(_latestUsedPeriod.Row.Key) > 0;
+        if (isLater && period.Row.LastIssuedId >= period.Row.StartId)
+        {
+            _latestUsedPeriod = period;
+        }
+    }
+
     private long GetStartId(DateOnly periodStart) => FindSharedPeriod(periodStart)?.Row.StartId ?? start;
 
     private static QuotaUsage GetMemoryFootprint(NumberFormatRow format) =>
         RegisterFootprint.ForNumberFormat(format.RegisterName.Length, format.FormatPattern.Length);
 
-    private static QuotaUsage GetMemoryFootprint(VoidedNumberRow voidRow) =>
+    public static QuotaUsage GetMemoryFootprint(VoidedNumberRow voidRow) =>
         RegisterFootprint.ForVoidedNumber(voidRow.RegisterName.Length + voidRow.Series.Length, voidRow.Reason.Length);
 
     /// <summary>Parses a formatted number. Returns null if it does not match the format of its period.</summary>

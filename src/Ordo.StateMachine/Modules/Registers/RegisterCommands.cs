@@ -58,6 +58,10 @@ public sealed record CreateRegisterCommand(
 
     internal bool IsExtended => MaxLength != 0 || NumberFormat.IsExtended(FormatPattern, PeriodRule);
 
+    public override (Permission Permission, string Name)? ExtraPermission => (Permission.Admin, RegisterName);
+
+    public override bool OnlyConfirms(IStateView state) => state.Sequences.TryGet(RegisterName, out _);
+
     public override string? Validate() =>
         SequenceRules.ValidateName(RegisterName)
         ?? PeriodRule.Validate()
@@ -71,6 +75,9 @@ public sealed record CreateRegisterCommand(
             : StartIdsByPeriodName.Select(ValidatePeriodStartId).FirstOrDefault(static error => error is not null)
         )
         ?? ValidateMaxLength();
+
+    public override long EstimateWork(IStateView state) =>
+        CommandWork.Moderate + (CommandWork.IndexChange * (StartIdsByPeriodName?.Count ?? 0));
 
     internal override CommandDefinition GetDefinition() => IsExtended ? ExtendedDefinition : Definition;
 
@@ -255,6 +262,8 @@ public sealed record IssueNumbersCommand(
         ?? (IdempotencyKey is null ? null : IdempotencyKeyRules.Validate(IdempotencyKey))
         ?? SeriesRules.Validate(Series);
 
+    public override long EstimateWork(IStateView state) => CommandWork.Simple + (CommandWork.PerItem * Count);
+
     internal override CommandDefinition GetDefinition() => Series.Length > 0 ? SeriesDefinition : Definition;
 
     internal override void WriteFields(ByteWriter writer)
@@ -285,6 +294,8 @@ public sealed record VoidNumberCommand(string RegisterName, string FormattedNumb
         )
         ?? ValidateVoidReason(Reason);
 
+    public override long EstimateWork(IStateView state) => CommandWork.Moderate;
+
     internal override CommandDefinition GetDefinition() => Definition;
 
     internal override void WriteFields(ByteWriter writer)
@@ -309,6 +320,8 @@ public sealed record ClosePeriodCommand(string RegisterName, string PeriodName, 
                 : "The period name is missing or too long. Specify the period that the numbers "
                     + "belong to, such as 2026."
         );
+
+    public override long EstimateWork(IStateView state) => CommandWork.Moderate;
 
     internal override CommandDefinition GetDefinition() => Definition;
 

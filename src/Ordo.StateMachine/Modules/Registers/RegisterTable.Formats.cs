@@ -42,28 +42,25 @@ internal sealed partial class RegisterTable
             return CommandResult.FromStatus(CommandStatus.FormatImmutable);
         }
 
-        var remainingFormats = register
+        var patternsByDate = new SortedList<DateOnly, string> { [effectiveFrom] = pattern };
+        foreach (var periodStart in voidPeriods.Take(RegisterRules.MaxFormatHistory)) // More are rejected below.
+        {
+            patternsByDate[periodStart] = register.GetFormat(periodStart).Pattern;
+            patternsByDate[rule.GetNextPeriodStartDate(periodStart)] = pattern;
+        }
+
+        var earlierDates = register
             .FormatRows.Select(static row => row.EffectiveFromDate)
             .Where(date => date < effectiveFrom)
-            .Concat(voidPeriods)
-            .Select(register.GetFormat)
-            .DistinctBy(static remaining => remaining.Pattern)
             .ToList();
-        if (register.HasSeries && remainingFormats.Count >= SeriesRules.MaxFormatsPerRegister)
+        if (earlierDates.Count + patternsByDate.Count > RegisterRules.MaxFormatHistory)
         {
             return CommandResult.FromStatus(CommandStatus.FormatLimitExceeded);
         }
 
-        if (remainingFormats.Exists(remaining => format.CanProduceSameTextAs(remaining, ignoreCase: isExtended)))
+        if (CheckRemainingFormats(register, earlierDates.Concat(voidPeriods), format, isExtended) is { } conflict)
         {
-            return CommandResult.FromStatus(CommandStatus.FormatConflict);
-        }
-
-        var patternsByDate = new SortedList<DateOnly, string> { [effectiveFrom] = pattern };
-        foreach (var periodStart in voidPeriods)
-        {
-            patternsByDate[periodStart] = register.GetFormat(periodStart).Pattern;
-            patternsByDate[rule.GetNextPeriodStartDate(periodStart)] = pattern;
+            return conflict;
         }
 
         var bytes = patternsByDate.Values.Sum(text =>
@@ -85,6 +82,26 @@ internal sealed partial class RegisterTable
         }
 
         return CommandResult.Ok();
+    }
+
+    /// <summary>Returns a rejection unless a new format may be used beside the formats of the given periods.</summary>
+    private CommandResult? CheckRemainingFormats(
+        Register register,
+        IEnumerable<DateOnly> periodStarts,
+        NumberFormat format,
+        bool ignoreCase
+    )
+    {
+        var remaining = periodStarts.Select(register.GetFormat).DistinctBy(static other => other.Pattern).ToList();
+        if (register.HasSeries && remaining.Count >= SeriesRules.MaxFormatsPerRegister)
+        {
+            return CommandResult.FromStatus(CommandStatus.FormatLimitExceeded);
+        }
+
+        _contentHash.Work.CountScan(remaining.Count * format.MaxLayoutCellCount);
+        return remaining.Exists(other => format.CanProduceSameTextAs(other, ignoreCase))
+            ? CommandResult.FromStatus(CommandStatus.FormatConflict)
+            : null;
     }
 
     /// <summary>Returns the first days of the periods from a date on that have issued a number, in order.</summary>

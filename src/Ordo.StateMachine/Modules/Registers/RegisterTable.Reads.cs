@@ -10,10 +10,10 @@ namespace Ordo.StateMachine;
 internal sealed partial class RegisterTable
 {
     /// <summary>
-    /// How many periods the description of a register with series lists. Such a register can have more periods than
-    /// fit into one response. The limit is enough for all series of the newest period.
+    /// How many periods the description of a register lists. A register can have more periods than fit into one
+    /// response. The limit is enough for all series of the newest period.
     /// </summary>
-    private const int MaxDescribedSeriesPeriods = SeriesRules.MaxSeriesPerRegister;
+    private const int MaxDescribedPeriods = SeriesRules.MaxSeriesPerRegister;
 
     public RegisterDescription? DescribeRegister(string name)
     {
@@ -29,7 +29,7 @@ internal sealed partial class RegisterTable
                 format.FormatPattern
             )
         );
-        var omittedCount = register.HasSeries ? Math.Max(0, register.Periods.Count - MaxDescribedSeriesPeriods) : 0;
+        var omittedCount = Math.Max(0, register.Periods.Count - MaxDescribedPeriods);
         var periods = register.Periods.Skip(omittedCount).Select(period => DescribePeriod(register, period));
         return new RegisterDescription(
             rule,

@@ -19,6 +19,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
     private readonly SequenceTable _sequences;
     private Register? _lastLoadedRegister;
     private Period? _lastLoadedPeriod;
+    private (ulong LogPosition, ArchiveDraft Draft)? _preparedArchive;
 
     public RegisterTable(ModuleServices services, SequenceTable sequences)
     {
@@ -45,6 +46,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
             ArchiveNumbersCommand.Definition,
             OnExistingRegister<ArchiveNumbersCommand>(RemoveArchivedNumbers)
         );
+        registry.AddPreparer(ArchiveNumbersCommand.Definition, PrepareArchive);
         registry.AddResults(
             FencedPeriod.Definition,
             ClosedPeriod.Definition,
@@ -56,18 +58,31 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         registry.AddView<IRegistersView>(this);
     }
 
+    /// <summary>Frees the draft of an earlier command, which may have been rejected before its handler ran.</summary>
+    public override void RemoveExpired(CommandContext context)
+    {
+        if (_preparedArchive?.LogPosition < context.LogPosition)
+        {
+            _preparedArchive = null;
+        }
+    }
+
     /// <summary>Returns a handler that rejects the command if its register does not exist.</summary>
     private Func<TCommand, CommandContext, CommandResult> OnExistingRegister<TCommand>(
         Func<Register, TCommand, CommandContext, CommandResult> execute
     )
         where TCommand : RegisterCommand =>
         (command, context) =>
-            _sequences.Find(command.RegisterName) switch
+        {
+            var sequence = _sequences.Find(command.RegisterName);
+            sequence?.NumberRegister?.CountSearch();
+            return sequence switch
             {
                 null => CommandResult.FromStatus(CommandStatus.SequenceNotFound),
                 { NumberRegister: { } register } => execute(register, command, context),
                 _ => CommandResult.FromStatus(CommandStatus.RegisterNotFound),
             };
+        };
 
     /// <summary>
     /// Issues the next numbers in the period of the document date, or returns the stored result if the idempotency key
@@ -109,10 +124,8 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
             usage = usage.Plus(RegisterFootprint.ForRegisterPeriod(command.TargetName.Length, request.Series.Length));
         }
 
-        if (
-            (CheckQuota(usage, context) ?? _idempotencyKeys.CheckQuota(request.IdempotencyKey, context)) is
-            { } quotaRejection
-        )
+        var quotaResult = CheckQuota(usage, context) ?? _idempotencyKeys.CheckQuota(request.IdempotencyKey, context);
+        if (quotaResult is { } quotaRejection)
         {
             return quotaRejection;
         }
@@ -186,11 +199,20 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
     private CommandResult? CheckQuota(QuotaUsage additional, CommandContext context) =>
         _quotas.CheckQuota(QuotaResource.Registers, context.User, additional);
 
+    private CommandResult? CheckSpaceForVoid(Period period, VoidNumberCommand command, CommandContext context)
+    {
+        var nameLength = command.RegisterName.Length + period.Row.Series.Length;
+        return period.VoidedNumbers.Count >= RegisterRules.MaxVoidedNumbersPerPeriod
+            ? CommandResult.Transient(CommandStatus.TooManyVoidedNumbers)
+            : CheckQuota(RegisterFootprint.ForVoidedNumber(nameLength, command.Reason.Length), context);
+    }
+
     private CommandResult CreateRegister(CreateRegisterCommand create, CommandContext context)
     {
         var rule = create.PeriodRule;
         if (_sequences.Find(create.RegisterName) is { } sequence)
         {
+            sequence.NumberRegister?.CountSearch();
             var row = sequence.Row;
             var isSame =
                 sequence.NumberRegister is { } register
@@ -208,11 +230,6 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
                 isSame ? CommandStatus.Ok : CommandStatus.ConfigurationMismatch,
                 sequence.GetSettings(alreadyExisted: true)
             );
-        }
-
-        if (!context.HasAdminPermissionOn(create.RegisterName))
-        {
-            return CommandResult.Forbidden;
         }
 
         var nameLength = create.RegisterName.Length;
@@ -283,16 +300,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
             );
         }
 
-        if (
-            CheckQuota(
-                RegisterFootprint.ForVoidedNumber(
-                    voidCommand.RegisterName.Length + period.Row.Series.Length,
-                    voidCommand.Reason.Length
-                ),
-                context
-            ) is
-            { } quotaRejection
-        )
+        if (CheckSpaceForVoid(period, voidCommand, context) is { } quotaRejection)
         {
             return quotaRejection;
         }
@@ -386,45 +394,56 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
     /// Removes the numbers that a client has exported to an archive, and returns their count. Rejects the command if
     /// one of the numbers was voided after the export, because the archive is then outdated.
     /// </summary>
-    /// <remarks>
-    /// A single command removes all archived numbers, so that the removal is atomic. This takes about 50 ms for a
-    /// million numbers.
-    /// </remarks>
-    private static CommandResult RemoveArchivedNumbers(
+    /// <remarks>A single command removes all archived numbers, so that the removal is atomic.</remarks>
+    private CommandResult RemoveArchivedNumbers(
         Register register,
         ArchiveNumbersCommand archive,
         CommandContext context
     )
     {
-        var periodStart = default(DateOnly);
-        if (
-            archive.PeriodName.Length > 0
-            && !register.Row.PeriodRule.TryParsePeriodName(archive.PeriodName, out periodStart)
-        )
+        if (GetArchiveDraft(register, archive, context) is not { } draft)
         {
             return CommandResult.FromStatus(CommandStatus.PeriodNotFound);
         }
 
-        var periods = register
-            .Periods.Where(period => archive.PeriodName.Length == 0 || period.Row.PeriodStartDate == periodStart)
-            .ToList();
-        if (
-            periods.Any(period =>
-                period.VoidedNumbers.Exists(voidRow =>
-                    voidRow.VoidedAtLogPosition > archive.ArchivedUpToLogPosition
-                    && period.TryFindRetainedNumber(voidRow.NumberId, out var number)
-                    && number.IssuedAtLogPosition <= archive.ArchivedUpToLogPosition
-                )
-            )
-        )
+        draft.TryComplete(workLimit: long.MaxValue);
+        if (draft.IsExportOutdated)
         {
             return CommandResult.FromStatus(CommandStatus.RegisterChanged);
         }
 
-        var archivedCount = periods.Sum(period =>
-            register.RemoveArchivedNumbers(period, archive.ArchivedUpToLogPosition)
-        );
-        return CommandResult.Ok(new ArchivedNumbers(archivedCount));
+        draft.Commit(_quotas);
+        return CommandResult.Ok(new ArchivedNumbers(draft.ArchivedCount));
+    }
+
+    private bool PrepareArchive(ArchiveNumbersCommand archive, CommandContext context, long workLimit) =>
+        _sequences.Find(archive.RegisterName)?.NumberRegister is not { } register
+        || GetArchiveDraft(register, archive, context) is not { } draft
+        || draft.TryComplete(workLimit);
+
+    /// <summary>Finds or starts the draft of a command. Returns null if the name of its period is invalid.</summary>
+    private ArchiveDraft? GetArchiveDraft(Register register, ArchiveNumbersCommand archive, CommandContext context)
+    {
+        if (_preparedArchive is { } prepared && prepared.LogPosition == context.LogPosition)
+        {
+            return prepared.Draft;
+        }
+
+        DateOnly? periodStart = null;
+        if (archive.PeriodName.Length > 0)
+        {
+            if (!register.Row.PeriodRule.TryParsePeriodName(archive.PeriodName, out var date))
+            {
+                return null;
+            }
+
+            periodStart = date;
+        }
+
+        register.CountSearch();
+        var draft = new ArchiveDraft(register, periodStart, archive.ArchivedUpToLogPosition, _contentHash);
+        _preparedArchive = (context.LogPosition, draft);
+        return draft;
     }
 
     /// <summary>
@@ -461,6 +480,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         var lastUsedByPeriod = new SortedList<PeriodKey, ParsedNumber>();
         foreach (var text in numbers)
         {
+            register.CountSearch();
             if (register.ParseNumber(text) is not { Id: < long.MaxValue } number)
             {
                 return CommandResult.FromStatus(CommandStatus.FormattedNumberRequired);
@@ -532,9 +552,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         }
 
         var period = register.FindPeriod(register.GetPeriodKey(template.DocumentDate, template.Series));
-        var hasVoidedNumber =
-            period is not null
-            && period.VoidedNumbers.Exists(voided => voided.NumberId >= ids.FirstId && voided.NumberId <= ids.LastId);
+        var hasVoidedNumber = period is not null && period.HasVoidedNumberBetween(ids.FirstId, ids.LastId);
         return hasVoidedNumber ? result with { Status = CommandStatus.NumberVoided } : result;
     }
 

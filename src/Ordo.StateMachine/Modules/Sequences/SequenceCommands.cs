@@ -43,6 +43,8 @@ public sealed record NextIdsCommand(
         }
     }
 
+    public override long EstimateWork(IStateView state) => CommandWork.Simple;
+
     internal override CommandDefinition GetDefinition() => Definition;
 
     internal override void WriteFields(ByteWriter writer)
@@ -80,6 +82,10 @@ public sealed record CreateSequenceCommand(
             )
         );
 
+    public override (Permission Permission, string Name)? ExtraPermission => (Permission.Admin, Name);
+
+    public override bool OnlyConfirms(IStateView state) => state.Sequences.TryGet(Name, out _);
+
     public override string? Validate() =>
         SequenceRules.ValidateName(Name)
         ?? SequenceRules.ValidateStartId(StartId)
@@ -95,6 +101,8 @@ public sealed record CreateSequenceCommand(
             yield return ("keyRetentionMs", retentionMs);
         }
     }
+
+    public override long EstimateWork(IStateView state) => CommandWork.IndexChange;
 
     internal override CommandDefinition GetDefinition() => Definition;
 
@@ -123,6 +131,8 @@ public sealed record SetKeyRetentionCommand(string Name, long IdempotencyKeyRete
     public override IEnumerable<(string Name, object Value)> DescribeFields() =>
         [("keyRetentionMs", IdempotencyKeyRetentionMs)];
 
+    public override long EstimateWork(IStateView state) => CommandWork.Simple;
+
     internal override CommandDefinition GetDefinition() => Definition;
 
     internal override void WriteFields(ByteWriter writer)
@@ -143,6 +153,8 @@ public sealed record RemoveSequenceCommand(string Name) : Command
         new(kind: 3, Permission.Admin, static (name, ref _) => new(name));
 
     public override string? Validate() => SequenceRules.ValidateName(Name);
+
+    public override long EstimateWork(IStateView state) => CommandWork.Moderate;
 
     internal override CommandDefinition GetDefinition() => Definition;
 }

@@ -183,11 +183,6 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
             return CommandResult.FromStatus(isSame ? CommandStatus.Ok : CommandStatus.ConfigurationMismatch, settings);
         }
 
-        if (!context.HasAdminPermissionOn(name))
-        {
-            return CommandResult.Forbidden;
-        }
-
         if (CheckQuota(name.Length, context) is { } rejection)
         {
             return rejection;
@@ -277,6 +272,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
             return CommandResult.FromStatus(CommandStatus.SequenceNotFound);
         }
 
+        sequence.NumberRegister?.CountSearch();
         if (sequence.NumberRegister?.RetainedNumberCount > 0)
         {
             return CommandResult.FromStatus(CommandStatus.RegisterNotEmpty);

@@ -13,6 +13,8 @@ public sealed record SetAutoCreateCommand(bool IsEnabled) : Command
 
     public override IEnumerable<(string Name, object Value)> DescribeFields() => [("enabled", IsEnabled)];
 
+    public override long EstimateWork(IStateView state) => CommandWork.Simple;
+
     internal override CommandDefinition GetDefinition() => Definition;
 
     internal override void WriteFields(ByteWriter writer) => writer.WriteBool(IsEnabled);

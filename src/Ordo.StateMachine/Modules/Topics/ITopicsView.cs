@@ -10,7 +10,12 @@ public interface ITopicsView
     /// <summary>The size of all messages and checkpoints, in bytes.</summary>
     long TotalSizeBytes { get; }
 
+    bool Contains(string name);
+
     TopicDescription? Find(string name);
+
+    /// <summary>Describes a topic, but omits all consumers except the given ones. A topic can have thousands.</summary>
+    TopicDescription? Find(string name, IEnumerable<string> consumers);
 
     /// <summary>Returns the topics whose names follow <paramref name="after"/>, in ordinal order.</summary>
     IReadOnlyList<TopicDescription> List(string after, int limit);

@@ -59,6 +59,12 @@ public readonly record struct StoredMessage(
         );
     }
 
+    internal static RecordSummary Summarize(ReadOnlySpan<byte> record, ulong hashSeed) =>
+        Summarize(record, hashSeed, ReadOwnerUserId(record));
+
+    internal static RecordSummary Summarize(ReadOnlySpan<byte> record, ulong hashSeed, ulong owner) =>
+        new(owner, IncrementalStateHash.ComputeRecordHash(record, hashSeed), TopicFootprint.ForMessages(record.Length));
+
     /// <summary>Returns the cluster time at which a message was published.</summary>
     internal static long ReadClusterTimeMs(ReadOnlySpan<byte> record)
     {

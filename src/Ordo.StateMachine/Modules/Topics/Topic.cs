@@ -24,8 +24,8 @@ internal sealed class Topic(TopicRow row)
     /// </summary>
     public Dictionary<ulong, long> SizeBytesByOwnerUserId { get; } = [];
 
-    /// <summary>The offsets of the messages that replicas must not apply.</summary>
-    public SortedSet<long> SkippedOffsets { get; } = [];
+    /// <summary>The messages that replicas must not apply, each with the ID of the user who skipped it, or 0.</summary>
+    public SortedDictionary<long, ulong> OwnersBySkippedOffset { get; } = [];
 
     /// <summary>Up to two of the most recent checkpoints, the older one first.</summary>
     public List<Checkpoint> Checkpoints { get; } = [];
@@ -107,9 +107,6 @@ internal sealed record Checkpoint(ulong UploadId, long LastCoveredOffset)
     public long SizeBytes { get; private set; }
 
     public ulong PartHashSum { get; private set; }
-
-    public IEnumerable<ReadOnlyMemory<byte>> PartPayloads =>
-        PartRecords.Select(static record => (ReadOnlyMemory<byte>)record.AsMemory(PartHeaderBytes));
 
     /// <summary>Adds a part and returns its hash.</summary>
     public ulong AddPart(byte[] record, ulong seed)

@@ -1,6 +1,5 @@
 using System;
 using System.Collections.Generic;
-using System.Linq;
 using System.Text;
 using Ordo.Primitives;
 
@@ -60,6 +59,17 @@ public sealed record PublishCommand(
         }
     }
 
+    public override long EstimateWork(IStateView state)
+    {
+        long bytes = 0;
+        for (var i = 0; i < Messages.Count; i++)
+        {
+            bytes += Messages[i].Data.Length + Messages[i].ContentType.Length;
+        }
+
+        return CommandWork.Simple + (CommandWork.PerItem * Messages.Count) + CommandWork.ForPayload(bytes);
+    }
+
     internal override CommandDefinition GetDefinition() => Definition;
 
     internal override void WriteFields(ByteWriter writer)
@@ -81,7 +91,19 @@ public sealed record PublishCommand(
         }
     }
 
-    public override long PayloadSizeBytes => Messages.Sum(static message => (long)message.Data.Length);
+    public override long PayloadSizeBytes
+    {
+        get
+        {
+            long total = 0;
+            for (var i = 0; i < Messages.Count; i++)
+            {
+                total += Messages[i].Data.Length;
+            }
+
+            return total;
+        }
+    }
 
     private string? ValidateMessages()
     {
@@ -133,7 +155,16 @@ public sealed record SetTopicCommand(string TopicName, TopicRetention Retention,
             )
         );
 
+    // Retention needs an admin, because it can delete messages. The topic of a replica is an exception, because it
+    // deletes only messages that a checkpoint covers. A writer can already save checkpoints and create topics.
+    public override (Permission Permission, string Name)? ExtraPermission =>
+        IsUpdate || !Retention.RequireCheckpoint ? (Permission.Admin, TopicName) : null;
+
+    public override bool OnlyConfirms(IStateView state) => !IsUpdate && state.Topics.Contains(TopicName);
+
     public override string? Validate() => TopicRules.ValidateName(TopicName) ?? Retention.Validate();
+
+    public override long EstimateWork(IStateView state) => IsUpdate ? CommandWork.Moderate : CommandWork.IndexChange;
 
     internal override CommandDefinition GetDefinition() => Definition;
 
@@ -176,6 +207,8 @@ public sealed record UpdateRetentionCommand(
             MaxAgeMs ?? current.MaxAgeMs,
             RequireCheckpoint ?? current.RequireCheckpoint
         );
+
+    public override long EstimateWork(IStateView state) => CommandWork.Moderate;
 
     internal override CommandDefinition GetDefinition() => Definition;
 
@@ -227,6 +260,8 @@ public sealed record TrimTopicCommand(string TopicName, long BeforeOffset, ulong
 
     public override IEnumerable<(string Name, object Value)> DescribeFields() => [("before", BeforeOffset)];
 
+    public override long EstimateWork(IStateView state) => CommandWork.Moderate;
+
     internal override CommandDefinition GetDefinition() => Definition;
 
     internal override void WriteFields(ByteWriter writer)
@@ -255,10 +290,15 @@ public sealed record SetConsumerOffsetCommand(
             new(name, reader.ReadString(), (long)reader.ReadVarUInt64(), reader.ReadBool(), reader.ReadVarUInt64())
         );
 
+    public override (Permission Permission, string Name)? ExtraPermission =>
+        ConsumerAccess.GetRequiredPermission(TopicName, ConsumerName);
+
     public override string? Validate() =>
         TopicRules.ValidateName(TopicName)
         ?? TopicRules.ValidateConsumerName(ConsumerName)
         ?? (NextOffset == 0 ? null : TopicRules.ValidateOffset(NextOffset));
+
+    public override long EstimateWork(IStateView state) => CommandWork.Simple;
 
     internal override CommandDefinition GetDefinition() => Definition;
 
@@ -281,6 +321,8 @@ public sealed record SkipMessageCommand(string TopicName, long Offset, ulong Top
         );
 
     public override string? Validate() => TopicRules.ValidateName(TopicName) ?? TopicRules.ValidateOffset(Offset);
+
+    public override long EstimateWork(IStateView state) => CommandWork.IndexChange;
 
     internal override CommandDefinition GetDefinition() => Definition;
 
@@ -317,6 +359,8 @@ public sealed record CheckpointPartCommand(string TopicName, ulong UploadId, int
                 : $"A checkpoint is uploaded in parts. Each part must have an index of 0 or more, and a size of "
                     + $"at most {TopicRules.MaxCheckpointPartBytes} bytes."
         );
+
+    public override long EstimateWork(IStateView state) => CommandWork.Moderate + CommandWork.ForPayload(Data.Length);
 
     internal override CommandDefinition GetDefinition() => Definition;
 
@@ -357,6 +401,8 @@ public sealed record SealCheckpointCommand(
         TopicRules.ValidateName(TopicName)
         ?? (PartCount >= 1 ? null : "A checkpoint is uploaded in parts. The part count must be at least 1.")
         ?? TopicRules.ValidateOffset(LastCoveredOffset);
+
+    public override long EstimateWork(IStateView state) => CommandWork.Moderate;
 
     internal override CommandDefinition GetDefinition() => Definition;
 

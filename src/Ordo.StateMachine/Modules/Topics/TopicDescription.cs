@@ -1,4 +1,3 @@
-using System;
 using System.Collections.Generic;
 
 namespace Ordo.StateMachine;
@@ -98,4 +97,4 @@ public enum TopicPageKind
 /// <summary>
 /// A completely uploaded checkpoint of an application's state. Its data is the concatenation of the parts.
 /// </summary>
-public sealed record TopicCheckpoint(ulong TopicId, long LastCoveredOffset, IReadOnlyList<ReadOnlyMemory<byte>> Parts);
+public sealed record TopicCheckpoint(ulong TopicId, long LastCoveredOffset, CheckpointPartCollection Parts);

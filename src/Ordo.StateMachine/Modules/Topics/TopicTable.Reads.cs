@@ -55,7 +55,7 @@ internal sealed partial class TopicTable
         {
             var record = log[next];
             bytes += record.Length;
-            messages.Add(StoredMessage.FromRecord(record, topic.SkippedOffsets.Contains(next)));
+            messages.Add(StoredMessage.FromRecord(record, topic.OwnersBySkippedOffset.ContainsKey(next)));
         }
 
         return new TopicPage(TopicPageKind.Messages, topic.Row.Id, messages)
@@ -67,10 +67,15 @@ internal sealed partial class TopicTable
     public TopicCheckpoint? FindCheckpoint(string name, long offset = 0) =>
         _topics.TryGet(name, out var topic)
         && topic.Checkpoints.FindLast(checkpoint => offset == 0 || checkpoint.LastCoveredOffset == offset) is { } found
-            ? new TopicCheckpoint(topic.Row.Id, found.LastCoveredOffset, [.. found.PartPayloads])
+            ? new TopicCheckpoint(topic.Row.Id, found.LastCoveredOffset, new CheckpointPartCollection(found))
             : null;
 
+    public bool Contains(string name) => _topics.TryGet(name, out _);
+
     public TopicDescription? Find(string name) => _topics.TryGet(name, out var topic) ? Describe(topic) : null;
+
+    public TopicDescription? Find(string name, IEnumerable<string> consumers) =>
+        _topics.TryGet(name, out var topic) ? Describe(topic, consumers.Where(topic.Consumers.ContainsKey)) : null;
 
     public IReadOnlyList<TopicDescription> List(string after, int limit) =>
         [.. _topics.EnumerateAfter(after).Take(limit).Select(Describe)];
@@ -84,7 +89,9 @@ internal sealed partial class TopicTable
             _ => CursorError.None,
         };
 
-    private static TopicDescription Describe(Topic topic) =>
+    private static TopicDescription Describe(Topic topic) => Describe(topic, topic.Consumers.Keys);
+
+    private static TopicDescription Describe(Topic topic, IEnumerable<string> consumers) =>
         new(
             topic.Row.Name,
             topic.Row.Id,
@@ -94,7 +101,7 @@ internal sealed partial class TopicTable
             topic.Row.Retention,
             topic.Checkpoints.Count > 0 ? topic.Checkpoints[^1].LastCoveredOffset : 0,
             new SortedDictionary<string, long>(
-                topic.Consumers.ToDictionary(entry => entry.Key, entry => entry.Value.NextOffset),
+                consumers.ToDictionary(name => name, name => topic.Consumers[name].NextOffset),
                 StringComparer.Ordinal
             )
         );
@@ -168,7 +175,7 @@ internal sealed partial class TopicTable
                 TopicRecordKind.Message => TryLoadMessage(topic, record, ref fields),
                 TopicRecordKind.TopicIdempotencyKey => TryLoadIdempotencyKey(topic, record, ref fields),
                 TopicRecordKind.Consumer => TryLoadConsumer(topic, ref fields),
-                TopicRecordKind.SkippedMessage => TryLoadSkippedOffset(topic, (long)fields.ReadUInt64()),
+                TopicRecordKind.SkippedMessage => TryLoadSkippedOffset(topic, ref fields),
                 TopicRecordKind.CheckpointPart => TryLoadCheckpointPart(topic, record, ref fields),
                 TopicRecordKind.CheckpointSeal => TryLoadCheckpointSeal(
                     topic,
@@ -202,9 +209,10 @@ internal sealed partial class TopicTable
             return false;
         }
 
-        AddToContentHash(topic, IncrementalStateHash.ComputeRecordHash(record, topic.HashSeed));
-        topic.Messages.Add(record);
-        ChargeMessageQuota(topic, StoredMessage.ReadOwnerUserId(record), record.Length);
+        var summary = StoredMessage.Summarize(record, topic.HashSeed);
+        AddToContentHash(topic, summary.HashSum);
+        topic.Messages.Add(record, summary);
+        ChargeMessageQuota(topic, summary.OwnerUserId, record.Length);
         if (isFirst)
         {
             UpdateTrimSchedule(topic);
@@ -237,15 +245,18 @@ internal sealed partial class TopicTable
         return isValid;
     }
 
-    private bool TryLoadSkippedOffset(Topic topic, long offset)
+    private bool TryLoadSkippedOffset(Topic topic, ref ByteReader fields)
     {
+        var offset = (long)fields.ReadUInt64();
+        var owner = fields.RemainingBytes == 0 ? 0 : fields.ReadVarUInt64();
         var isValid =
-            offset >= topic.Messages.FirstOffset
+            !fields.HasFailed
+            && offset >= topic.Messages.FirstOffset
             && offset < topic.Messages.NextOffset
-            && topic.SkippedOffsets.Add(offset);
+            && !topic.OwnersBySkippedOffset.ContainsKey(offset);
         if (isValid)
         {
-            AddToContentHash(topic, ComputeRecordHash(topic, offset));
+            AddSkippedOffset(topic, offset, owner);
         }
 
         return isValid;

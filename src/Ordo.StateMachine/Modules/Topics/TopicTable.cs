@@ -148,7 +148,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
 
         topic ??= AddNewTopic(Encoding.ASCII.GetString(command.TargetName), retention: default, context);
         AppendMessages(topic, request, context);
-        var excess = CountMessagesExceedingRetention(topic, 0, 0, context.ClusterTimeMs).Messages;
+        var excess = CountMessagesExceedingRetention(topic, 0, 0, context.ClusterTimeMs);
         if (excess > 0 || topic.Messages.Count == request.MessageCount)
         {
             // If the topic was empty, call TrimMessages even when there is nothing to trim. That method also schedules
@@ -181,8 +181,9 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
                 type,
                 data
             );
-            AddToContentHash(topic, IncrementalStateHash.ComputeRecordHash(_scratch.WrittenSpan, topic.HashSeed));
-            topic.Messages.Add(_scratch.WrittenSpan);
+            var summary = StoredMessage.Summarize(_scratch.WrittenSpan, topic.HashSeed, context.OwnerUserId);
+            AddToContentHash(topic, summary.HashSum);
+            topic.Messages.Add(_scratch.WrittenSpan, summary);
         }
 
         ChargeMessageQuota(topic, context.OwnerUserId, topic.Messages.SizeBytes - bytesBefore);
@@ -195,11 +196,6 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     private CommandResult CreateOrUpdate(SetTopicCommand request, CommandContext context)
     {
         var name = request.TopicName;
-        if (request.IsUpdate && !context.HasAdminPermissionOn(name))
-        {
-            return CommandResult.Forbidden;
-        }
-
         if (!_topics.TryGet(name, out var topic))
         {
             return request.IsUpdate
@@ -232,20 +228,11 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     private void SetRetention(Topic topic, TopicRetention retention, CommandContext context)
     {
         _contentHash.ReplaceRecordAndUpdateHash(ref topic.Row, topic.Row with { Retention = retention });
-        TrimMessages(topic, CountMessagesExceedingRetention(topic, 0, 0, context.ClusterTimeMs).Messages);
+        TrimMessages(topic, CountMessagesExceedingRetention(topic, 0, 0, context.ClusterTimeMs));
     }
 
     private CommandResult Create(string name, TopicRetention retention, CommandContext context)
     {
-        // Creating a topic normally requires the admin permission, because its retention settings can delete messages.
-        // The write permission is enough for a topic with RequireCheckpoint, which replicas use. Such a topic deletes a
-        // message only after a checkpoint includes its effect. The exception is safe, because a writer can already save
-        // checkpoints and create topics by publishing.
-        if (!retention.RequireCheckpoint && !context.HasAdminPermissionOn(name))
-        {
-            return CommandResult.Forbidden;
-        }
-
         if (CheckTopicQuota(name.Length, context) is { } rejection)
         {
             return rejection;
@@ -267,6 +254,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             _idempotencyKeys.RemoveTable(keys);
         }
 
+        RemoveSkippedOffsets(topic, beforeOffset: long.MaxValue);
         _contentHash.Remove(topic.Row);
         _contentHash.Remove(topic.RecordHashSum);
         _quotas.SubtractUsage(
@@ -284,6 +272,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             _quotas.SubtractUsage(QuotaResource.Messages, owner, TopicFootprint.ForMessages(bytes));
         }
 
+        _contentHash.Work.CountRecords(topic.Consumers.Count);
         foreach (var (name, consumer) in topic.Consumers)
         {
             _quotas.SubtractUsage(
@@ -397,20 +386,47 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             return CommandResult.FromStatus(CommandStatus.MessageNotFound);
         }
 
+        if (topic.OwnersBySkippedOffset.ContainsKey(offset))
+        {
+            return CommandResult.Ok();
+        }
+
         if (topic.Checkpoints.Count > 0 && offset <= topic.Checkpoints[^1].LastCoveredOffset)
         {
-            return topic.SkippedOffsets.Contains(offset)
-                ? CommandResult.Ok()
-                : CommandResult.FromStatus(CommandStatus.MessageAlreadyApplied);
+            return CommandResult.FromStatus(CommandStatus.MessageAlreadyApplied);
         }
 
-        if (topic.SkippedOffsets.Add(offset))
+        if (_quotas.CheckQuota(QuotaResource.Consumers, context.User, TopicFootprint.PerSkippedMessage) is { } exceeded)
         {
-            AddToContentHash(topic, ComputeRecordHash(topic, offset));
-            context.Emit(new MessageSkipped(topic.Row.Name, offset));
+            return exceeded;
         }
 
+        AddSkippedOffset(topic, offset, context.OwnerUserId);
+        context.Emit(new MessageSkipped(topic.Row.Name, offset));
         return CommandResult.Ok();
+    }
+
+    private void AddSkippedOffset(Topic topic, long offset, ulong owner)
+    {
+        topic.OwnersBySkippedOffset.Add(offset, owner);
+        AddToContentHash(topic, ComputeRecordHash(topic, offset, owner));
+        _quotas.AddUsage(QuotaResource.Consumers, owner, TopicFootprint.PerSkippedMessage);
+    }
+
+    private void RemoveSkippedOffsets(Topic topic, long beforeOffset)
+    {
+        var skipped = topic.OwnersBySkippedOffset;
+        if (skipped.Count == 0)
+        {
+            return;
+        }
+
+        foreach (var (offset, owner) in skipped.TakeWhile(entry => entry.Key < beforeOffset).ToList())
+        {
+            skipped.Remove(offset);
+            RemoveFromContentHash(topic, ComputeRecordHash(topic, offset, owner));
+            _quotas.SubtractUsage(QuotaResource.Consumers, owner, TopicFootprint.PerSkippedMessage);
+        }
     }
 
     private CommandResult AddCheckpointPart(CheckpointPartCommand request, CommandContext context)
@@ -452,6 +468,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         {
             // Part 0 starts a new checkpoint upload and discards the unfinished one. Count this user's discarded parts
             // as free space.
+            _contentHash.Work.CountScan(abandoned.PartRecords.Count);
             bytes -= abandoned
                 .PartRecords.Where(part => Checkpoint.ReadOwnerUserId(part) == context.OwnerUserId)
                 .Sum(part => part.Length);
@@ -541,7 +558,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             RefundCheckpointQuota(topic, oldest);
         }
 
-        TrimMessages(topic, CountMessagesExceedingRetention(topic, 0, 0, context.ClusterTimeMs).Messages);
+        TrimMessages(topic, CountMessagesExceedingRetention(topic, 0, 0, context.ClusterTimeMs));
         return CommandResult.Ok();
     }
 
@@ -567,44 +584,28 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     /// Counts the oldest messages that the retention limits would trim once the new messages are added. The limits on
     /// count and size never trim the newest message.
     /// </summary>
-    private static (int Messages, long TotalSizeBytes) CountMessagesExceedingRetention(
-        Topic topic,
-        int added,
-        long addedBytes,
-        long timeMs
-    )
-    {
-        var (log, retention) = (topic.Messages, topic.Row.Retention);
-        if (retention is { MaxMessages: 0, MaxBytes: 0, MaxAgeMs: 0 })
+    private static int CountMessagesExceedingRetention(Topic topic, int added, long addedBytes, long timeMs) =>
+        topic.Row.Retention is { MaxMessages: 0, MaxBytes: 0, MaxAgeMs: 0 }
+            ? 0
+            : topic.Messages.CountFirstWhile(CreateRetentionTest(topic, added, addedBytes, timeMs));
+
+    /// <summary>Creates a test of whether a message must be trimmed. The oldest message has index 0.</summary>
+    private static Func<int, bool> CreateRetentionTest(Topic topic, int added, long addedBytes, long timeMs) =>
+        index =>
         {
-            return default;
-        }
-
-        var (count, bytes) = (0, 0L);
-        while (count < log.Count && log.FirstOffset + count <= topic.MaxTrimmableOffset)
-        {
-            var record = log[log.FirstOffset + count].Span;
-            var remaining = log.Count - count + added;
-            var exceedsRetention =
-                remaining > 1
-                && (
-                    (retention.MaxMessages > 0 && remaining > retention.MaxMessages)
-                    || (retention.MaxBytes > 0 && log.SizeBytes - bytes + addedBytes > retention.MaxBytes)
-                );
-            if (
-                !exceedsRetention
-                && (retention.MaxAgeMs == 0 || StoredMessage.ReadClusterTimeMs(record) + retention.MaxAgeMs > timeMs)
-            )
-            {
-                break;
-            }
-
-            bytes += record.Length;
-            count++;
-        }
-
-        return (count, bytes);
-    }
+            var (log, retention) = (topic.Messages, topic.Row.Retention);
+            var offset = log.FirstOffset + index;
+            var remaining = log.Count - index + added;
+            var exceedsCount = retention.MaxMessages > 0 && remaining > retention.MaxMessages;
+            var exceedsSize =
+                retention.MaxBytes > 0
+                && remaining > 1
+                && log.SizeBytes - log.GetSizeOfFirst(index) + addedBytes > retention.MaxBytes;
+            var exceedsAge =
+                retention.MaxAgeMs > 0
+                && StoredMessage.ReadClusterTimeMs(log[offset].Span) + retention.MaxAgeMs <= timeMs;
+            return offset <= topic.MaxTrimmableOffset && (exceedsCount || exceedsSize || exceedsAge);
+        };
 
     /// <summary>
     /// Checks that new messages fit the quota. Old messages that retention would trim after this publish count as free
@@ -619,7 +620,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             return TrimToFitQuota(topic, bytes, context);
         }
 
-        var (excess, freed) = CountMessagesExceedingRetention(
+        var excess = CountMessagesExceedingRetention(
             topic,
             request.MessageCount,
             request.Payload.Length,
@@ -633,6 +634,11 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             return TrimToFitQuota(topic, bytes, context);
         }
 
+        if (_quotas.CheckQuota(QuotaResource.Messages, context.User, TopicFootprint.ForMessages(bytes)) is null)
+        {
+            return null;
+        }
+
         // For the user's own limit, subtract only the trimmed messages that this user owns. Trimming the messages of
         // other users frees only the cluster's quota.
         var ownBytes = bytes - CountOwnedBytesInOldestMessages(context.OwnerUserId, topic, excess);
@@ -644,24 +650,20 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             return rejection;
         }
 
-        return TrimToFitQuota(topic, bytes - freed, context with { User = null });
+        return TrimToFitQuota(topic, bytes - topic.Messages.GetSizeOfFirst(excess), context with { User = null });
     }
 
     /// <summary>
     /// Examines the oldest <paramref name="messageCount"/> messages of a topic, and returns the total size of those
     /// that belong to <paramref name="owner"/>.
     /// </summary>
-    private static long CountOwnedBytesInOldestMessages(ulong owner, Topic topic, int messageCount)
-    {
-        long bytes = 0;
-        for (var offset = topic.Messages.FirstOffset; offset < topic.Messages.FirstOffset + messageCount; offset++)
-        {
-            var record = topic.Messages[offset].Span;
-            bytes += StoredMessage.ReadOwnerUserId(record) == owner ? record.Length : 0;
-        }
+    private long CountOwnedBytesInOldestMessages(ulong owner, Topic topic, int messageCount) =>
+        SummarizeOldestMessages(topic, messageCount)
+            .Where(summary => summary.OwnerUserId == owner)
+            .Sum(static summary => summary.Usage.MemoryBytes);
 
-        return bytes;
-    }
+    private IEnumerable<RecordSummary> SummarizeOldestMessages(Topic topic, int count) =>
+        topic.Messages.SummarizeFirst(count, StoredMessage.Summarize, topic.HashSeed, _contentHash.Work);
 
     /// <summary>
     /// Frees quota for <paramref name="bytes"/> more bytes by trimming old messages whose effect a checkpoint already
@@ -685,11 +687,11 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
                 && (!isUserQuota || CountOwnedBytesInOldestMessages(context.OwnerUserId, topic!, messageCount: 1) > 0)
             )
             {
-                TrimMessages(topic!, 1);
+                TrimMessages(topic!, CountMessagesToFreeQuota(topic!, bytes, isUserQuota ? context.User : null));
             }
             else if (!isUserQuota && _trimmableTopicNames.Min is { } name && _topics.TryGet(name, out var other))
             {
-                TrimMessages(other, 1);
+                TrimMessages(other, CountMessagesToFreeQuota(other, bytes, user: null));
             }
             else
             {
@@ -698,6 +700,28 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         }
 
         return null;
+    }
+
+    /// <summary>
+    /// Counts the oldest messages to trim so that <paramref name="bytes"/> more bytes fit. The count ends early at a
+    /// message that must stay.
+    /// </summary>
+    /// <param name="user">The user whose limit is exceeded, or null for the cluster's quota.</param>
+    private int CountMessagesToFreeQuota(Topic topic, long bytes, AccessUser? user)
+    {
+        var log = topic.Messages;
+        var available = user is null
+            ? _quotas.GetLimit(QuotaResource.Messages).Minus(_quotas.GetUsage(QuotaResource.Messages))
+            : _quotas.GetLimit(QuotaResource.Messages, user).Minus(_quotas.GetUsage(QuotaResource.Messages, user));
+        var count = log.CountFirstWhile(index =>
+            log.FirstOffset + index <= topic.MaxTrimmableOffset
+            && available.MemoryBytes + log.GetSizeOfFirst(index) < bytes
+        );
+        return MayTrim(count) ? count : log.CountFirstWhile(index => MayTrim(index + 1));
+
+        bool MayTrim(int messageCount) =>
+            user is null
+            || CountOwnedBytesInOldestMessages(user.Id, topic, messageCount) == log.GetSizeOfFirst(messageCount);
     }
 
     /// <summary>
@@ -715,6 +739,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
 
     private void RefundCheckpointQuota(Topic topic, Checkpoint checkpoint)
     {
+        _contentHash.Work.CountRecords(checkpoint.PartRecords.Count);
         foreach (var part in checkpoint.PartRecords)
         {
             ChargeMessageQuota(topic, Checkpoint.ReadOwnerUserId(part), -part.Length);
@@ -729,21 +754,16 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     private void TrimMessages(Topic topic, int count)
     {
         var log = topic.Messages;
-        for (var remaining = count; remaining > 0; remaining--)
-        {
-            var record = log[log.FirstOffset].Span;
-            RemoveFromContentHash(topic, IncrementalStateHash.ComputeRecordHash(record, topic.HashSeed));
-            ChargeMessageQuota(topic, StoredMessage.ReadOwnerUserId(record), -record.Length);
-            if (topic.SkippedOffsets.Remove(log.FirstOffset))
-            {
-                RemoveFromContentHash(topic, ComputeRecordHash(topic, log.FirstOffset));
-            }
-
-            log.RemoveFirst();
-        }
-
         if (count > 0)
         {
+            foreach (var summary in SummarizeOldestMessages(topic, count))
+            {
+                RemoveFromContentHash(topic, summary.HashSum);
+                ChargeMessageQuota(topic, summary.OwnerUserId, -summary.Usage.MemoryBytes);
+            }
+
+            log.RemoveFirst(count);
+            RemoveSkippedOffsets(topic, log.FirstOffset);
             _contentHash.ReplaceRecordAndUpdateHash(
                 ref topic.Row,
                 topic.Row with
@@ -864,9 +884,9 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         return IncrementalStateHash.ComputeRecordHash(_scratch.WrittenSpan, topic.HashSeed);
     }
 
-    private ulong ComputeRecordHash(Topic topic, long skipped)
+    private ulong ComputeRecordHash(Topic topic, long skipped, ulong owner)
     {
-        TopicsSnapshotPart.WriteSkippedOffset(_scratch, skipped);
+        TopicsSnapshotPart.WriteSkippedOffset(_scratch, skipped, owner);
         return IncrementalStateHash.ComputeRecordHash(_scratch.WrittenSpan, topic.HashSeed);
     }
 

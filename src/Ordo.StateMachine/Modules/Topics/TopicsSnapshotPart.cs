@@ -26,9 +26,9 @@ internal sealed class TopicsSnapshotPart(List<TopicsSnapshotPart.TopicSnapshotEn
                 writer.WriteRecord(_scratch.WrittenSpan, row.HashSeed);
             }
 
-            foreach (var offset in row.SkippedOffsets)
+            foreach (var (offset, owner) in row.OwnersBySkippedOffset)
             {
-                WriteSkippedOffset(_scratch, offset);
+                WriteSkippedOffset(_scratch, offset, owner);
                 writer.WriteRecord(_scratch.WrittenSpan, row.HashSeed);
             }
 
@@ -48,11 +48,15 @@ internal sealed class TopicsSnapshotPart(List<TopicsSnapshotPart.TopicSnapshotEn
         writer.WriteVarUInt64(consumer.OwnerUserId);
     }
 
-    public static void WriteSkippedOffset(ByteWriter writer, long offset)
+    public static void WriteSkippedOffset(ByteWriter writer, long offset, ulong owner)
     {
         writer.Clear();
         writer.WriteByte((byte)TopicRecordKind.SkippedMessage);
         writer.WriteUInt64((ulong)offset);
+        if (owner != 0)
+        {
+            writer.WriteVarUInt64(owner);
+        }
     }
 
     public static void WriteCheckpointSeal(ByteWriter writer, Checkpoint checkpoint)
@@ -87,7 +91,7 @@ internal sealed class TopicsSnapshotPart(List<TopicsSnapshotPart.TopicSnapshotEn
         RecordLog.RecordLogSnapshot Messages,
         IdempotencyKeyTable.Snapshot IdempotencyKeys,
         KeyValuePair<string, ConsumerState>[] Consumers,
-        long[] SkippedOffsets,
+        KeyValuePair<long, ulong>[] OwnersBySkippedOffset,
         (Checkpoint, byte[][])[] Checkpoints
     )
     {
@@ -98,7 +102,7 @@ internal sealed class TopicsSnapshotPart(List<TopicsSnapshotPart.TopicSnapshotEn
                 topic.Messages.CaptureSnapshot(),
                 topic.IdempotencyKeys?.CaptureSnapshot() ?? default,
                 [.. topic.Consumers],
-                [.. topic.SkippedOffsets],
+                [.. topic.OwnersBySkippedOffset],
                 [
                     .. topic
                         .Checkpoints.Append(topic.UploadingCheckpoint)

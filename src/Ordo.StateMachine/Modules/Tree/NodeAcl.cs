@@ -1,6 +1,7 @@
 using System;
 using System.Collections.Generic;
 using System.Linq;
+using System.Runtime.InteropServices;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
@@ -10,8 +11,14 @@ public readonly record struct NodeAcl
 {
     internal NodeAcl(ReadOnlyMemory<byte> encoded) => Encoded = encoded;
 
+    /// <summary>The size of the ACL, which is also a measure of the time to check it.</summary>
+    public int SizeBytes => Encoded.Length;
+
     /// <summary>The encoded entries. This is empty for the open ACL, which most nodes have.</summary>
     internal ReadOnlyMemory<byte> Encoded { get; }
+
+    /// <summary>Whether some clients may not read the node.</summary>
+    internal bool RestrictsReading => !AllowsAny(NodePermissions.Read, AclIdentity.Anyone);
 
     public IReadOnlyList<AclEntry> GetEntries()
     {
@@ -19,9 +26,14 @@ public readonly record struct NodeAcl
         return Encoded.IsEmpty ? [AclEntry.Open] : AclEntry.ReadList(ref reader);
     }
 
+    /// <summary>Returns an equal ACL that does not keep the record of its node in memory.</summary>
+    public NodeAcl Copy() => new(Encoded.ToArray());
+
     public bool Equals(NodeAcl other) => Encoded.Span.SequenceEqual(other.Encoded.Span);
 
-    public override int GetHashCode() => Encoded.Length;
+    /// <remarks>The runtime's string hash is seeded randomly, so a client cannot choose ACLs that collide.</remarks>
+    public override int GetHashCode() =>
+        string.GetHashCode(MemoryMarshal.Cast<byte, char>(Encoded.Span), StringComparison.Ordinal);
 
     /// <summary>
     /// Builds the ACL that a client has requested. Returns null if it is empty, too large or invalid.

@@ -1,3 +1,4 @@
+using System;
 using System.Collections.Generic;
 using System.Linq;
 
@@ -13,6 +14,15 @@ namespace Ordo.StateMachine;
 /// <param name="User">The authenticated user. Null only for Ordo itself and in a cluster without users.</param>
 public readonly record struct TreeAccess(AccessUser? User, AclIdentity Identity)
 {
+    /// <summary>
+    /// The largest transaction of a user who may write nowhere in the tree. Such a user can still check versions.
+    /// </summary>
+    public const int MaxReadOnlyTransactionBytes = 16 * 1024;
+
+    /// <summary>Returns whether the user has a permission on at least one path.</summary>
+    public bool HasPermissionAnywhere(Permission permission) =>
+        User is null || User.Rules.Any(rule => rule.Permission >= permission && rule.NamePrefix is "" or ['/', ..]);
+
     /// <summary>Returns whether the user may read and watch a path.</summary>
     /// <remarks>Every user may read the configuration node, because Curator does so whenever it connects.</remarks>
     public bool MayRead(string path) =>
@@ -27,13 +37,62 @@ public readonly record struct TreeAccess(AccessUser? User, AclIdentity Identity)
     public bool MayReadStat(string path) =>
         MayRead(path) || User!.Rules.Any(rule => TreePath.IsInSubtree(rule.NamePrefix, path));
 
-    /// <summary>Returns whether a recursive watch may report a change, which reveals the name of the node.</summary>
-    public bool MayObserve(in TreeChange change) =>
-        MayRead(change.Path) && IsAllowedByAcl(change.Path, change.Acl, NodePermissions.Read);
+    public bool BypassesAcl(string path) => Identity.IsSuperUser || User?.HasPermission(Permission.Admin, path) == true;
+
+    /// <summary>Makes the checks of an operation's path that do not depend on the tree.</summary>
+    public CommandStatus CheckPath(TreeOperation operation)
+    {
+        var path = operation.Path;
+        if (
+            !path.Contains('/', StringComparison.Ordinal)
+            || path.Contains('\0', StringComparison.Ordinal)
+            || TreePath.IsTooLong(path)
+        )
+        {
+            return CommandStatus.InvalidPath;
+        }
+
+        var isPermitted = operation switch
+        {
+            _ when User is null => true,
+            CheckNode => MayRead(path),
+            // The suffix changes the name, so the permission must cover all children of the parent.
+            CreateNode { IsSequential: true } => MayWrite(TreePath.GetParent(path).ToString()),
+            _ => MayWrite(path),
+        };
+        return isPermitted ? CommandStatus.Ok : CommandStatus.NodeAccessDenied;
+    }
+
+    /// <summary>Returns the result for a user's transaction that must not enter the log, and otherwise null.</summary>
+    /// <remarks>
+    /// A denial is final only if the user and the tree are up to date. Without users, every transaction enters the log,
+    /// so that a failed one gets a zxid as in ZooKeeper.
+    /// </remarks>
+    /// <param name="tree">The tree whose ACLs to check, or null to check only the user's permissions.</param>
+    public CommandResult? FindDenial(IReadOnlyList<TreeOperation> operations, TreeVersion? tree)
+    {
+        if (User is null)
+        {
+            return null;
+        }
+
+        var remainingBytes = HasPermissionAnywhere(Permission.Write) ? long.MaxValue : MaxReadOnlyTransactionBytes;
+        for (var i = 0; i < operations.Count; i++)
+        {
+            remainingBytes -= operations[i].Measure(Identity);
+            var status = remainingBytes < 0 ? CommandStatus.NodeAccessDenied : CheckPath(operations[i]);
+            if (status != CommandStatus.Ok)
+            {
+                return CommandResult.FromStatus(status, new FailedTreeOperation(i));
+            }
+        }
+
+        return tree is null ? null : FindAclDenial(operations, tree);
+    }
 
     /// <summary>Returns whether the node's ACL gives the client at least one of the permissions.</summary>
     public bool IsAllowedByAcl(TreeNode node, NodePermissions permissions) =>
-        IsAllowedByAcl(node.Path, node.Acl, permissions);
+        node.Acl.AllowsAny(permissions, Identity) || BypassesAcl(node.Path);
 
     /// <summary>Finds a node for a read, and makes both checks.</summary>
     /// <param name="permissions">The ACL permissions of which the client needs one.</param>
@@ -67,8 +126,40 @@ public readonly record struct TreeAccess(AccessUser? User, AclIdentity Identity)
             entry.Scheme == AclEntry.DigestScheme ? entry with { Id = entry.Id.Split(':')[0] + ":x" } : entry;
     }
 
-    private bool IsAllowedByAcl(string path, NodeAcl acl, NodePermissions permissions) =>
-        acl.AllowsAny(permissions, Identity)
-        || Identity.IsSuperUser
-        || User?.HasPermission(Permission.Admin, path) == true;
+    private CommandResult? FindAclDenial(IReadOnlyList<TreeOperation> operations, TreeVersion tree)
+    {
+        HashSet<string>? deletedPaths = null;
+        HashSet<(ReadOnlyMemory<byte> StoredAcl, NodePermissions)>? checkedAcls = null;
+        for (var i = 0; i < operations.Count; i++)
+        {
+            var path = operations[i].Path;
+            var (aclPath, permission) = operations[i] switch
+            {
+                CreateNode => (TreePath.GetParent(path).ToString(), NodePermissions.Create),
+                DeleteNode => (TreePath.GetParent(path).ToString(), NodePermissions.Delete),
+                SetNodeData => (path, NodePermissions.Write),
+                SetNodeAcl => (path, NodePermissions.Admin),
+                _ => (path, NodePermissions.Read),
+            };
+
+            // A transaction can delete a node, and create it again with another ACL.
+            if (deletedPaths?.Contains(aclPath) != true && tree.Find(aclPath) is { Acl.SizeBytes: > 0 } node)
+            {
+                // The set compares the location of the bytes, so it has one entry for each node and permission.
+                checkedAcls ??= [];
+                if (checkedAcls.Add((node.Acl.Encoded, permission)) && !IsAllowedByAcl(node, permission))
+                {
+                    return CommandResult.FromStatus(CommandStatus.NodeAccessDenied, new FailedTreeOperation(i));
+                }
+            }
+
+            if (operations[i] is DeleteNode)
+            {
+                deletedPaths ??= [];
+                deletedPaths.Add(path);
+            }
+        }
+
+        return null;
+    }
 }

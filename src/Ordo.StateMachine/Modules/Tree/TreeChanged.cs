@@ -1,7 +1,5 @@
-using System;
 using System.Collections.Generic;
 using System.Linq;
-using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
@@ -14,32 +12,16 @@ public enum TreeChangeKind
 }
 
 /// <summary>A change of one node.</summary>
-/// <param name="Acl">The ACL that the node had at the time.</param>
-public readonly record struct TreeChange(TreeChangeKind Kind, string Path, NodeAcl Acl)
-{
-    /// <summary>Decodes the bytes from <see cref="WriteTo"/>.</summary>
-    public static TreeChange Read(ReadOnlySpan<byte> bytes)
-    {
-        var reader = new ByteReader(bytes);
-        return new TreeChange(
-            (TreeChangeKind)reader.ReadByte(),
-            reader.ReadString(),
-            new NodeAcl(reader.ReadBytes(reader.RemainingBytes).ToArray())
-        );
-    }
-
-    /// <summary>Encodes the change for a history in memory. The format is never stored or sent.</summary>
-    public void WriteTo(ByteWriter writer)
-    {
-        writer.WriteByte((byte)Kind);
-        writer.WriteString(Path);
-        writer.WriteBytes(Acl.Encoded.Span);
-    }
-}
+/// <param name="Restriction">The deepest restriction that the path had at the time. It is usually null.</param>
+public readonly record struct TreeChange(TreeChangeKind Kind, string Path, ReadRestriction? Restriction = null);
 
 /// <summary>A command has produced a new version of the tree.</summary>
 /// <param name="Changes">The changes in the order in which they were made. Setting an ACL is not listed.</param>
-public sealed record TreeChanged(IReadOnlyList<TreeChange> Changes) : StateEvent
+/// <param name="RestrictionBytes">
+/// The estimated memory of the restrictions. An ACL counts only for the command that stores it. A queue of events can
+/// thus also hold one uncounted copy of each ACL that the tree had before the oldest event.
+/// </param>
+public sealed record TreeChanged(IReadOnlyList<TreeChange> Changes, long RestrictionBytes = 0) : StateEvent
 {
     public override string WaitKey => TreePath.Root;
 

@@ -1,3 +1,4 @@
+using System;
 using System.Collections.Generic;
 using System.Linq;
 using Ordo.Primitives;
@@ -56,6 +57,34 @@ public sealed record UpdateTreeCommand(
 
     public override IEnumerable<(string Name, object Value)> DescribeFields() =>
         [("operations", string.Join(", ", Operations.Select(Describe))), ("lease", (long)LeaseId)];
+
+    public override long EstimateWork(IStateView state)
+    {
+        // Each operation may compare every digest ID with the entries of an ACL.
+        var workPerOperation = CommandWork.IndexChange + (CommandWork.Simple * Identity.DigestIds.Count);
+        var work = (workPerOperation * Math.Max(1, Operations.Count)) + CommandWork.ForPayload(PayloadSizeBytes);
+
+        // Stop once the command counts as expensive, so that the estimate itself stays cheap.
+        for (var i = 0; i < Operations.Count && work < CommandWork.Expensive; i++)
+        {
+            var storedBytes = Operations[i] switch
+            {
+                // This operation copies the node, which a command that is not applied yet may have enlarged.
+                SetNodeAcl => TreeRules.MaxDataBytes,
+                SetNodeData or DeleteNode => state.Tree.Find(Operations[i].Path)?.Data.Length ?? 0,
+                _ => 0,
+            };
+            if (state.Tree.RestrictedNodeCount > 0)
+            {
+                // A change records the ACLs on its path.
+                storedBytes += TreeRules.MaxAclBytes * Math.Min(Operations[i].Path.Count('/'), TreePath.MaxDepth);
+            }
+
+            work += CommandWork.ForStoredData(storedBytes);
+        }
+
+        return work;
+    }
 
     internal override CommandDefinition GetDefinition() => Definition;
 

@@ -11,8 +11,11 @@ namespace Ordo.StateMachine;
 /// Nothing outside the draft changes until <see cref="TreeModule"/> commits it, so a failed transaction needs no
 /// rollback. The draft checks no preconditions. One instance is reused for all commands.
 /// </remarks>
-internal sealed class TreeDraft
+internal sealed class TreeDraft(WorkMeter work)
 {
+    /// <summary>An operation searches and copies several pages. It costs about as much as this many records.</summary>
+    private const int RecordsPerOperation = 16;
+
     /// <summary>The memory of a record besides its bytes: the array's header and its share of a page.</summary>
     private const int RecordOverheadBytes = 40;
 
@@ -25,12 +28,26 @@ internal sealed class TreeDraft
     /// </summary>
     private const int ChildStatisticsBytes = 18;
 
+    private const int ReadRestrictionBytes = 40;
+
+    /// <summary>The memory of a <see cref="SharedAcl"/> and its place in the table, without the entries.</summary>
+    private const int SharedAclBytes = 128;
+
+    private readonly SharedAclTable _sharedAcls = new();
+    private readonly Dictionary<string, ReadRestriction?> _restrictionsByPath = [];
     private readonly ByteWriter _scratch = new();
+    private readonly Dictionary<(NodeAcl Acl, NodePermissions Permission), bool> _aclVerdicts = [];
+
+    /// <summary>The last ACL check, if it has succeeded. Comparing an ACL is much faster than hashing it.</summary>
+    private (NodeAcl Acl, NodePermissions Permission) _lastAllowed;
 
     public TreeVersion Tree { get; private set; } = TreeVersion.Empty;
 
     /// <summary>The changes to report to watches.</summary>
     public List<TreeChange> Changes { get; } = [];
+
+    /// <summary>See <see cref="TreeChanged.RestrictionBytes"/>.</summary>
+    public long RestrictionBytes { get; private set; }
 
     /// <summary>The quota usage of each record that was added (positive) or removed (negative).</summary>
     public List<(ulong OwnerUserId, QuotaUsage Usage)> UsageChanges { get; } = [];
@@ -41,6 +58,10 @@ internal sealed class TreeDraft
         Tree = tree;
         Changes.Clear();
         UsageChanges.Clear();
+        RestrictionBytes = 0;
+        _lastAllowed = default;
+        ClearCache(_aclVerdicts);
+        ClearCache(_restrictionsByPath);
     }
 
     public void Create(TreeNode node, TreeNode parent, CommandContext context)
@@ -53,6 +74,10 @@ internal sealed class TreeDraft
     /// <summary>Deletes a node that has no children.</summary>
     public void Delete(TreeNode node, CommandContext context)
     {
+        Report(TreeChangeKind.Deleted, node);
+        _restrictionsByPath.Remove(node.Path);
+        CountAcl(node.Acl, sign: -1);
+
         Span<byte> key = stackalloc byte[TreeKey.GetLength(node.Path)];
         TreeKey.Write(node.Path, key);
         Tree = Tree with
@@ -72,7 +97,6 @@ internal sealed class TreeDraft
 
         var parent = Tree.Find(TreePath.GetParent(node.Path).ToString())!;
         StoreChildren(parent, parent.Children.AfterDeletion(context));
-        Report(TreeChangeKind.Deleted, node);
     }
 
     /// <summary>
@@ -90,6 +114,12 @@ internal sealed class TreeDraft
             ContentHash = Tree.ContentHash + Hash(record) - Hash(replaced),
             NodeCount = Tree.NodeCount + (previous is null ? 1 : 0),
         };
+        if (node.Acl != previous?.Acl)
+        {
+            CountAcl(previous?.Acl ?? default, sign: -1);
+            CountAcl(node.Acl, sign: 1);
+        }
+
         CountNode(node, record, sign: 1);
         UpdateSweepQueue(node.Path, previous?.SweepAtMs, node.SweepAtMs);
         if (previous is not null)
@@ -127,10 +157,88 @@ internal sealed class TreeDraft
         }
     }
 
-    public void Report(TreeChangeKind kind, TreeNode node) => Changes.Add(new TreeChange(kind, node.Path, node.Acl));
+    /// <summary>Records a change of a node that is in <see cref="Tree"/>.</summary>
+    public void Report(TreeChangeKind kind, TreeNode node) =>
+        Changes.Add(new TreeChange(kind, node.Path, Tree.RestrictedNodeCount == 0 ? null : FindRestriction(node.Path)));
 
-    private static ulong Hash(byte[]? record) =>
-        record is null ? 0 : IncrementalStateHash.ComputeRecordHash(record, seed: 0);
+    /// <summary>Counts the work of one operation, except for hashing records and checking ACLs.</summary>
+    public void CountOperation(string path)
+    {
+        work.CountRecords(RecordsPerOperation);
+        work.CountParsing(path.Length);
+    }
+
+    /// <summary>Checks an ACL for the sender of the draft's command. A repeated check reuses the verdict.</summary>
+    public bool AclAllows(NodeAcl acl, NodePermissions permission, AclIdentity sender)
+    {
+        if (acl.Encoded.IsEmpty || (acl, permission) == _lastAllowed)
+        {
+            return true;
+        }
+
+        work.CountBytes(acl.Encoded.Length);
+        if (!_aclVerdicts.TryGetValue((acl, permission), out var isAllowed))
+        {
+            work.CountParsing(acl.Encoded.Length);
+            isAllowed = acl.AllowsAny(permission, sender);
+            _aclVerdicts.Add((acl, permission), isAllowed);
+        }
+
+        _lastAllowed = isAllowed ? (acl, permission) : default;
+        return isAllowed;
+    }
+
+    private static void ClearCache<TKey, TValue>(Dictionary<TKey, TValue> cache)
+        where TKey : notnull
+    {
+        // Clearing takes time in proportion to the capacity.
+        const int maxIdleCapacity = 32;
+        cache.Clear();
+        cache.TrimExcess(maxIdleCapacity);
+    }
+
+    /// <remarks>A result stays valid until its node is deleted, because setting an ACL is a whole command.</remarks>
+    private ReadRestriction? FindRestriction(string path)
+    {
+        if (_restrictionsByPath.TryGetValue(path, out var restriction))
+        {
+            return restriction;
+        }
+
+        restriction = path == TreePath.Root ? null : FindRestriction(TreePath.GetParent(path).ToString());
+        var acl = Tree.Find(path)!.Acl;
+        work.CountRecords(2);
+        work.CountParsing(path.Length + acl.SizeBytes);
+        if (acl.RestrictsReading)
+        {
+            restriction = new ReadRestriction(path.Length, _sharedAcls.Intern(acl), restriction);
+            RestrictionBytes += ReadRestrictionBytes;
+        }
+
+        _restrictionsByPath.Add(path, restriction);
+        return restriction;
+    }
+
+    private void CountAcl(NodeAcl acl, int sign)
+    {
+        work.CountParsing(acl.SizeBytes);
+        if (acl.RestrictsReading)
+        {
+            Tree = Tree with { RestrictedNodeCount = Tree.RestrictedNodeCount + sign };
+            RestrictionBytes += sign > 0 ? SharedAclBytes + acl.SizeBytes : 0;
+        }
+    }
+
+    private ulong Hash(byte[]? record)
+    {
+        if (record is null)
+        {
+            return 0;
+        }
+
+        work.CountBytes(record.Length);
+        return IncrementalStateHash.ComputeRecordHash(record, seed: 0);
+    }
 
     private void CountNode(TreeNode node, byte[] record, int sign)
     {

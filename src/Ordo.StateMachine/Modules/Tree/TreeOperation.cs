@@ -14,7 +14,8 @@ namespace Ordo.StateMachine;
 public abstract record TreeOperation(string Path)
 {
     /// <summary>An upper bound for the encoded size of an operation's numbers, flags and lengths.</summary>
-    private const int MaxFixedBytes = 24;
+    /// <remarks>ZooKeeper's encoding is larger, so operations that fit in its packet also fit in a command.</remarks>
+    private int MaxFixedBytes => this is CreateNode ? 24 : 16;
 
     private enum Kind : byte
     {

@@ -12,9 +12,9 @@ public static class TreeRules
     public const int MaxAclEntries = 80;
 
     /// <summary>
-    /// The most operations in a transaction. A transaction blocks the event loop while it is applied.
+    /// The most operations in a transaction. All later commands wait while a transaction is applied.
     /// </summary>
-    public const int MaxOperations = 10_000;
+    public const int MaxOperations = 12_000;
 
     /// <summary>The size limit of a transaction's operations. It leaves space for the rest of the command.</summary>
     public const int MaxTransactionBytes = MaxDataBytes + (32 * 1024);

@@ -1,4 +1,3 @@
-using System;
 using System.Diagnostics;
 
 namespace Ordo.StateMachine;
@@ -15,19 +14,9 @@ internal readonly struct TreeTransaction(TreeDraft draft, UpdateTreeCommand comm
     public CommandStatus Execute(TreeOperation operation, out TreeOperationResult result)
     {
         result = default;
-        var path = operation.Path;
-        if (
-            !path.Contains('/', StringComparison.Ordinal)
-            || path.Contains('\0', StringComparison.Ordinal)
-            || TreePath.IsTooLong(path)
-        )
+        if (Access.CheckPath(operation) is not CommandStatus.Ok and var rejection)
         {
-            return CommandStatus.InvalidPath;
-        }
-
-        if (context.User is not null && !HasUserPermission(operation))
-        {
-            return CommandStatus.NodeAccessDenied;
+            return rejection;
         }
 
         return operation switch
@@ -45,15 +34,6 @@ internal readonly struct TreeTransaction(TreeDraft draft, UpdateTreeCommand comm
 
     private static bool VersionMatches(int expected, int actual) =>
         expected == TreeRules.AnyVersion || expected == actual;
-
-    private bool HasUserPermission(TreeOperation operation) =>
-        operation switch
-        {
-            CheckNode => Access.MayRead(operation.Path),
-            // The suffix changes the name, so the permission must cover all children of the parent.
-            CreateNode { IsSequential: true } => Access.MayWrite(TreePath.GetParent(operation.Path).ToString()),
-            _ => Access.MayWrite(operation.Path),
-        };
 
     private CommandStatus Create(CreateNode create, ref TreeOperationResult result)
     {
@@ -235,7 +215,9 @@ internal readonly struct TreeTransaction(TreeDraft draft, UpdateTreeCommand comm
     {
         var node = draft.Tree.Find(path);
         error = node is null ? CommandStatus.NodeNotFound : CommandStatus.NodeAccessDenied;
-        return node is not null && Access.IsAllowedByAcl(node, permission) ? node : null;
+        var isAllowed =
+            node is not null && (draft.AclAllows(node.Acl, permission, command.Identity) || Access.BypassesAcl(path));
+        return isAllowed ? node : null;
     }
 
     private TreeNode WithData(TreeNode node, byte[]? data, int version) =>

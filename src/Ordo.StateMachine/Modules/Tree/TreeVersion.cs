@@ -33,6 +33,9 @@ public sealed record TreeVersion
     /// <summary>The encoded <see cref="ChildStatistics"/> records.</summary>
     internal SortedRecords ChildRecords { get; init; } = SortedRecords.Empty;
 
+    /// <summary>The number of nodes that some clients may not read.</summary>
+    internal int RestrictedNodeCount { get; init; }
+
     /// <summary>The sum of the hashes of all records.</summary>
     internal ulong ContentHash { get; init; }
 
@@ -73,12 +76,12 @@ public sealed record TreeVersion
             .Select(record => Encoding.UTF8.GetString(TreeKey.OfRecord(record)[prefix.Length..]));
     }
 
-    /// <summary>Counts all nodes below a node. The time is proportional to the result.</summary>
+    /// <summary>Counts all nodes below a node. It visits only those that have ever had a child.</summary>
     public int CountDescendants(string path) =>
         Enumerable
             .InfiniteSequence(start: 1, step: 1)
-            .Select(levelsBelow => TreeKey.GetDescendantPrefix(path, levelsBelow))
-            .Select(prefix => EnumerateRecords(prefix, from: prefix).Count())
+            .Select(levelsBelow => SumChildCounts(TreeKey.GetDescendantPrefix(path, levelsBelow)))
+            .Prepend(Find(path)?.Children.Count ?? 0)
             .TakeWhile(count => count > 0)
             .Sum();
 
@@ -87,6 +90,12 @@ public sealed record TreeVersion
 
     internal EphemeralPaths GetEphemeralPaths(ulong leaseId) =>
         EphemeralsByLease.GetValueOrDefault(leaseId, EphemeralPaths.Empty);
+
+    private int SumChildCounts(byte[] prefix) =>
+        ChildRecords
+            .EnumerateFrom(prefix)
+            .TakeWhile(record => TreeKey.OfRecord(record).StartsWith(prefix))
+            .Sum(record => ChildStatistics.Read(TreeKey.SkipRecordHeader(record).Span).Count);
 
     private IEnumerable<byte[]> EnumerateRecords(byte[] prefix, byte[] from) =>
         NodeRecords.EnumerateFrom(from).TakeWhile(record => TreeKey.OfRecord(record).StartsWith(prefix));

@@ -137,7 +137,7 @@ internal sealed class RequestGenerator(Random random, string root)
 
     private string NextPath() => OneIn(20) ? NextInvalidPath() : NextValidPath();
 
-    private string NextNewPath() => OneIn(20) ? NextInvalidPath() : NextChild(Pick(root, NextRecentPath()));
+    private string NextNewPath() => OneIn(20) ? NextInvalidPath() : NextChild(Pick(root, NextParent()));
 
     /// <summary>Never returns the root, because deleting or locking it would make all later requests fail.</summary>
     private string NextValidPath()
@@ -149,7 +149,7 @@ internal sealed class RequestGenerator(Random random, string root)
     private string NextInvalidPath() =>
         OneIn(5)
             ? Pick("relative", "relative/a")
-            : NextRecentPath()
+            : NextParent()
                 + Pick(
                     "/",
                     "//a",
@@ -167,6 +167,9 @@ internal sealed class RequestGenerator(Random random, string root)
                 );
 
     private string NextRecentPath() => _createdPaths[^random.Next(1, Math.Min(_createdPaths.Count, 8) + 1)];
+
+    /// <summary>A private node gets no children, because only Ordo would hide them from recursive watches.</summary>
+    private string NextParent() => NextRecentPath() is var path && IsPrivate(path) ? root : path;
 
     private string NextChild(string parent) => $"{parent}/{Pick("a", "a-b", "ä", "...", PrivateName)}";
 

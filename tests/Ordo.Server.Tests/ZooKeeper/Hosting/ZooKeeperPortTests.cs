@@ -59,7 +59,10 @@ public sealed class ZooKeeperPortTests
     {
         await using var member = await ZooKeeperMember.StartAsync(options => options with { MaxConnections = 1 });
         await member.ConnectAsync();
-        await Assert.ThrowsAsync<HttpRequestException>(() => member.Api.GetAsync("/health/live"));
+
+        // The user's newest connection is closed. A health check needs none of the user's slots.
+        await Assert.ThrowsAsync<HttpRequestException>(() => member.Api.GetAsync("/metrics"));
+        Assert.Equal(System.Net.HttpStatusCode.OK, (await member.Api.GetAsync("/health/live")).Status);
     }
 
     [Fact]

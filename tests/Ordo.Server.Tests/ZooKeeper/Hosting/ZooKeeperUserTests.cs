@@ -42,10 +42,11 @@ public sealed class ZooKeeperUserTests
     {
         await using var member = await StartWithUsersAsync();
         var (app, root) = (await member.ConnectAsAsync("app"), await member.ConnectAsAsync("root"));
-        await app.SucceedsAsync(Create("/app/a"), AddWatch("/", recursive: true), AddWatch("/apple"));
+        await app.SucceedsAsync(Create("/app/a"), AddWatch("/", recursive: true));
         await app.FailsAsync(
             ZkError.NoAuth,
             GetData("/apple"),
+            AddWatch("/apple"),
             GetData("/missing"),
             Exists("/apple"),
             GetAcl("/apple"),
@@ -139,20 +140,6 @@ public sealed class ZooKeeperUserTests
 
         var resumed = await member.ConnectAsAsync("root", client.ResumeRequest);
         Assert.Equal(["/mine"], (await resumed.SucceedsAsync(GetEphemerals("/"))).Names);
-    }
-
-    [Fact]
-    public async Task Large_read_with_a_large_reply_does_not_wait_for_its_own_memory()
-    {
-        // With this little memory, the user's share for requests is 1 MiB. It cannot hold both packets at once.
-        await using var member = await ZooKeeperMember.StartAsync(options => options with { MemoryBytes = 128 << 20 });
-        await member.SetUserAsync("root", Permission.Admin);
-        await member.SetUserAsync("app", Permission.Write, "/");
-        var app = await member.ConnectAsAsync("app");
-        var path = "/" + new string('a', 4000);
-        await app.SucceedsAsync(Create(path, new byte[4000]));
-
-        await app.SucceedsAsync(MultiRead([.. Enumerable.Repeat(GetData(path), 200)]));
     }
 
     /// <summary>Starts a member with the admin "root", and the user "app", who may write /app but not /apple.</summary>

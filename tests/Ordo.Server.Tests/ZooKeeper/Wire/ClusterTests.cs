@@ -1,4 +1,6 @@
+using Ordo.Server.Access;
 using Ordo.Server.Tests.Hosting;
+using Ordo.StateMachine;
 using Ordo.TestKit.ZooKeeper;
 using static Ordo.TestKit.ZooKeeper.ZkRequest;
 
@@ -48,6 +50,31 @@ public sealed class ClusterTests : IAsyncLifetime
         }
 
         Assert.Equal(replies.OrderBy(reply => reply.Zxid), replies);
+    }
+
+    [Fact]
+    public async Task Member_that_cannot_catch_up_disconnects_instead_of_denying()
+    {
+        foreach (var (name, prefix) in new[] { ("root", ""), ("app", "/app") })
+        {
+            var grant = new SetAccessCommand(name, Authenticator.HashToken(name), [new(Permission.Admin, prefix)]);
+            await _cluster.GetHost(_leader).SubmitAsync(Principal.System, grant, null, Eventually.DefaultTimeout);
+        }
+
+        ZkRequest[] requests = [Create("/a"), GetData("/a"), AddWatch("/a"), SetWatches(0, [], ["/a"], [])];
+        var clients = await Task.WhenAll(requests.Select(_ => ConnectAsync(_leader)));
+        await Task.WhenAll(clients.Select(client => client.SucceedsAsync(Auth("digest", "app:app"))));
+        await using var newcomer = await ConnectAsync(_leader);
+        await _cluster.StopFollowerAsync(Follower);
+        await _cluster.StopFollowerAsync(OtherFollower);
+
+        var failures = clients
+            .Zip(requests, (client, request) => client.SendAsync(request))
+            .Append(newcomer.SendAsync(Auth("digest", "new:token")))
+            .Select(reply => Assert.ThrowsAsync<IOException>(() => reply));
+
+        await _cluster.Clock.SkipUntilAsync(Task.WhenAll(failures));
+        await Task.WhenAll(clients.Select(client => client.DisposeAsync().AsTask()));
     }
 
     [Fact]
@@ -127,7 +154,7 @@ public sealed class ClusterTests : IAsyncLifetime
 
         await using var resumed = await ConnectAsync(Follower, client.ResumeRequest);
         Assert.Equal(created.Stat, await resumed.GetStatAsync(_path));
-        await resumed.FailsAsync(ZkError.MarshallingError, GetData(_path));
+        await resumed.SucceedsAsync(GetData(_path));
         await Assert.ThrowsAsync<IOException>(() => resumed.SendAsync(SetData(_path, new byte[100_000])));
     }
 

@@ -8,7 +8,7 @@ public sealed class RobustnessTests(WireServers servers) : WireTest(servers.GetO
 {
     private const int MaxPathDepth = 64;
     private const int MaxPathBytes = 4_096;
-    private const int MaxMultiOperations = 10_000;
+    private const int MaxMultiOperations = 12_000;
 
     [Fact]
     public async Task Watch_on_the_node_itself_fires_without_the_read_permission()
@@ -92,19 +92,16 @@ public sealed class RobustnessTests(WireServers servers) : WireTest(servers.GetO
     }
 
     [Fact]
-    public async Task Reply_above_the_packet_limit_is_an_error_and_keeps_the_connection()
+    public async Task Reply_may_exceed_the_packet_limit_but_a_multiRead_is_bounded()
     {
         var createChild = Create($"{Root}/{new string('a', 4_000)}", mode: CreateMode.PersistentSequential);
-        await Client.SucceedsAsync([.. Enumerable.Repeat(createChild, 300), SetData(Root, new byte[1_000_000])]);
+        await Client.SucceedsAsync([.. Enumerable.Repeat(createChild, 700), SetData(Root, new byte[1_000_000])]);
 
-        await Client.FailsAsync(
-            ZkError.MarshallingError,
-            GetChildren(Root),
-            GetChildren2(Root),
-            MultiRead(Enumerable.Repeat(GetData(Root), 5_000))
-        );
+        await Client.FailsAsync(ZkError.MarshallingError, MultiRead(Enumerable.Repeat(GetData(Root), 5_000)));
 
-        Assert.Equal(300, (await Client.GetStatAsync(Root)).NumChildren);
+        Assert.Equal(700, (await Client.SucceedsAsync(GetChildren2(Root, watch: true))).Names.Count);
+        await Client.SucceedsAsync(createChild);
+        Assert.Equal([$"ChildrenChanged {Root}"], await Client.ReceiveEventsAsync());
     }
 
     [Fact]

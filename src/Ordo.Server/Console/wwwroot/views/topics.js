@@ -61,7 +61,7 @@ export function Topic({ name, query, permissions }) {
   const upTo = parseInt(query.upTo) || null;
   const render = topic => html`
     <${Card}>${summary(topic)}<//>
-    <${Card} title="Consumers">${consumers(topic, query.after, permissions.has('write', name))}<//>
+    <${Card} title="Consumers">${consumers(topic, query.after, permissions)}<//>
     <${Messages} key=${topic.id} topic=${topic} upTo=${upTo} maySkip=${permissions.has('admin', name)} />
   `;
   return html`
@@ -78,11 +78,12 @@ const summary = topic =>
     'Newest checkpoint': topic.checkpoint ? `at offset ${topic.checkpoint}` : 'none',
   });
 
-function consumers(topic, after = '', mayMove) {
+function consumers(topic, after = '', permissions) {
   const names = Object.keys(topic.readers).sort();
   if (names.length === 0) {
     return empty('No consumer has stored a cursor yet.', `ordo topic read ${topic.name} --consumer mailer`);
   }
+  const mayMove = name => permissions.has('write', `${topic.name}/${name}`);
   const remaining = names.filter(name => name > after);
   const nextOffset = next => (next < topic.first ? html`<span>${badge('trimmed', 'warning')} ${next}</span>` : next);
   return [
@@ -90,9 +91,9 @@ function consumers(topic, after = '', mayMove) {
       ['Name', name => name],
       ['Next offset', name => nextOffset(topic.readers[name]), 'number'],
       ['Lag', name => formatCount(lagOf(topic, topic.readers[name])), 'number'],
-      mayMove && [
+      names.some(mayMove) && [
         'Actions',
-        name => button('Move cursor', () => moveCursor(topic, name), { subject: name }),
+        name => mayMove(name) && button('Move cursor', () => moveCursor(topic, name), { subject: name }),
         'buttons',
       ],
     ]),

@@ -7,13 +7,13 @@ import { quotaMeters } from './overview.js';
 
 const userPath = name => `v1/access/${segment(name)}`;
 
-// As in the CLI's list, a name prefix ends with an asterisk and a path does not. The empty prefix is then visible.
-const formatPrefix = prefix => (prefix.startsWith('/') ? prefix : `${prefix}*`);
+// As in the CLI's list, only a name prefix ends with an asterisk. The empty prefix is then visible.
+const formatPrefix = prefix => (prefix.includes('/') ? prefix : `${prefix}*`);
 
 function parsePrefix(text) {
-  if (text.startsWith('/') === text.endsWith('*')) {
+  if (text.includes('/') === text.endsWith('*')) {
     throw new Error(
-      `Invalid entry '${text}'. A name prefix must end with *, as in shop.*. A path has no *, as in /app.`,
+      `Invalid entry '${text}'. A name prefix must end with *, as in shop.*. A path or consumer has no *.`,
     );
   }
   return text.replace(/\*$/, '');
@@ -85,7 +85,9 @@ function grant(user, users, self) {
     type: 'textarea',
     value: prefixes.map(formatPrefix).join('\n'),
   });
-  const syntax = 'Put one entry on each line: shop.* for a name prefix, /app for a subtree, or * for everything.';
+  const syntax =
+    'Put one entry on each line: shop.* for a name prefix, /app for a subtree, or * for everything. ' +
+    'Write also accepts a consumer, as in orders/billing.';
   const firstWarning = 'The first user turns on access control for good. Clients without a token are then rejected.';
   openDialog({
     title: user ? `Edit ${user.name}` : 'Grant access',

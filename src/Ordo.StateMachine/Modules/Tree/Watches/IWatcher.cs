@@ -67,9 +67,9 @@ public interface IWatcher
 
     void Notify(in WatchEvent watchEvent);
 
-    /// <summary>
-    /// Reports that the table has removed all watches of this watcher, because one command matched too many watches.
-    /// The client may have missed events, so it must be disconnected.
-    /// </summary>
-    void OnEvicted();
+    /// <summary>Reports that an event may have been lost, so the client must be disconnected.</summary>
+    void OnEventsMissed();
+
+    /// <summary>Reports that the estimated memory of the watches has grown (positive) or shrunk (negative).</summary>
+    void OnMemoryChanged(long bytes);
 }

@@ -6,26 +6,27 @@ using System.Runtime.InteropServices;
 
 namespace Ordo.StateMachine;
 
-/// <summary>The watches of one member's clients (ZooKeeper Programmer's Guide, "ZooKeeper Watches").</summary>
+/// <summary>The watches of some clients of one member (ZooKeeper Programmer's Guide, "ZooKeeper Watches").</summary>
 /// <remarks>
 /// Watches are not replicated. A client that moves to another member sets them again with <see cref="Resume"/>. The
 /// class is not thread-safe. It is in this project so that the server and the simulator run the same code.
 /// </remarks>
 public sealed class WatchTable
 {
-    /// <summary>
-    /// Limits how long one command can keep the event loop busy with watches, which would otherwise grow with the
-    /// product of its changes and their watchers. One unit is the work of notifying one watcher of one change.
-    /// </summary>
-    internal const int MaxWorkPerCommand = 500_000;
+    /// <summary>Processing this much of a path or an ACL is about as much work as notifying one watcher.</summary>
+    private const int BytesPerWorkUnit = 16;
 
-    /// <summary>Checking this many bytes of an ACL counts as one unit of work.</summary>
-    private const int AclBytesPerWorkUnit = 16;
+    /// <summary>The estimated memory of one watch, without the characters of its path.</summary>
+    private const int WatchBytes = 384;
 
+    /// <summary>The additional memory of a recursive watch, for its place in the index.</summary>
+    private const int RecursiveWatchBytes = 256;
+
+    private const int MaxVerdicts = 4096;
     private const WatchKinds OneTimeKinds = WatchKinds.Data | WatchKinds.Children;
 
     private readonly Dictionary<string, Dictionary<IWatcher, WatchKinds>> _watchersByPath = [];
-    private readonly Dictionary<IWatcher, WatchedPaths> _pathsByWatcher = [];
+    private readonly Dictionary<IWatcher, HashSet<string>> _pathsByWatcher = [];
 
     /// <summary>An index of the recursive watches, so that a change skips the other watches on its ancestors.</summary>
     private readonly Dictionary<string, HashSet<IWatcher>> _recursiveWatchersByPath = [];
@@ -35,7 +36,11 @@ public sealed class WatchTable
     /// </summary>
     private readonly HashSet<IWatcher> _handledWatchers = [];
 
-    private long _workForCommand;
+    /// <summary>Whether the ACLs that were checked recently let the owners of recursive watches read.</summary>
+    private readonly Dictionary<(AclIdentity Identity, long AclId), bool> _verdicts = [];
+
+    /// <summary>No recursive watch has a longer path. Long paths in unwatched subtrees thus cost little.</summary>
+    private int _maxRecursivePathLength;
 
     /// <summary>The number of pairs of a watcher and a path.</summary>
     public int Count { get; private set; }
@@ -43,8 +48,8 @@ public sealed class WatchTable
     /// <summary>The number of paths that have a watch.</summary>
     public int PathCount => _watchersByPath.Count;
 
-    /// <summary>The estimated memory of all watches.</summary>
-    public long MemoryBytes { get; private set; }
+    /// <summary>The watchers that have at least one watch.</summary>
+    public IReadOnlyCollection<IWatcher> Watchers => _pathsByWatcher.Keys;
 
     public void Add(IWatcher watcher, string path, WatchKinds kinds)
     {
@@ -53,37 +58,40 @@ public sealed class WatchTable
             _watchersByPath[path] = watchers = [];
         }
 
-        if (!_pathsByWatcher.TryGetValue(watcher, out var watched))
+        if (!_pathsByWatcher.TryGetValue(watcher, out var paths))
         {
-            _pathsByWatcher[watcher] = watched = new WatchedPaths();
+            _pathsByWatcher[watcher] = paths = [];
         }
 
-        watchers[watcher] = watchers.GetValueOrDefault(watcher) | kinds;
-        if (watched.Paths.Add(path))
+        var previousKinds = watchers.GetValueOrDefault(watcher);
+        watchers[watcher] = previousKinds | kinds;
+        if (paths.Add(path))
         {
-            CountPath(watched, path, sign: 1);
+            CountPath(watcher, path, sign: 1);
         }
 
-        if (kinds.HasFlag(WatchKinds.Recursive))
+        if (kinds.HasFlag(WatchKinds.Recursive) && !previousKinds.HasFlag(WatchKinds.Recursive))
         {
+            watcher.OnMemoryChanged(RecursiveWatchBytes);
             (CollectionsMarshal.GetValueRefOrAddDefault(_recursiveWatchersByPath, path, out _) ??= []).Add(watcher);
+            _maxRecursivePathLength = Math.Max(_maxRecursivePathLength, path.Length);
         }
     }
 
     /// <summary>Sets a watch again after a reconnect, or fires it at once if the client has missed a change.</summary>
     /// <remarks>As in ZooKeeper, a node that was both created and deleted in the meantime goes unnoticed.</remarks>
     /// <param name="seenPosition">The highest log position that the client has seen in a reply.</param>
-    /// <param name="position">The log position of <paramref name="tree"/>.</param>
+    /// <param name="node">The node at <paramref name="position"/>, or null if it does not exist.</param>
     public void Resume(
         IWatcher watcher,
         string path,
         ResumedWatch watch,
         ulong seenPosition,
-        TreeVersion tree,
+        NodeStat? node,
         ulong position
     )
     {
-        var missed = (watch, tree.Find(path)?.Stat) switch
+        var missed = (watch, node) switch
         {
             (ResumedWatch.Creation, not null) => WatchEventKind.Created,
             (ResumedWatch.Data or ResumedWatch.Children, null) => WatchEventKind.Deleted,
@@ -116,12 +124,13 @@ public sealed class WatchTable
         }
 
         var watchers = _watchersByPath[path];
+        var removedKinds = watchers[watcher] & kinds;
         watchers[watcher] &= ~kinds;
         if (watchers[watcher] == WatchKinds.None)
         {
             watchers.Remove(watcher);
-            _pathsByWatcher[watcher].Paths.Remove(path);
-            CountPath(_pathsByWatcher[watcher], path, sign: -1);
+            RemoveFromSet(_pathsByWatcher, watcher, path);
+            CountPath(watcher, path, sign: -1);
         }
 
         if (watchers.Count == 0)
@@ -129,46 +138,35 @@ public sealed class WatchTable
             _watchersByPath.Remove(path);
         }
 
-        if (kinds.HasFlag(WatchKinds.Recursive) && _recursiveWatchersByPath.TryGetValue(path, out var recursive))
+        if (removedKinds.HasFlag(WatchKinds.Recursive))
         {
-            recursive.Remove(watcher);
-            if (recursive.Count == 0)
-            {
-                _recursiveWatchersByPath.Remove(path);
-            }
+            watcher.OnMemoryChanged(-RecursiveWatchBytes);
+            _verdicts.Clear(); // They would keep the identity of a closed connection in memory.
+            RemoveFromSet(_recursiveWatchersByPath, path, watcher);
         }
 
+        TrimIfSparse(watchers);
+        TrimIfSparse(_watchersByPath);
         return true;
     }
 
-    /// <summary>Removes a watcher with all its watches.</summary>
-    public void Remove(IWatcher watcher)
-    {
-        foreach (var path in _pathsByWatcher.GetValueOrDefault(watcher)?.Paths ?? [])
-        {
-            Remove(watcher, path, WatchKinds.Any);
-        }
-
-        _pathsByWatcher.Remove(watcher);
-    }
-
-    /// <summary>Returns the watcher that uses the most memory. The table must not be empty.</summary>
-    public IWatcher GetLargestWatcher() => _pathsByWatcher.MaxBy(entry => entry.Value.MemoryBytes).Key;
-
-    /// <summary>Counts the watchers that have at least one watch.</summary>
-    public int CountWatchers() => _pathsByWatcher.Values.Count(watched => watched.Paths.Count > 0);
+    /// <summary>Returns a copy of the paths on which a watcher has watches.</summary>
+    public string[] GetPaths(IWatcher watcher) => [.. _pathsByWatcher.GetValueOrDefault(watcher) ?? []];
 
     /// <summary>Returns all pairs of a watcher and a path, in no particular order.</summary>
     public IEnumerable<(IWatcher Watcher, string Path)> Enumerate() =>
-        _pathsByWatcher.SelectMany(entry => entry.Value.Paths.Select(path => (entry.Key, path)));
+        _pathsByWatcher.SelectMany(entry => entry.Value.Select(path => (entry.Key, path)));
 
     /// <summary>Fires the watches that a command's changes match. A node's event precedes that of its parent.</summary>
-    public void Fire(TreeChanged changed)
+    /// <remarks>
+    /// The work grows with the product of changes and watchers, so it is done in small steps as the caller enumerates
+    /// the result. Between two steps, the caller may remove watches, but must not add any or fire other changes.
+    /// </remarks>
+    /// <returns>The work of each step. One unit is the work of notifying one watcher.</returns>
+    public IEnumerable<int> FireInSteps(IEnumerable<TreeChange> changes, ulong position)
     {
-        _workForCommand = 0;
-        for (var i = 0; i < changed.Changes.Count && Count > 0; i++)
+        foreach (var change in changes)
         {
-            var change = changed.Changes[i];
             var (eventKind, kinds) = change.Kind switch
             {
                 TreeChangeKind.Created => (WatchEventKind.Created, WatchKinds.AnyData),
@@ -176,98 +174,150 @@ public sealed class WatchTable
                 TreeChangeKind.DataChanged => (WatchEventKind.DataChanged, WatchKinds.AnyData),
                 _ => throw new UnreachableException(),
             };
-            var nodeEvent = new WatchEvent(eventKind, change.Path, changed.Position);
-            FireOnNode(nodeEvent, kinds);
-            FireOnAncestors(nodeEvent, change);
+            var nodeEvent = new WatchEvent(eventKind, change.Path, position);
+            yield return FireOnNode(nodeEvent, kinds);
+            if (_recursiveWatchersByPath.Count > 0)
+            {
+                foreach (var work in FireOnAncestors(nodeEvent, change))
+                {
+                    yield return work;
+                }
+            }
+
             if (change.Kind != TreeChangeKind.DataChanged)
             {
                 var parent = TreePath.GetParent(change.Path).ToString();
-                FireOnNode(
-                    new WatchEvent(WatchEventKind.ChildrenChanged, parent, changed.Position),
-                    WatchKinds.AnyChildren
-                );
+                var parentEvent = new WatchEvent(WatchEventKind.ChildrenChanged, parent, position);
+                yield return FireOnNode(parentEvent, WatchKinds.AnyChildren);
             }
         }
     }
 
-    private void FireOnNode(in WatchEvent watchEvent, WatchKinds matchingKinds)
+    private static void RemoveFromSet<TKey, TItem>(Dictionary<TKey, HashSet<TItem>> sets, TKey key, TItem item)
+        where TKey : notnull
     {
-        _handledWatchers.Clear();
-        if (!_watchersByPath.TryGetValue(watchEvent.Path, out var watchers))
+        if (!sets.TryGetValue(key, out var set) || !set.Remove(item))
         {
             return;
         }
 
-        // A dictionary allows overwriting and removing entries while it is enumerated.
-        foreach (var (watcher, kinds) in watchers)
+        if (set.Count == 0)
         {
-            if (
-                (kinds & matchingKinds) != WatchKinds.None
-                && CountWorkOrEvict(watcher, work: 1)
-                && watcher.Access?.MayReadStat(watchEvent.Path) == true
-            )
-            {
-                _handledWatchers.Add(watcher);
-                watcher.Notify(watchEvent);
-                Remove(watcher, watchEvent.Path, matchingKinds & OneTimeKinds);
-            }
+            sets.Remove(key);
+            TrimIfSparse(sets);
+        }
+        else if (set.Count < set.Capacity / 4)
+        {
+            set.TrimExcess();
         }
     }
 
-    private void FireOnAncestors(in WatchEvent watchEvent, in TreeChange change)
+    /// <summary>Frees the capacity that removed watches leave behind, because no watcher is charged for it.</summary>
+    private static void TrimIfSparse<TKey, TValue>(Dictionary<TKey, TValue> dictionary)
+        where TKey : notnull
     {
-        var work = 1 + (change.Acl.Encoded.Length / AclBytesPerWorkUnit);
-        var watchersByPath = _recursiveWatchersByPath.GetAlternateLookup<ReadOnlySpan<char>>();
-        var ancestor = change.Path.AsSpan();
-        while (ancestor is not TreePath.Root && _recursiveWatchersByPath.Count > 0)
+        if (dictionary.Count < dictionary.Capacity / 4)
         {
-            ancestor = TreePath.GetParent(ancestor);
-            if (!watchersByPath.TryGetValue(ancestor, out var watchers))
+            dictionary.TrimExcess();
+        }
+    }
+
+    private static int MeasureWork(string path) => 1 + (path.Length / BytesPerWorkUnit);
+
+    /// <summary>Fires the watches on the event's own path, and returns the work.</summary>
+    private int FireOnNode(in WatchEvent watchEvent, WatchKinds matchingKinds)
+    {
+        _handledWatchers.Clear();
+        var watchers = _watchersByPath.GetValueOrDefault(watchEvent.Path)?.ToArray() ?? [];
+        foreach (var (watcher, kinds) in watchers)
+        {
+            var firedKinds = kinds & matchingKinds;
+            if (firedKinds == WatchKinds.None || watcher.Access?.MayReadStat(watchEvent.Path) != true)
             {
                 continue;
             }
 
-            foreach (var watcher in watchers)
+            _handledWatchers.Add(watcher);
+            watcher.Notify(watchEvent);
+            if ((firedKinds & OneTimeKinds) != WatchKinds.None)
             {
-                if (
-                    _handledWatchers.Add(watcher)
-                    && CountWorkOrEvict(watcher, work)
-                    && watcher.Access?.MayObserve(change) == true
-                )
+                Remove(watcher, watchEvent.Path, firedKinds & OneTimeKinds);
+            }
+        }
+
+        return (1 + watchers.Length) * MeasureWork(watchEvent.Path);
+    }
+
+    /// <remarks>A watcher's deepest watch decides, because it has the fewest ACLs between it and the node.</remarks>
+    private IEnumerable<int> FireOnAncestors(WatchEvent watchEvent, TreeChange change)
+    {
+        var watchersByPath = _recursiveWatchersByPath.GetAlternateLookup<ReadOnlySpan<char>>();
+        var length = change.Path.Length;
+        while (length > TreePath.Root.Length)
+        {
+            var ancestor = TreePath.GetParent(change.Path.AsSpan(0, length));
+            length = ancestor.Length;
+            if (length > _maxRecursivePathLength || !watchersByPath.TryGetValue(ancestor, out var watchers))
+            {
+                continue;
+            }
+
+            foreach (var watcher in watchers.ToArray())
+            {
+                var work = MeasureWork(change.Path);
+                if (_handledWatchers.Add(watcher) && MayObserve(watcher, change, length, ref work))
                 {
                     watcher.Notify(watchEvent);
                 }
+
+                yield return work;
             }
         }
     }
 
-    /// <summary>Returns true if the command may do this work for a watcher. Otherwise, evicts the watcher.</summary>
-    private bool CountWorkOrEvict(IWatcher watcher, int work)
+    /// <summary>Returns whether a watcher may read all nodes from the watched one down to the changed one.</summary>
+    private bool MayObserve(IWatcher watcher, in TreeChange change, int watchedPathLength, ref int work)
     {
-        _workForCommand += work;
-        if (_workForCommand <= MaxWorkPerCommand)
+        if (watcher.Access is not { } access || !access.MayRead(change.Path))
         {
-            return true;
+            return false;
         }
 
-        Remove(watcher);
-        watcher.OnEvicted();
-        return false;
+        ReadRestriction? highestDenial = null;
+        for (var next = change.Restriction; next?.PathLength >= watchedPathLength; next = next.Above)
+        {
+            if (!AllowsReading(next.Acl, access.Identity, ref work))
+            {
+                highestDenial = next;
+            }
+        }
+
+        // A client who bypasses the ACL of a node also bypasses those below it.
+        return highestDenial is null || access.BypassesAcl(change.Path[..highestDenial.PathLength]);
     }
 
-    private void CountPath(WatchedPaths watched, string path, int sign)
+    private bool AllowsReading(SharedAcl acl, AclIdentity identity, ref int work)
     {
-        const int entryBytes = 320;
-        var bytes = sign * (entryBytes + (sizeof(char) * path.Length));
+        work++;
+        if (_verdicts.TryGetValue((identity, acl.Id), out var isAllowed))
+        {
+            return isAllowed;
+        }
+
+        if (_verdicts.Count == MaxVerdicts)
+        {
+            _verdicts.Clear();
+        }
+
+        work += acl.Value.SizeBytes / BytesPerWorkUnit;
+        isAllowed = acl.Value.AllowsAny(NodePermissions.Read, identity);
+        _verdicts.Add((identity, acl.Id), isAllowed);
+        return isAllowed;
+    }
+
+    private void CountPath(IWatcher watcher, string path, int sign)
+    {
         Count += sign;
-        MemoryBytes += bytes;
-        watched.MemoryBytes += bytes;
-    }
-
-    private sealed class WatchedPaths
-    {
-        public HashSet<string> Paths { get; } = [];
-
-        public long MemoryBytes { get; set; }
+        watcher.OnMemoryChanged(sign * (WatchBytes + (sizeof(char) * path.Length)));
     }
 }

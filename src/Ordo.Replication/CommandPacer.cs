@@ -1,0 +1,153 @@
+using Ordo.Primitives;
+using Ordo.StateMachine;
+
+namespace Ordo.Replication;
+
+/// <summary>Decides how long a source's next command is held back. Only costly ordinary commands ever are.</summary>
+/// <remarks>
+/// <para>
+/// A command is oversized if its work exceeds <see cref="CommandWork.Expensive"/>. After applying one, every member
+/// holds back its own oversized commands for as long as that took. The members then get their turns one after another,
+/// and the member that proposed the command comes last. This needs no messages, because all members see the same log.
+/// </para>
+/// <para>
+/// While a peer lags, a source also pauses after each heavy command, in proportion to the work of that command.
+/// </para>
+/// </remarks>
+internal sealed class CommandPacer(MemberId self, bool isEnabled)
+{
+    /// <summary>A command with more work is heavy. This is enough for a write of about 2 KB.</summary>
+    private const long MaxLightWork = 2 * CommandWork.IndexChange;
+
+    /// <summary>While a peer lags, heavy commands get one part in this many of the time. That is 8 MB/s.</summary>
+    private const int LagSlowdown = 16;
+
+    /// <summary>The limit for a rest, and for the pause that one command causes.</summary>
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(3);
+
+    /// <summary>A turn must be long enough for the next member to see the command that was proposed in it.</summary>
+    private static readonly TimeSpan MinTurn = TimeSpan.FromMilliseconds(25);
+
+    private Instant _now;
+    private int _memberCount = 1;
+    private Instant _restEndsAt = Instant.DistantPast;
+    private Instant _turnStartsAt = Instant.DistantPast;
+
+    // A slow member finishes each rest after the others, and might never get its turn. It therefore waits only for
+    // about as long as the turns of all members take.
+    private Instant _waitingForTurnSince = Instant.DistantFuture;
+    private TimeSpan _maxWaitForTurn = MaxPause;
+
+    /// <summary>The command that earlier steps have begun to apply.</summary>
+    private (Instant StartedAt, long Work)? _unfinished;
+
+    /// <summary>The oversized command that this step has finished. Only the next step can tell its duration.</summary>
+    private (Instant StartedAt, MemberId Origin)? _finished;
+
+    public LagDetector Lag { get; } = new();
+
+    public Instant NextStepAt => _finished is null ? Instant.DistantFuture : _now;
+
+    public void BeginStep(Instant now, ClusterConfiguration configuration)
+    {
+        _now = now;
+        _memberCount = configuration.Members.Count;
+        if (_finished is var (startedAt, origin))
+        {
+            _finished = null;
+            var duration = LimitPause(now - startedAt);
+            var turn = duration / 2 > MinTurn ? duration / 2 : MinTurn;
+
+            // The rests of commands that were applied back to back add up.
+            _restEndsAt = Instant.Min(Instant.Max(_restEndsAt + duration, now) + duration, now + MaxPause);
+            _turnStartsAt = _restEndsAt + (turn * CountEarlierTurns(origin, configuration));
+            _maxWaitForTurn = MaxPause + (2 * _memberCount * duration);
+        }
+    }
+
+    /// <summary>Counts the work that this step has done on a command that needs another step.</summary>
+    public void OnApplyPaused(long work)
+    {
+        var (startedAt, earlierWork) = _unfinished ?? (_now, 0);
+        _unfinished = (startedAt, earlierWork + work);
+    }
+
+    /// <summary>Counts the work with which this step has finished a command of any member.</summary>
+    public void OnApplied(long work, MemberId origin)
+    {
+        var (startedAt, earlierWork) = _unfinished ?? (_now, 0);
+        _unfinished = null;
+        if (earlierWork + work > CommandWork.Expensive)
+        {
+            _finished = (startedAt, origin);
+        }
+    }
+
+    public void OnSnapshotInstalled() => _unfinished = null;
+
+    public bool MustHold(SourceQueue queue) => GetReadyAt(queue) > _now;
+
+    /// <summary>Returns the time from which the first command of a queue may be proposed.</summary>
+    public Instant GetReadyAt(SourceQueue queue)
+    {
+        if (!IsPaced(queue))
+        {
+            return Instant.DistantPast;
+        }
+
+        var readyAt = Instant.Min(queue.PausedUntil, Lag.LagsUntil);
+        if (queue.FirstWork <= CommandWork.Expensive)
+        {
+            return readyAt;
+        }
+
+        var turnStartsAt = _unfinished is null ? _turnStartsAt : Instant.DistantFuture;
+        return Instant.Max(readyAt, Instant.Min(turnStartsAt, _waitingForTurnSince + _maxWaitForTurn));
+    }
+
+    public void OnHeld(SourceQueue queue)
+    {
+        if (queue.FirstWork > CommandWork.Expensive)
+        {
+            _waitingForTurnSince = Instant.Min(_waitingForTurnSince, _now);
+        }
+    }
+
+    /// <summary>Records that the first command of a queue is about to be proposed.</summary>
+    /// <param name="heldSourceCount">How many other sources are held back. They share the reduced rate.</param>
+    public void OnProposing(SourceQueue queue, int heldSourceCount)
+    {
+        if (!IsPaced(queue))
+        {
+            return;
+        }
+
+        if (queue.FirstWork > CommandWork.Expensive)
+        {
+            _waitingForTurnSince = Instant.DistantFuture;
+        }
+
+        var pause = TimeSpan.FromTicks(queue.FirstWork / TimeSpan.NanosecondsPerTick * LagSlowdown * _memberCount);
+        queue.PausedUntil = _now + (LimitPause(pause) * (1 + heldSourceCount));
+    }
+
+    private static TimeSpan LimitPause(TimeSpan pause) => pause < MaxPause ? pause : MaxPause;
+
+    private bool IsPaced(SourceQueue queue) =>
+        queue.FirstWork > MaxLightWork
+        && isEnabled
+        && queue.Source.Class == CommandClass.Ordinary
+        && HasEstimate(queue);
+
+    /// <summary>A command that has the default estimate and no payload usually turns out to be cheap.</summary>
+    private static bool HasEstimate(SourceQueue queue) =>
+        queue.FirstWork != CommandWork.Expensive || queue.First.Command.PayloadSizeBytes > 0;
+
+    /// <summary>Counts the members after the origin and before this member, in the cyclic order of their IDs.</summary>
+    private int CountEarlierTurns(MemberId origin, ClusterConfiguration configuration)
+    {
+        return configuration.Members.Count(member => GetOrder(member.Id).CompareTo(GetOrder(self)) < 0);
+
+        (bool IsInNextRound, int Number) GetOrder(MemberId id) => (id.Value <= origin.Value, id.Value);
+    }
+}

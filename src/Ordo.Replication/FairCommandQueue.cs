@@ -1,0 +1,194 @@
+using Ordo.Primitives;
+using Ordo.StateMachine;
+
+namespace Ordo.Replication;
+
+/// <summary>
+/// Orders waiting commands so that every <see cref="CommandSource"/> gets an equal share of the estimated work. The
+/// commands of one source keep their order.
+/// </summary>
+/// <remarks>
+/// This is a form of fair queuing (Demers, Keshav and Shenker, SIGCOMM 1989). A command starts, in virtual time, when
+/// the previous command of its source finishes, and it finishes after its work. The command that finishes first is
+/// next. A source that was idle starts at the current virtual time, so it cannot save up credit.
+/// </remarks>
+internal sealed class FairCommandQueue(MemberOptions options, CommandPacer pacer)
+{
+    /// <summary>How many queues of idle sources are kept for reuse, so that steady traffic allocates none.</summary>
+    private const int MaxIdleQueues = 64;
+
+    private readonly Dictionary<CommandSource, SourceQueue> _queuesBySource = [];
+    private readonly PriorityQueue<SourceQueue, long> _waitingQueues = new();
+
+    /// <summary>The queues whose first command the pacer holds back. They do not compete until it is ready.</summary>
+    private readonly List<SourceQueue> _heldQueues = [];
+
+    /// <summary>The queue of the latest command. Commands arrive in bursts, so this saves most lookups.</summary>
+    private SourceQueue? _latestQueue;
+
+    /// <summary>The latest start of any command that has been dequeued.</summary>
+    private long _virtualTime;
+
+    public CommandPacer Pacer => pacer;
+
+    /// <summary>The number of waiting commands.</summary>
+    public int Count { get; private set; }
+
+    /// <summary>The number of waiting commands whose source is not held back.</summary>
+    public int ReadyCount => _heldQueues.Count == 0 ? Count : Count - _heldQueues.Sum(queue => queue.Count);
+
+    /// <summary>The queue whose turn it is, or null if all queues are empty or held back.</summary>
+    public SourceQueue? Next => _waitingQueues.TryPeek(out var queue, out _) ? queue : null;
+
+    /// <summary>Adds a command. Returns false if its source has too many pending commands or bytes.</summary>
+    public bool TryEnqueue(SubmitCommandInput input, OrdoState state)
+    {
+        var queue = GetQueue(CommandSource.Of(input, state));
+        if (queue.Count + queue.InFlightCount >= options.MaxPendingCommands || queue.Bytes >= options.MaxWaitingBytes)
+        {
+            return false;
+        }
+
+        queue.Enqueue(input);
+        Count++;
+        if (queue.Count == 1)
+        {
+            queue.FirstStart = Math.Max(queue.FirstStart, _virtualTime);
+            Schedule(queue, state);
+        }
+
+        return true;
+    }
+
+    /// <summary>Removes the first command of <see cref="Next"/>, or holds that queue back and returns null.</summary>
+    public SubmitCommandInput? DequeueOrHold(IStateView state)
+    {
+        var queue = _waitingQueues.Dequeue();
+        if (pacer.MustHold(queue))
+        {
+            pacer.OnHeld(queue);
+            _heldQueues.Add(queue);
+            return null;
+        }
+
+        pacer.OnProposing(queue, _heldQueues.Count);
+        var input = queue.Dequeue();
+        Count--;
+        _virtualTime = Math.Max(_virtualTime, queue.FirstStart);
+
+        // A source cannot save up credit while it is held back, either.
+        queue.FirstStart = Math.Max(queue.FirstStart + queue.FirstWork, _virtualTime);
+        Schedule(queue, state);
+        return input;
+    }
+
+    /// <summary>Lets the held queues that are ready compete again. Returns when the next one will be ready.</summary>
+    public Instant ResumeHeldQueues(IStateView state)
+    {
+        var nextReadyAt = Instant.DistantFuture;
+        for (var i = _heldQueues.Count - 1; i >= 0; i--)
+        {
+            var queue = _heldQueues[i];
+            if (pacer.MustHold(queue))
+            {
+                nextReadyAt = Instant.Min(nextReadyAt, pacer.GetReadyAt(queue));
+            }
+            else
+            {
+                _heldQueues.RemoveAt(i);
+                Schedule(queue, state);
+            }
+        }
+
+        return nextReadyAt;
+    }
+
+    /// <summary>Limits the queues that are kept. Call it only while no command is pending.</summary>
+    public void TrimIdleQueues()
+    {
+        if (_queuesBySource.Count > MaxIdleQueues)
+        {
+            _queuesBySource.Clear();
+            _latestQueue = null;
+        }
+    }
+
+    /// <summary>Fails the waiting commands whose deadline has passed. Returns the earliest deadline left.</summary>
+    public Instant FailExpired(Instant now, Failure failure, IStateView state, MemberEffects effects)
+    {
+        var nextDeadline = Instant.DistantFuture;
+        foreach (var queue in UnscheduleAll())
+        {
+            for (var remaining = queue.Count; remaining > 0; remaining--)
+            {
+                var deadline = queue.First.Deadline;
+                if (deadline <= now)
+                {
+                    FailFirst(queue, failure, effects);
+                }
+                else
+                {
+                    nextDeadline = Instant.Min(nextDeadline, deadline);
+                    queue.MoveFirstToEnd();
+                }
+            }
+
+            Schedule(queue, state);
+        }
+
+        return nextDeadline;
+    }
+
+    /// <summary>Fails all waiting commands.</summary>
+    public void FailAll(Failure failure, MemberEffects effects)
+    {
+        foreach (var queue in UnscheduleAll())
+        {
+            while (queue.Count > 0)
+            {
+                FailFirst(queue, failure, effects);
+            }
+        }
+    }
+
+    private SourceQueue GetQueue(CommandSource source)
+    {
+        if (_latestQueue is not null && _latestQueue.Source == source)
+        {
+            return _latestQueue;
+        }
+
+        if (!_queuesBySource.TryGetValue(source, out _latestQueue))
+        {
+            _latestQueue = new SourceQueue(source);
+            _queuesBySource.Add(source, _latestQueue);
+        }
+
+        return _latestQueue;
+    }
+
+    /// <summary>Lets the first command of a queue, if there is one, compete with those of the other queues.</summary>
+    private void Schedule(SourceQueue queue, IStateView state)
+    {
+        if (queue.Count > 0)
+        {
+            queue.FirstWork = queue.First.Command.EstimateWork(state);
+            var isPrerequisite = queue.Source.Class == CommandClass.Prerequisite;
+            _waitingQueues.Enqueue(queue, isPrerequisite ? long.MinValue : queue.FirstStart + queue.FirstWork);
+        }
+    }
+
+    private SourceQueue[] UnscheduleAll()
+    {
+        SourceQueue[] queues = [.. _waitingQueues.UnorderedItems.Select(item => item.Element), .. _heldQueues];
+        _waitingQueues.Clear();
+        _heldQueues.Clear();
+        return queues;
+    }
+
+    private void FailFirst(SourceQueue queue, Failure failure, MemberEffects effects)
+    {
+        effects.CommandFailures.Add((queue.Dequeue().Callback, failure));
+        Count--;
+    }
+}

@@ -1,0 +1,45 @@
+using Ordo.Primitives;
+
+namespace Ordo.Replication;
+
+/// <summary>The waiting commands of one source in a <see cref="FairCommandQueue"/>.</summary>
+internal sealed class SourceQueue(CommandSource source)
+{
+    private readonly Queue<(SubmitCommandInput Input, long Bytes)> _commands = new();
+
+    public CommandSource Source => source;
+
+    public int Count => _commands.Count;
+
+    /// <summary>The total payload of the waiting commands.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>How many commands have left the queue for the log, and are not applied yet.</summary>
+    public int InFlightCount { get; set; }
+
+    public SubmitCommandInput First => _commands.Peek().Input;
+
+    /// <summary>The virtual time at which the first waiting command starts.</summary>
+    public long FirstStart { get; set; }
+
+    public long FirstWork { get; set; }
+
+    /// <summary>The time until which the next heavy command waits if a peer lags.</summary>
+    public Instant PausedUntil { get; set; } = Instant.DistantPast;
+
+    public void Enqueue(SubmitCommandInput input)
+    {
+        var bytes = input.Command.PayloadSizeBytes;
+        _commands.Enqueue((input, bytes));
+        Bytes += bytes;
+    }
+
+    public SubmitCommandInput Dequeue()
+    {
+        var (input, bytes) = _commands.Dequeue();
+        Bytes -= bytes;
+        return input;
+    }
+
+    public void MoveFirstToEnd() => _commands.Enqueue(_commands.Dequeue());
+}

@@ -1,0 +1,30 @@
+using Microsoft.AspNetCore.Http;
+using Ordo.Client;
+using Ordo.Server.Http;
+using Ordo.Server.Operations;
+
+namespace Ordo.Server.Access;
+
+/// <summary>
+/// Writes the response to a denied request. REST clients get problem details, and gRPC clients get a status.
+/// </summary>
+internal static class DenialResponse
+{
+    private const string GrpcContentType = "application/grpc";
+
+    public static Task WriteAsync(HttpContext context, OperationError denial)
+    {
+        var response = context.Response;
+        if (context.Request.ContentType?.StartsWith(GrpcContentType, StringComparison.Ordinal) != true)
+        {
+            response.WriteProblem(denial);
+            return Task.CompletedTask;
+        }
+
+        response.ContentType = GrpcContentType; // A gRPC response that consists of headers only.
+        response.Headers.GrpcStatus = $"{(int)denial.Definition.GrpcStatus}";
+        response.Headers.GrpcMessage = Uri.EscapeDataString(denial.Message);
+        response.Headers[ErrorTable.CodeTrailer] = denial.Definition.WireCode;
+        return Task.CompletedTask;
+    }
+}

@@ -1,0 +1,58 @@
+using System.Net;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace Ordo.Server.Admission;
+
+/// <summary>A TCP endpoint that accepts its connections through a <see cref="ConnectionAdmission"/>.</summary>
+internal sealed class AdmittingEndPoint(IPAddress address, int port, ConnectionAdmission admission)
+    : IPEndPoint(address, port)
+{
+    private readonly ConnectionAdmission _admission = admission;
+
+    /// <summary>
+    /// The bytes that Kestrel buffers for a socket in each direction before it applies backpressure. These buffers
+    /// cannot be metered, so they are small. The kernel has larger ones.
+    /// </summary>
+    public int SocketBufferBytes { get; init; } = 32 * 1024;
+
+    internal sealed class ListenerFactory(IOptionsFactory<SocketTransportOptions> options, ILoggerFactory loggerFactory)
+        : IConnectionListenerFactory,
+            IConnectionListenerFactorySelector
+    {
+        public bool CanBind(EndPoint endpoint) => endpoint is AdmittingEndPoint;
+
+        public async ValueTask<IConnectionListener> BindAsync(
+            EndPoint endpoint,
+            CancellationToken cancellationToken = default
+        )
+        {
+            var port = (AdmittingEndPoint)endpoint;
+            var sockets = options.Create(name: "");
+            sockets.MaxReadBufferSize = port.SocketBufferBytes;
+            sockets.MaxWriteBufferSize = port.SocketBufferBytes;
+
+            // Let each idle connection keep a 4 KiB read buffer. By default, Kestrel allocates the buffer only after
+            // data has arrived, which costs an extra system call for each message.
+            sockets.WaitForDataBeforeAllocatingBuffer = false;
+            var socketOptions = new OptionsWrapper<SocketTransportOptions>(sockets);
+            var factory = new SocketTransportFactory(socketOptions, loggerFactory);
+            return new Listener(await factory.BindAsync(endpoint, cancellationToken), port._admission);
+        }
+    }
+
+    private sealed class Listener(IConnectionListener sockets, ConnectionAdmission admission) : IConnectionListener
+    {
+        public EndPoint EndPoint => sockets.EndPoint;
+
+        public ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default) =>
+            admission.AcceptAsync(sockets, cancellationToken);
+
+        public ValueTask UnbindAsync(CancellationToken cancellationToken = default) =>
+            sockets.UnbindAsync(cancellationToken);
+
+        public ValueTask DisposeAsync() => sockets.DisposeAsync();
+    }
+}

@@ -1,0 +1,36 @@
+using Ordo.Protocol.V1;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Operations;
+
+/// <summary>Keeps a command out of the log if its sender lacks the <see cref="Command.ExtraPermission"/>.</summary>
+internal static class CommandAuthorization
+{
+    /// <summary>Returns null if the command may be submitted. The state machine repeats this check.</summary>
+    public static async ValueTask<OperationError?> CheckExtraPermissionAsync(this OperationCall call, Command command)
+    {
+        if (command.ExtraPermission is not var (permission, name))
+        {
+            return null;
+        }
+
+        if (call.Caller.CheckPermission(permission, name) is null)
+        {
+            return null;
+        }
+
+        // This member may have missed a grant, or the creation of the resource. A linearizable read waits for both.
+        var onlyConfirms = await call.ReadAsync<bool>(
+            command.RequiredPermission,
+            command.TargetName,
+            ReadLevel.Linearizable,
+            state => command.OnlyConfirms(state)
+        );
+        if (onlyConfirms.IsError)
+        {
+            return onlyConfirms.Error;
+        }
+
+        return onlyConfirms.Value ? null : call.Caller.CheckPermission(permission, name);
+    }
+}

@@ -1,0 +1,110 @@
+using System.Runtime.CompilerServices;
+using Ordo.Protocol.V1;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Operations;
+
+/// <summary>Follows a topic page by page, and waits for new messages at its end.</summary>
+/// <remarks>It does not read ahead, so a slow client holds one page. An idle client holds none.</remarks>
+internal sealed class Subscription(SubscribeRequest request, OperationCall call)
+{
+    private readonly MessageRead _read = MessageRead.From(request);
+    private bool _mustCreateConsumer;
+
+    public async IAsyncEnumerable<OperationResult<MessageFrame>> RunAsync(
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        var frame = await StartAsync();
+        if (frame.Value is { Messages.Count: 0 } start)
+        {
+            var cursor = new TopicCursor(start.TopicId, start.Next);
+            if (request.ConfirmStart)
+            {
+                yield return start;
+            }
+            else if (request.Next == 0 && _read.Consumer is null)
+            {
+                // The client expects no particular offset, so use 0, which means "the oldest available message". A
+                // fixed offset would fail the stream if retention deleted that message before the next read.
+                cursor = cursor with { NextOffset = 0 };
+            }
+
+            frame = await WaitForFrameAsync(cursor, _read.Limit, cancellation);
+        }
+
+        while (!frame.IsError)
+        {
+            if (!call.TryHoldReply(frame.Value))
+            {
+                frame = await ReadAgainWhenMemoryIsFreeAsync(frame.Value, cancellation);
+                continue;
+            }
+
+            if (_mustCreateConsumer && await _read.StoreConsumerOffsetAsync(GetStart(frame.Value), call) is { } error)
+            {
+                frame = error;
+                break;
+            }
+
+            _mustCreateConsumer = false;
+            var next = new TopicCursor(frame.Value.TopicId, frame.Value.Next);
+            yield return frame;
+            ReleaseSentFrame(frame.Value);
+            frame = await WaitForFrameAsync(next, _read.Limit, cancellation);
+        }
+
+        yield return frame;
+    }
+
+    private static TopicCursor GetStart(MessageFrame frame) => new(frame.TopicId, frame.Messages[0].Offset);
+
+    /// <summary>Returns the first page, or a frame with only the starting position if there is none yet.</summary>
+    private async Task<OperationResult<MessageFrame>> StartAsync()
+    {
+        var start = await _read.StartAsync(call);
+        if (start.IsError)
+        {
+            return start.Error;
+        }
+
+        var (cursor, page, _) = start.Value;
+        if (page is { Kind: TopicPageKind.TopicNotFound } && request.WaitForTopic && cursor.IsAtStartWithoutTopicId)
+        {
+            page = null;
+            _mustCreateConsumer = _read.Consumer is not null;
+        }
+
+        return page is null ? MessageOperations.ToEmptyFrame(cursor) : MessageOperations.ToFrame(page, _read.Topic);
+    }
+
+    private async Task<OperationResult<MessageFrame>> ReadAgainWhenMemoryIsFreeAsync(
+        MessageFrame frame,
+        CancellationToken cancellation
+    )
+    {
+        var start = GetStart(frame);
+        var count = frame.Messages.Count;
+        var bytes = call.GetReplyBytes(frame);
+        frame.Messages.Clear();
+        await call.Memory!.WaitAndHoldReplyAsync(bytes, call.Clock, cancellation);
+        return await WaitForFrameAsync(start, count, cancellation);
+    }
+
+    /// <summary>Empties a frame, because the front end's enumerators refer to it until the next one.</summary>
+    private void ReleaseSentFrame(MessageFrame frame)
+    {
+        // An in-process client has received this very object, and may still be using it.
+        if (call.Memory is { } memory)
+        {
+            frame.Messages.Clear();
+            memory.ReleaseReply();
+        }
+    }
+
+    private Task<OperationResult<MessageFrame>> WaitForFrameAsync(
+        TopicCursor cursor,
+        int limit,
+        CancellationToken cancellation
+    ) => (_read with { Cursor = cursor, Limit = limit }).WaitForFrameAsync(call, request.WaitForTopic, cancellation);
+}

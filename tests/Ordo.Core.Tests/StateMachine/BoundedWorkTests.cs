@@ -1,0 +1,286 @@
+using Ordo.Primitives;
+using Ordo.Replication;
+
+namespace Ordo.StateMachine.Tests;
+
+/// <summary>Tests that large commands either need little work, or pause without showing a partial effect.</summary>
+public sealed class BoundedWorkTests
+{
+    private const int BatchSize = 1000;
+    private const int RecordCount = 200 * BatchSize;
+    private const int NodeCount = 20;
+
+    private static readonly PublishCommand PublishBatch = new(
+        "t",
+        [.. Enumerable.Repeat(new MessageContent(new byte[1]), BatchSize)]
+    );
+
+    private static readonly DateOnly Date = new(2026, 1, 1);
+
+    private readonly StateMachineDriver _driver = new();
+
+    [Theory]
+    [InlineData("/", CommandStatus.Ok)]
+    [InlineData("/missing", CommandStatus.NodeNotFound)]
+    public void A_transaction_pauses_invisibly(string checkedPath, CommandStatus expected)
+    {
+        var creations = Enumerable.Repeat(new CreateNode("/", null, IsSequential: true), NodeCount);
+        var command = new UpdateTreeCommand([.. creations, new CheckNode(checkedPath)], AclIdentity.Anyone);
+
+        Assert.Equal((expected, NodeCount), ApplyWithPauses(command));
+    }
+
+    [Fact]
+    public void Closing_a_lease_pauses_invisibly() =>
+        Assert.Equal((CommandStatus.Ok, NodeCount), ApplyWithPauses(new CloseLeaseCommand(CreateEphemerals())));
+
+    [Fact]
+    public void Only_an_expiry_that_takes_effect_pauses()
+    {
+        var lease = CreateEphemerals();
+        _driver.RenewLeases(lease);
+        var renewal = _driver.State.Position;
+
+        Assert.Equal((CommandStatus.Ok, 0), ApplyWithPauses(new ExpireLeaseCommand(lease, RenewalPosition: lease)));
+        Assert.Equal((CommandStatus.Ok, NodeCount), ApplyWithPauses(new ExpireLeaseCommand(lease, renewal)));
+    }
+
+    [Fact]
+    public void A_sweep_pauses_invisibly()
+    {
+        var create = new CreateNode("/", null, NodeLifetime.Ttl, IsSequential: true, TtlMs: 1);
+        _driver.ChangeTree([.. Enumerable.Repeat(create, NodeCount)]);
+        _driver.ClusterTimeMs++;
+
+        Assert.Equal((CommandStatus.Ok, NodeCount), ApplyWithPauses(new SweepTreeCommand()));
+    }
+
+    [Fact]
+    public void The_draft_of_a_rejected_command_is_discarded()
+    {
+        var close = new CloseLeaseCommand(CreateEphemerals(), new ConnectionWrite(ConnectionId: 99, Number: 1));
+
+        Assert.Equal(CommandStatus.StaleConnection, ApplyWithPauses(close).Status);
+        ApplyWithPauses(new SweepTreeCommand());
+        Assert.Equal(NodeCount, _driver.State.Tree.GetEphemerals(close.LeaseId).Count);
+    }
+
+    [Fact]
+    public void The_verdict_of_an_ACL_is_not_reused_for_another_permission_or_sender()
+    {
+        var reader = new AclIdentity(["a:b"]);
+        _driver.ChangeTree(new CreateNode("/a", null, Acl: [new(NodePermissions.Read, AclEntry.DigestScheme, "a:b")]));
+
+        var result = _driver.Apply(new UpdateTreeCommand([new CheckNode("/a"), new SetNodeData("/a", null)], reader));
+
+        Assert.Equal(new FailedTreeOperation(1), result.Payload);
+        Assert.Equal(CommandStatus.NodeAccessDenied, _driver.UpdateTree(new CheckNode("/a")).Status);
+    }
+
+    [Theory]
+    [InlineData(10_011)]
+    [InlineData(TreeRules.MaxOperations)]
+    public void Deletions_that_fill_a_ZooKeeper_packet_are_valid(int count)
+    {
+        const int packetBytes = 1024 * 1024;
+        const int bytesBesidesPath = 17;
+        var delete = new DeleteNode("/".PadRight((packetBytes / count) - bytesBesidesPath, 'x'));
+
+        Assert.Null(new UpdateTreeCommand([.. Enumerable.Repeat(delete, count)], AclIdentity.Anyone).Validate());
+    }
+
+    [Fact]
+    public void A_large_archive_fits_in_one_step()
+    {
+        _driver.Apply(new CreateRegisterCommand("r", "R{id}", new PeriodRule(PeriodKind.None)));
+        FillAsTwoUsers(new IssueNumbersCommand("r", Date, BatchSize));
+
+        AssertFitsInOneStep(new ArchiveNumbersCommand("r", "", _driver.State.Position - 1), QuotaResource.Registers);
+        Assert.Equal(BatchSize, _driver.State.Quotas.GetUsage(QuotaResource.Registers).RecordCount);
+    }
+
+    [Fact]
+    public void An_archive_pauses_invisibly_after_each_period_number_and_void()
+    {
+        const int periodCount = 5;
+        CreateDailyRegister("{series}/");
+        for (var i = 0; i < periodCount; i++)
+        {
+            var ids = _driver.Apply(new IssueNumbersCommand("r", Date, Series: $"S{i}")).Ids;
+            AssertOk(new VoidNumberCommand("r", ids.Template!.Format(1), "unused"));
+        }
+
+        var archive = new ArchiveNumbersCommand("r", "", _driver.State.Position);
+        var outdated = new ArchiveNumbersCommand("r", "", _driver.State.Position - 1);
+        var later = _driver.Apply(new IssueNumbersCommand("r", Date, Series: "S0")).Ids;
+        AssertOk(new VoidNumberCommand("r", later.Template!.Format(2), "unused"));
+
+        Assert.Equal(CommandStatus.RegisterChanged, ApplyWithPauses(outdated).Status);
+        Assert.Equal((CommandStatus.Ok, 3 * periodCount), ApplyWithPauses(archive));
+        Assert.Equal(1, _driver.State.Registers.RetainedNumberCount);
+        Assert.Equal(1, _driver.State.Registers.DescribeRegister("r")!.Periods.Sum(period => period.VoidedCount));
+        Assert.Equal(_driver.Restart().State.Quotas.TotalUsedBytes, _driver.State.Quotas.TotalUsedBytes);
+    }
+
+    [Fact]
+    public void A_period_has_a_limited_number_of_voids()
+    {
+        _driver.Apply(new CreateRegisterCommand("r", "R{id}", new PeriodRule(PeriodKind.None)));
+        FillAsTwoUsers(new IssueNumbersCommand("r", Date, BatchSize));
+        for (var id = 1; id <= RegisterRules.MaxVoidedNumbersPerPeriod; id++)
+        {
+            AssertOk(new VoidNumberCommand("r", $"R{id}", "unused"));
+        }
+
+        var result = _driver.Apply(new VoidNumberCommand("r", $"R{RecordCount}", "unused"));
+        Assert.Equal(CommandStatus.TooManyVoidedNumbers, result.Status);
+    }
+
+    [Theory]
+    [InlineData(RegisterRules.MaxFormatHistory - 2, CommandStatus.Ok)]
+    [InlineData(RegisterRules.MaxFormatHistory - 1, CommandStatus.FormatLimitExceeded)]
+    [InlineData(RegisterRules.MaxFormatHistory + 1, CommandStatus.FormatLimitExceeded)]
+    public void Void_periods_cannot_extend_the_format_history_without_limit(int periodCount, CommandStatus expected)
+    {
+        CreateDailyRegister("A");
+        for (var i = 0; i < periodCount; i++)
+        {
+            var ids = _driver.Apply(new IssueNumbersCommand("r", Date.AddDays(i))).Ids;
+            AssertOk(new VoidNumberCommand("r", ids.Template!.Format(1), "unused"));
+        }
+
+        Assert.Equal(expected, _driver.Apply(new ChangeFormatCommand("r", "B{yyyy}{MM}{dd}-{id}")).Status);
+    }
+
+    [Fact]
+    public void Closing_a_lease_with_the_most_locks_fits_in_one_step()
+    {
+        var lease = _driver.GrantLease();
+        for (var i = 0; i < LockRules.MaxClaimsPerLease; i++)
+        {
+            AssertOk(new AcquireLockCommand($"lock{i}", lease));
+        }
+
+        Assert.Equal(CommandStatus.TooManyLockClaims, _driver.Apply(new AcquireLockCommand("more", lease)).Status);
+        AssertOk(new AcquireLockCommand("lock0", lease));
+        AssertFitsInOneStep(new CloseLeaseCommand(lease), QuotaResource.Locks);
+    }
+
+    [Fact]
+    public void Skipped_messages_count_against_a_quota_until_they_are_removed()
+    {
+        FillAsTwoUsers(PublishBatch);
+        var user = _driver.CreateOrUpdateUserWithPermission("c", Permission.Admin, quotaPercent: 25);
+
+        var rejection = Enumerable
+            .Range(1, RecordCount)
+            .Select(offset => _driver.ApplyAs(user.TokenPrincipal, new SkipMessageCommand("t", offset)))
+            .First(result => result.Status != CommandStatus.Ok);
+
+        Assert.Equal(new ExceededQuota(QuotaResource.Consumers, QuotaScope.User).ToResult(), rejection);
+        AssertFitsInOneStep(new TrimTopicCommand("t", BatchSize), QuotaResource.Consumers);
+        AssertFitsInOneStep(new RemoveTopicCommand("t"), QuotaResource.Consumers);
+    }
+
+    [Fact]
+    public void A_topic_can_be_described_without_its_other_consumers()
+    {
+        AssertOk(PublishBatch);
+        AssertOk(new SetConsumerOffsetCommand("t", "a", 1));
+        AssertOk(new SetConsumerOffsetCommand("t", "b", 2));
+
+        var topic = _driver.State.Topics.Find("t", ["b", "missing"])!;
+
+        Assert.Equal(KeyValuePair.Create("b", 2L), Assert.Single(topic.NextOffsetByConsumer));
+    }
+
+    [Fact]
+    public void Large_trims_fit_in_one_step()
+    {
+        FillAsTwoUsers(PublishBatch);
+
+        AssertFitsInOneStep(new TrimTopicCommand("t", RecordCount / 2), QuotaResource.Messages);
+        AssertFitsInOneStep(new UpdateRetentionCommand("t", MaxMessages: 1), QuotaResource.Messages);
+        Assert.Equal(RecordCount, Assert.Single(_driver.State.Topics.ReadPage("t", default)!.Messages).Offset);
+    }
+
+    [Fact]
+    public void Trimming_to_a_much_lower_quota_fits_in_one_step()
+    {
+        const int quotaBytes = 100_000;
+        FillAsTwoUsers(PublishBatch);
+        _driver.Apply(new CheckpointPartCommand("t", UploadId: 1, PartIndex: 0, new byte[1]));
+        _driver.Apply(new SealCheckpointCommand("t", UploadId: 1, PartCount: 1, RecordCount));
+        _driver.SetTopicQuota(quotaBytes);
+
+        AssertFitsInOneStep(new PublishCommand("t", [new MessageContent(new byte[1])]), QuotaResource.Messages);
+        Assert.InRange(_driver.State.Quotas.GetUsage(QuotaResource.Messages).MemoryBytes, quotaBytes - 64, quotaBytes);
+    }
+
+    private void AssertOk(Command command) => Assert.Equal(CommandStatus.Ok, _driver.Apply(command).Status);
+
+    private void CreateDailyRegister(string prefix)
+    {
+        _driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.ExtendedFormats));
+        AssertOk(new CreateRegisterCommand("r", prefix + "{yyyy}{MM}{dd}-{id}", new PeriodRule(PeriodKind.Day)));
+    }
+
+    private ulong CreateEphemerals()
+    {
+        var lease = _driver.GrantLease();
+        var create = new CreateNode("/", null, NodeLifetime.Ephemeral, IsSequential: true);
+        _driver.Apply(new UpdateTreeCommand([.. Enumerable.Repeat(create, NodeCount)], AclIdentity.Anyone, lease));
+        return lease;
+    }
+
+    private void FillAsTwoUsers(Command batch)
+    {
+        _driver.CreateOrUpdateUserWithPermission("a", Permission.Admin);
+        _driver.CreateOrUpdateUserWithPermission("b", Permission.Write);
+        for (var i = 0; i < RecordCount / BatchSize; i++)
+        {
+            var user = _driver.State.AccessControl.Users[i % 2];
+            Assert.Equal(CommandStatus.Ok, _driver.ApplyAs(user.CertificatePrincipal, batch).Status);
+        }
+    }
+
+    /// <summary>Also compares the hash and the usage with those that a restart computes from the records.</summary>
+    private void AssertFitsInOneStep(Command command, QuotaResource resource)
+    {
+        var state = _driver.State;
+        var workBefore = state.WorkDone;
+        Assert.Equal(CommandStatus.Ok, _driver.Apply(command).Status);
+        Assert.InRange(state.WorkDone - workBefore, 1, MemberOptions.DefaultMaxWorkPerStep);
+
+        var restarted = _driver.Restart().State;
+        Assert.Equal(restarted.Hash, state.Hash);
+        foreach (var user in state.AccessControl.Users)
+        {
+            Assert.Equal(restarted.Quotas.GetUsage(resource, user), state.Quotas.GetUsage(resource, user));
+        }
+    }
+
+    /// <summary>Pauses a command as often as possible, and compares the effect with that of a single call.</summary>
+    private (CommandStatus Status, int PauseCount) ApplyWithPauses(Command command)
+    {
+        var state = _driver.State;
+        var snapshot = state.ToSnapshotBytes();
+        var reference = _driver.Restart();
+        var member = new MemberId(1);
+        var origin = new Origin(member, Incarnation: 1, state.GetLastAppliedCommandId(member).Number + 1);
+        var entry = _driver.EncodeCommand(origin, command);
+        var events = new List<StateEvent>();
+        var pauseCount = 0;
+        while (state.TryApply(entry, workLimit: 0, events) is null)
+        {
+            pauseCount++;
+            Assert.Equal(snapshot, state.ToSnapshotBytes());
+            Assert.Empty(events);
+        }
+
+        var result = reference.State.Apply(entry, reference.Events).Result;
+        Assert.Equal(reference.State.Hash, state.Hash); // The hash also covers the result.
+        Assert.Equal(reference.Events, events);
+        return (result.Status, pauseCount);
+    }
+}

@@ -1,0 +1,206 @@
+using System.Globalization;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Ordo.Client;
+using Ordo.Server.Access;
+using Ordo.Server.Operations;
+using Ordo.Server.Tests.Hosting;
+using static Ordo.Server.Tests.Access.TestUsers;
+using static Ordo.Server.Tests.Http.LockRequests;
+using V1 = Ordo.Protocol.V1;
+
+namespace Ordo.Server.Tests.Access;
+
+/// <summary>Tests what a user with limited permissions can do to consumers, checkpoints and the log.</summary>
+[Kind(TestKind.RealTime)]
+public sealed class TopicAccessTests : IAsyncLifetime
+{
+    private readonly TestCluster _cluster = new(1);
+    private TestApiClient _api = null!;
+    private (string, string) _admin;
+    private (string, string) _app;
+
+    private static CancellationToken TestToken => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
+    {
+        await _cluster.StartMemberAsync(1);
+        _api = _cluster.CreateApiClient(1);
+        _admin = await CreateUserAndGetAuthHeaderAsync(_api, "root", "admin");
+        _app = await CreateUserAndGetAuthHeaderAsync(_api, "app", "read", _admin);
+        await GrantWriteAsync("orders/billing");
+        for (var i = 0; i < 3; i++)
+        {
+            await _api.SendAsync("POST", "/v1/topics/orders/messages", "order", "text/plain", _admin);
+        }
+
+        AssertNoContent(await _api.PutAsync("/v1/topics/orders/readers/billing2", """{"next":1}""", _admin));
+    }
+
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+
+    [Theory]
+    [InlineData("PUT", "topics/orders/readers/billing2", """{"next":2}""", "'write' permission on 'orders/billing2'")]
+    [InlineData("DELETE", "topics/orders/readers/billing2", null, "'write' permission on 'orders/billing2'")]
+    [InlineData("GET", "topics/orders/messages?consumer=billing2&from=2", null, "on 'orders/billing2'")]
+    [InlineData("GET", "topics/orders/messages?consumer=new", null, "on 'orders/new'")]
+    [InlineData("PUT", "topics/own.events", "{}", "'admin' permission on 'own.events'")]
+    [InlineData("PUT", "sequences/own.ids", "{}", "'admin' permission on 'own.ids'")]
+    [InlineData("PUT", "sequences/own.bills", """{"format":"B{id}"}""", "'admin' permission on 'own.bills'")]
+    public async Task A_forbidden_request_stays_out_of_the_log(string method, string path, string? body, string advice)
+    {
+        // Send several requests, because the member can add an entry of its own in the meantime.
+        const int RequestCount = 10;
+        var before = await GetPositionAsync();
+
+        for (var i = 0; i < RequestCount; i++)
+        {
+            var response = await _api.SendAsync(method, $"/v1/{path}", body, "application/json", _app);
+            AssertError(403, "forbidden", response);
+            Assert.Contains(advice, (string)response.BodyJson["detail"]!, StringComparison.Ordinal);
+        }
+
+        Assert.InRange(await GetPositionAsync(), before, before + RequestCount - 1);
+    }
+
+    [Fact]
+    public async Task A_user_can_use_its_consumer_and_confirm_an_existing_topic()
+    {
+        AssertOk(await _api.SendAsync("GET", "/v1/topics/orders/messages?consumer=billing", headers: _app));
+        AssertNoContent(await _api.PutAsync("/v1/topics/orders/readers/billing", """{"next":2}""", _app));
+        AssertNoContent(await _api.DeleteAsync("/v1/topics/orders/readers/billing", _app));
+
+        await _api.PutAsync("/v1/topics/own.events", "{}", _admin);
+        AssertOk(await _api.PutAsync("/v1/topics/own.events", "{}", _app));
+    }
+
+    [Fact]
+    public async Task A_subscription_for_a_forbidden_consumer_delivers_nothing()
+    {
+        using var channel = GrpcChannel.ForAddress(_api.BaseAddress);
+        using var call = new V1.Topics.TopicsClient(channel).Subscribe(
+            new V1.SubscribeRequest { Topic = "orders", Consumer = "billing2" },
+            [new("authorization", "Bearer token-of-app")],
+            cancellationToken: TestToken
+        );
+
+        var failure = await Assert.ThrowsAsync<RpcException>(() => call.ResponseStream.MoveNext(TestToken));
+
+        Assert.Equal(StatusCode.PermissionDenied, failure.StatusCode);
+    }
+
+    [Fact]
+    public async Task Even_a_short_read_of_the_client_reports_a_forbidden_consumer()
+    {
+        var topic = _cluster.CreateClient(1, "token-of-app").GetTopic("orders");
+
+        var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
+            await topic.ReadAsync("billing2", TestToken).Take(2).CountAsync(TestToken)
+        );
+
+        Assert.Equal(OrdoErrorCode.Forbidden, rejection.ErrorCode);
+    }
+
+    [Fact]
+    public async Task A_hosted_consumer_waits_for_its_permission_without_repeating_a_message()
+    {
+        await GrantWriteAsync("orders:consumer:billing");
+        var handler = new RecordingHandler();
+        var client = _cluster.CreateClient(1, "token-of-app");
+        var builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        var options = new TopicConsumerOptions
+        {
+            Lock = new LockOptions { Ttl = TimeSpan.FromHours(1) },
+            RetryDelay = TimeSpan.FromMilliseconds(5),
+        };
+        builder.Services.AddSingleton<IOrdoClient>(client).AddSingleton(handler);
+        builder.Services.AddTopicConsumer<RecordingHandler>("orders", "billing", options);
+        using var host = builder.Build();
+        await host.StartAsync(TestToken);
+        var health = host.Services.GetRequiredService<HealthCheckService>();
+        await Eventually.TrueAsync("the consumer reports the failure", async () =>
+            (await health.CheckHealthAsync(TestToken)).Status == HealthStatus.Degraded
+        );
+
+        await GrantWriteAsync("orders/billing");
+
+        await _cluster.Clock.RunUntilAsync(handler.Finished.Task);
+        await host.StopAsync(TestToken);
+        Assert.Equal([1, 2, 3], handler.Offsets);
+        await _api.HoldLockAsync("orders:consumer:billing", _app);
+    }
+
+    [Fact]
+    public async Task Waiting_for_a_lock_does_not_reveal_the_leases_of_other_users()
+    {
+        var (lease, _) = await _api.HoldLockAsync("secret", _admin);
+        using var channel = GrpcChannel.ForAddress(_api.BaseAddress);
+
+        var failure = await Assert.ThrowsAsync<RpcException>(async () =>
+            await new V1.Locks.LocksClient(channel).WaitAsync(
+                new V1.WaitForLockRequest
+                {
+                    Name = "own.job",
+                    Lease = ulong.Parse(lease, CultureInfo.InvariantCulture),
+                },
+                [new("authorization", "Bearer token-of-app")],
+                cancellationToken: TestToken
+            )
+        );
+
+        Assert.Equal(CommandErrors.LeaseNotFound.Message, failure.Status.Detail);
+    }
+
+    [Fact]
+    public async Task A_stalled_download_does_not_keep_a_replaced_checkpoint()
+    {
+        var topic = _cluster.CreateClient(1, "token-of-root").GetTopic("orders");
+        var threeParts = new byte[(2 * StateMachine.TopicRules.MaxCheckpointPartBytes) + 1];
+        await topic.SaveCheckpointAsync(new TopicCheckpoint(1, threeParts, TopicId: 0), TestToken);
+        var host = new OperationHost(_cluster.GetHost(1), Eventually.DefaultTimeout, TestToken);
+        var call = new OperationCall(host, Caller.System, DateTime.MaxValue);
+        await using var parts = CheckpointOperations
+            .DownloadCheckpoint.ExecuteAsync(new V1.GetTopicRequest { Name = "orders" }, call, TestToken)
+            .GetAsyncEnumerator(TestToken);
+        Assert.True(await parts.MoveNextAsync());
+
+        // A topic keeps two checkpoints, so the download survives one newer checkpoint.
+        await topic.SaveCheckpointAsync(new TopicCheckpoint(2, new byte[1], TopicId: 0), TestToken);
+        Assert.True(await parts.MoveNextAsync());
+        Assert.Equal(threeParts.Length, parts.Current.Value?.TotalBytes);
+
+        await topic.SaveCheckpointAsync(new TopicCheckpoint(3, new byte[1], TopicId: 0), TestToken);
+        Assert.True(await parts.MoveNextAsync());
+        Assert.Equal(OrdoErrorCode.CheckpointNotFound, parts.Current.Error?.Code);
+    }
+
+    private async Task GrantWriteAsync(string name)
+    {
+        var permissions = $$"""{"read":["orders"],"write":["own.","{{name}}"]}""";
+        AssertOk(await _api.PutAsync("/v1/access/app", permissions, _admin));
+    }
+
+    private async Task<ulong> GetPositionAsync() =>
+        (await _cluster.GetHost(1).ReadAsync(state => state.Position, local: false, Eventually.DefaultTimeout)).Value;
+
+    private sealed class RecordingHandler : ITopicMessageHandler
+    {
+        public List<long> Offsets { get; } = [];
+
+        public TaskCompletionSource Finished { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task HandleAsync(TopicMessage message, CancellationToken cancellationToken)
+        {
+            Offsets.Add(message.Offset);
+            if (message.Offset == 3)
+            {
+                Finished.TrySetResult();
+            }
+
+            return Task.CompletedTask;
+        }
+    }
+}
