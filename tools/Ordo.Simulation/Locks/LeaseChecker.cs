@@ -43,6 +43,12 @@ internal sealed class LeaseChecker(FullTtlChecker fullTtlChecker, SimulationCoun
                 var id = execution.Result.GetPayload<GrantedLease>().LeaseId;
                 _leases.Add(id, new Lease(grant.TtlMs, grant.PasswordHash, renewal, ConnectionId: execution.Position));
                 break;
+            case GrantLeaseWithIdCommand grant:
+                _leases.Add(
+                    grant.LeaseId,
+                    new Lease(grant.TtlMs, grant.PasswordHash, renewal, ConnectionId: execution.Position)
+                );
+                break;
             case RenewLeasesCommand renew:
                 OnRenew(renew, execution.Result.GetPayload<RenewedLeases>(), renewal);
                 break;

@@ -90,7 +90,13 @@ internal sealed class TreeClient : SimulatedClient
 
         World.Checkers.LockCheckers!.LeaseChecker.OnReportedAsEnded(_leaseId);
         _watchChecker = CreateWatchChecker();
-        Submit(new GrantLeaseCommand(TtlMs, _passwordHash), OnAttached);
+
+        // A client that authenticates after its handshake already has a random session ID.
+        var randomId = LeaseRules.MinRandomId + (Random.NextUInt64() % LeaseRules.MinRandomId);
+        Command grant = Random.NextBool(0.5)
+            ? new GrantLeaseWithIdCommand(randomId, TtlMs, _passwordHash)
+            : new GrantLeaseCommand(TtlMs, _passwordHash);
+        Submit(grant, OnAttached);
     }
 
     private void OnAttached(CommandResult result, ulong connectionId)
