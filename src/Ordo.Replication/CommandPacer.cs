@@ -41,7 +41,7 @@ internal sealed class CommandPacer(MemberId self, bool isEnabled)
     /// <summary>The command that earlier steps have begun to apply.</summary>
     private (Instant StartedAt, long Work)? _unfinished;
 
-    /// <summary>The oversized command that this step has finished. Only the next step can tell its duration.</summary>
+    /// <summary>The oversized command that this step has finished. Only the next step knows its duration.</summary>
     private (Instant StartedAt, MemberId Origin)? _finished;
 
     public LagDetector Lag { get; } = new();

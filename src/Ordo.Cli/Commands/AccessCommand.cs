@@ -227,7 +227,7 @@ internal static partial class AccessCommand
     private static string FormatPrefixes(IEnumerable<string> prefixes) =>
         string.Join(' ', prefixes.Select(FormatPrefix));
 
-    /// <remarks>A path or consumer gets no asterisk, because it is no prefix. /app does not match /apple.</remarks>
+    /// <remarks>A path or consumer gets no asterisk, since it is not a prefix. /app does not match /apple.</remarks>
     private static string FormatPrefix(string prefix) =>
         LineSanitizer.Sanitize(prefix) switch
         {

@@ -76,7 +76,7 @@ internal sealed class CallAdmissionMiddleware(RequestDelegate next, AdmissionCon
         bool isAdmitted;
         if (flow == admission.Anonymous || flow == admission.HealthChecks)
         {
-            // Strangers share these flows, and one of them could fill the pool with calls that never end. A new call
+            // Anonymous callers share these flows. One could fill the pool with calls that never end. A new call
             // therefore evicts the oldest call of the busiest address. Rounding makes all ordinary calls equally large.
             reservation = flow.Memory.Open(context.GetCaller().Address ?? IPAddress.None);
             reservation.Add(bytes - (bytes % (CallMemory.BaseBytes / 4)));

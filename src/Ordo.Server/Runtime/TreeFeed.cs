@@ -78,7 +78,7 @@ internal sealed class TreeFeed(long heapBytes) : IStateListener
         _queuedBytes += bytes;
     }
 
-    /// <summary>Tells the subscribers about new batches, and removes those that all of them have read.</summary>
+    /// <summary>Notifies the subscribers of new batches, and removes those that all of them have read.</summary>
     private void Distribute(LinkedListNode<ChangeBatch>? firstNew)
     {
         while (_queuedBytes > MaxBytes)

@@ -120,7 +120,7 @@ internal sealed class WaitingReadCompletionSource<T> : TaskCompletionSource<Read
 
     public IStateReadCallback Callback { get; }
 
-    /// <summary>Ends the wait. This object stays in its list for a while, so it lets go of the request.</summary>
+    /// <summary>Ends the wait. This object stays in its list for a while, so it releases the request.</summary>
     public void Cancel(CancellationToken token)
     {
         _read = null;

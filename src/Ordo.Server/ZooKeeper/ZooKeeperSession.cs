@@ -225,7 +225,7 @@ internal sealed class ZooKeeperSession(
         return Id == 0 || IsResumed;
     }
 
-    /// <remarks>The session of a revoked user counts as expired, because nobody can attach to it.</remarks>
+    /// <remarks>The session of a revoked user counts as expired, because no client can attach to it.</remarks>
     private LeaseState? FindResumableLease(IStateView state, ulong id) =>
         state.Leases.Find(id) is { } lease
         && lease.CanBeResumedWith(_passwordHash)

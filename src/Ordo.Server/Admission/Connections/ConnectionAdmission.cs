@@ -8,7 +8,7 @@ namespace Ordo.Server.Admission;
 
 /// <summary>Shares connection slots, and the memory and CPU time that Kestrel spends outside of calls.</summary>
 /// <remarks>
-/// A new connection always gets a slot, because nobody knows yet who is connecting. Anonymous connections use the slots
+/// A new connection always gets a slot, because its user is not known yet. Anonymous connections use the slots
 /// that users leave free, and displace only each other. The client ports and the peer port have separate instances.
 /// </remarks>
 internal sealed partial class ConnectionAdmission

@@ -8,7 +8,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
 namespace Ordo.Server.Admission;
 
-/// <summary>Tells an <see cref="AdmittedConnection"/> what only the HTTP layer knows.</summary>
+/// <summary>Reports to an <see cref="AdmittedConnection"/> what only the HTTP layer knows.</summary>
 internal static class ConnectionMiddleware
 {
     /// <summary>The memory of a header field, apart from its characters.</summary>

@@ -28,7 +28,7 @@ internal abstract class UnaryOperation<TRequest, TReply>(ServiceDescriptor servi
 
     public sealed override void Accept(IOperationVisitor visitor) => visitor.Visit(this);
 
-    /// <summary>Reserves memory for the reply. If that fails, the client is told to repeat the request.</summary>
+    /// <summary>Reserves memory for the reply. If that fails, the client must repeat the request.</summary>
     protected virtual bool TryHoldReply(TReply reply, OperationCall call) => call.TryHoldReply(reply);
 
     protected abstract ValueTask<OperationResult<TReply>> ExecuteCoreAsync(TRequest request, OperationCall call);

@@ -22,7 +22,7 @@ internal readonly record struct Answer(Verdict Verdict, long Bytes = 0, int Code
 /// <summary>A connection that sends encoded requests concurrently, and decodes only the status of a reply.</summary>
 internal abstract class HostileConnection : IDisposable
 {
-    /// <summary>Receives the bytes that nobody looks at, so all connections can share it.</summary>
+    /// <summary>Receives the bytes that are discarded, so all connections can share it.</summary>
     protected static readonly byte[] Discarded = new byte[65_536];
 
     /// <summary>Creates a connection for requests of the same role and protocol. It connects on first use.</summary>
