@@ -1,5 +1,6 @@
 using System;
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace Ordo.Primitives;
@@ -26,6 +27,7 @@ public ref struct ByteReader(ReadOnlySpan<byte> bytes)
     public void MarkFailed() => HasFailed = true;
 
     /// <summary>Reads <paramref name="count"/> bytes. Fails and returns an empty span if too few remain.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ReadOnlySpan<byte> ReadBytes(int count)
     {
         if (HasFailed || count < 0 || RemainingBytes < count)
@@ -39,6 +41,7 @@ public ref struct ByteReader(ReadOnlySpan<byte> bytes)
         return span;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public byte ReadByte() => ReadBytes(1) is [var value] ? value : (byte)0;
 
     /// <summary>Reads a byte that must be 0 or 1.</summary>
@@ -54,6 +57,7 @@ public ref struct ByteReader(ReadOnlySpan<byte> bytes)
     public ulong ReadUInt64() => ReadBytes(8) is { Length: 8 } span ? BinaryPrimitives.ReadUInt64LittleEndian(span) : 0;
 
     /// <summary>Reads an unsigned LEB128 number. Fails if it exceeds 10 bytes or 64 bits.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ulong ReadVarUInt64()
     {
         if (!HasFailed && Position < _bytes.Length && _bytes[Position] < 0x80)
@@ -61,6 +65,11 @@ public ref struct ByteReader(ReadOnlySpan<byte> bytes)
             return _bytes[Position++]; // Most numbers fit in one byte.
         }
 
+        return ReadMultibyteVarUInt64();
+    }
+
+    private ulong ReadMultibyteVarUInt64()
+    {
         ulong value = 0;
         var position = Position;
         for (var shift = 0; shift < 64 && position < _bytes.Length && !HasFailed; shift += 7)

@@ -46,6 +46,7 @@ public sealed class ByteWriter(int capacity = 256)
     public void WriteUInt64(ulong value) => BinaryPrimitives.WriteUInt64LittleEndian(AppendSpan(8), value);
 
     /// <summary>Writes an unsigned number in 1 to 10 bytes (LEB128): small numbers are short.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void WriteVarUInt64(ulong value)
     {
         if (value < 0x80)
@@ -54,6 +55,11 @@ public sealed class ByteWriter(int capacity = 256)
             return;
         }
 
+        WriteMultibyteVarUInt64(value);
+    }
+
+    private void WriteMultibyteVarUInt64(ulong value)
+    {
         const int maxLength = 10;
         var bytes = AppendSpan(maxLength);
         var count = 0;

@@ -1,4 +1,6 @@
 using System.ComponentModel;
+using System.Numerics;
+using System.Runtime.InteropServices;
 using System.Text.Json.Serialization;
 using System.Text.Unicode;
 using Google.Protobuf;
@@ -274,13 +276,21 @@ internal sealed record MessageResponse(
     public static long EstimateBytes(Message message)
     {
         const int FieldBytes = 120;
-        var bytes = FieldBytes + message.Type.Length + (message.Data.Length * 4L / 3);
-        foreach (var value in IsTextContentType(message.Type) ? message.Data.Span : [])
+        var escapedCount = IsTextContentType(message.Type) ? CountUnprintableBytes(message.Data.Span) : 0;
+        return FieldBytes + message.Type.Length + (message.Data.Length * 4L / 3) + (5L * escapedCount);
+    }
+
+    /// <remarks>This runs before a reply is admitted, so it must cost much less than sending the reply.</remarks>
+    private static int CountUnprintableBytes(ReadOnlySpan<byte> data)
+    {
+        var (first, last) = (new Vector<byte>((byte)' '), new Vector<byte>((byte)'~'));
+        var count = data.Length % Vector<byte>.Count; // The few bytes after the last vector are not examined.
+        foreach (var bytes in MemoryMarshal.Cast<byte, Vector<byte>>(data))
         {
-            bytes += value is < (byte)' ' or > (byte)'~' ? 5 : 0;
+            count += Vector.CountWhereAllBitsSet(Vector.LessThan(bytes, first) | Vector.GreaterThan(bytes, last));
         }
 
-        return bytes;
+        return count;
     }
 
     private static bool IsTextContentType(string type)

@@ -125,7 +125,7 @@ public sealed class CallAdmissionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Subscribers_take_turns_with_a_large_message_and_then_let_go_of_it()
+    public async Task Subscribers_take_turns_with_a_large_message_and_then_release_it()
     {
         var subscribe = new SubscribeRequest
         {

@@ -89,8 +89,8 @@ internal sealed class Prober(HostileCluster cluster) : IDisposable
         var before = _metrics ?? await _admin.GetMetricsAsync();
 
         // Only HTTP has requests that wait on purpose.
-        var patienceMs = payload is HttpPayload ? 100 + (payload.Bytes.Length / 1_000) : 2_000;
-        var answer = await connection.SendAsync(payload, TimeSpan.FromMilliseconds(patienceMs));
+        var timeoutMs = payload is HttpPayload ? 100 + (payload.Bytes.Length / 1_000) : 2_000;
+        var answer = await connection.SendAsync(payload, TimeSpan.FromMilliseconds(timeoutMs));
         var after = await _admin.GetMetricsAsync();
         _metrics = after;
         if (!connection.IsUsableAfter(answer))

@@ -67,20 +67,19 @@ public sealed record UpdateTreeCommand(
         // Stop once the command counts as expensive, so that the estimate itself stays cheap.
         for (var i = 0; i < Operations.Count && work < CommandWork.Expensive; i++)
         {
-            var storedBytes = Operations[i] switch
+            var path = Operations[i].Path;
+            work += Operations[i] switch
             {
-                // This operation copies the node, which a command that is not applied yet may have enlarged.
-                SetNodeAcl => TreeRules.MaxDataBytes,
-                SetNodeData or DeleteNode => state.Tree.Find(Operations[i].Path)?.Data.Length ?? 0,
+                // This operation rewrites the whole node, which a command that is not applied yet may have enlarged.
+                SetNodeAcl => CommandWork.ForPayload(TreeRules.MaxDataBytes),
+                SetNodeData or DeleteNode => CommandWork.ForStoredData(state.Tree.Find(path)?.Data.Length ?? 0),
                 _ => 0,
             };
             if (state.Tree.RestrictedNodeCount > 0)
             {
                 // A change records the ACLs on its path.
-                storedBytes += TreeRules.MaxAclBytes * Math.Min(Operations[i].Path.Count('/'), TreePath.MaxDepth);
+                work += CommandWork.ForStoredData(TreeRules.MaxAclBytes * Math.Min(path.Count('/'), TreePath.MaxDepth));
             }
-
-            work += CommandWork.ForStoredData(storedBytes);
         }
 
         return work;

@@ -124,11 +124,11 @@ internal sealed class Attacker(Scene scene)
 
     private async Task KeepSendingAsync(HostileConnection connection, HostileRequest[] mix, Behavior behavior)
     {
-        var patience = behavior == Behavior.Cancel ? TimeSpan.FromMilliseconds(20) : Timeout.InfiniteTimeSpan;
+        var timeout = behavior == Behavior.Cancel ? TimeSpan.FromMilliseconds(20) : Timeout.InfiniteTimeSpan;
         while (true)
         {
             var payload = mix[Interlocked.Increment(ref _sentCount) % mix.Length].Payload;
-            var answer = await connection.SendAsync(payload, patience);
+            var answer = await connection.SendAsync(payload, timeout);
             Interlocked.Increment(ref _verdictCounts[(int)answer.Verdict]);
             if (behavior == Behavior.Reconnect || !connection.IsUsableAfter(answer))
             {

@@ -34,16 +34,16 @@ internal abstract class HostileConnection : IDisposable
             )
             : new SocketConnection(scene, member, request.Role, behavior);
 
-    public async Task<Answer> SendAsync(Payload payload, TimeSpan patience)
+    public async Task<Answer> SendAsync(Payload payload, TimeSpan timeout)
     {
-        using var timeout = new CancellationTokenSource(patience);
+        using var deadline = new CancellationTokenSource(timeout);
         try
         {
-            return await ExchangeAsync(payload, timeout.Token);
+            return await ExchangeAsync(payload, deadline.Token);
         }
         catch (Exception error) when (error is ObjectDisposedException || RequestErrors.Classify(error) is not null)
         {
-            return new Answer(timeout.IsCancellationRequested ? Verdict.Open : Verdict.Dropped);
+            return new Answer(deadline.IsCancellationRequested ? Verdict.Open : Verdict.Dropped);
         }
     }
 
