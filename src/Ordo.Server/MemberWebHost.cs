@@ -71,6 +71,7 @@ internal sealed class MemberWebHost(
         ));
         builder.Services.AddSingleton(services => new AdmissionControl(
             services.GetRequiredService<Authenticator>(),
+            host.Scheduler,
             options.EffectiveMemoryBytes
         ));
         RestApi.AddServices(builder.Services, options.MaxBodyBytes);

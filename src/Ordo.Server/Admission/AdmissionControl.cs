@@ -23,21 +23,18 @@ internal sealed class AdmissionControl
     private readonly ConcurrentDictionary<(ulong UserId, FairPool Pool), Flow> _flows = [];
 
     /// <param name="heapBytes">The heap size that the member plans for.</param>
-    public AdmissionControl(Authenticator authenticator, long heapBytes)
+    public AdmissionControl(Authenticator authenticator, FairScheduler scheduler, long heapBytes)
     {
         var poolBytes = Math.Max(heapBytes / 6, MinPoolBytes);
         _authenticator = authenticator;
-        _scheduler = new FairScheduler(WorkerCount, authenticator.Clock);
+        _scheduler = scheduler;
         _ordinaryMemory = new FairPool(poolBytes);
         _priorityMemory = new FairPool(poolBytes / 8);
         WatchMemory = new FairPool(Math.Max(heapBytes / 16, MinPoolBytes / 4));
         Anonymous = new Flow(_scheduler, new FairPool(MinPoolBytes / 4));
-        Logins = new Flow(_scheduler, Anonymous.Memory);
-        HealthChecks = new Flow(_scheduler, new FairPool(MinPoolBytes / 4));
+        Logins = new Flow(_scheduler, Anonymous.Memory) { Allowance = null };
+        HealthChecks = new Flow(_scheduler, new FairPool(MinPoolBytes / 4)) { Allowance = null };
     }
-
-    /// <summary>The most threads that work for clients at once.</summary>
-    public static int WorkerCount { get; } = Math.Max(Environment.ProcessorCount, 2);
 
     public static OperationError BusyError { get; } =
         OperationError.Unavailable(

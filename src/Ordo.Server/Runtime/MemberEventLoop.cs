@@ -59,7 +59,8 @@ internal sealed class MemberEventLoop(
             var time = services.ReadStepTime();
             var nextStepAt = Step(time);
             ReportToSupervisor();
-            var mustYield = services.Clock.GetInstant() - time.Now > LongStepDuration;
+            var duration = services.Clock.GetInstant() - time.Now;
+            services.Scheduler.OnStepEnded(duration);
             if (nextStepAt > time.Now)
             {
                 ScheduleWakeUp(timer, nextStepAt);
@@ -68,7 +69,7 @@ internal sealed class MemberEventLoop(
 
             // A loop that always has work never gives up its thread. If the pool has no other thread, the heartbeats
             // that the loop has queued would not be sent.
-            if (mustYield)
+            if (duration > LongStepDuration)
             {
                 await Task.Yield();
             }

@@ -84,6 +84,8 @@ internal sealed class MemberHost : IAsyncDisposable
     /// <inheritdoc cref="MemberSettings.Clock"/>
     public TimeProvider Clock => _options.Clock;
 
+    public FairScheduler Scheduler => _services.Scheduler;
+
     public MemberMetrics Metrics { get; }
 
     public TreeHistory TreeHistory { get; } = new();

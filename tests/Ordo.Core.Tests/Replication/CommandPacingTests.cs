@@ -9,7 +9,7 @@ public sealed class CommandPacingTests
 {
     private const int PromptMs = 100;
 
-    private static readonly UpdateTreeCommand Heavy = UpdateTree(new SetNodeAcl("/large", [AclEntry.Open]));
+    private static readonly UpdateTreeCommand Heavy = UpdateTree(new SetNodeData("/large", new byte[120_000]));
     private static readonly UpdateTreeCommand Oversized = UpdateTree(new CheckNode("/"), TreeRules.MaxOperations);
     private static readonly NextIdsCommand NextId = new("ids");
 
@@ -18,7 +18,7 @@ public sealed class CommandPacingTests
     public CommandPacingTests()
     {
         _cluster.RunUntil(() => !_cluster.LeaderId.IsNone);
-        Measure(UpdateTree(new CreateNode("/large", new byte[500_000])));
+        Measure(UpdateTree(new CreateNode("/large", new byte[120_000])));
     }
 
     [Fact]
@@ -89,6 +89,20 @@ public sealed class CommandPacingTests
         }
 
         Assert.InRange(Measure(Heavy, count: 10), 0, PromptMs);
+    }
+
+    [Fact]
+    public void Acl_changes_enter_the_log_no_faster_than_the_largest_writes()
+    {
+        var leader = _cluster[_cluster.LeaderId];
+        var change = UpdateTree(new SetNodeAcl("/large", [AclEntry.Open]));
+        var changes = Enumerable.Range(0, 30).Select(_ => _cluster.SubmitCommand(_cluster.LeaderId, change)).ToList();
+
+        _cluster.RunUntil(() =>
+        {
+            Assert.InRange(leader.LogBackend.Status.LastIndex - leader.AppliedIndex, 0, 3);
+            return changes[^1].Result is not null;
+        });
     }
 
     [Fact]

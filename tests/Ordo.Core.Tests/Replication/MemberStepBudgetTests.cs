@@ -12,10 +12,12 @@ public sealed class MemberStepBudgetTests
     private Member Leader => _cluster[_cluster.LeaderId];
 
     [Fact]
-    public void Small_commands_on_a_large_node_are_spread_over_several_steps()
+    public void Small_commands_on_large_nodes_are_spread_over_several_steps()
     {
-        Submit(new CreateNode("/a", new byte[TreeRules.MaxDataBytes]));
-        var changes = Enumerable.Range(0, 15).Select(_ => Submit(new SetNodeAcl("/a", [AclEntry.Open]))).ToList();
+        var paths = Enumerable.Range(0, 20).Select(i => $"/{i}").ToList();
+        var creations = paths.ConvertAll(path => Submit(new CreateNode(path, new byte[TreeRules.MaxDataBytes])));
+        _cluster.RunUntil(() => creations[^1].Result is not null);
+        var changes = paths.ConvertAll(path => Submit(new DeleteNode(path)));
 
         _cluster.RunUntil(() => changes[0].Result is not null);
 

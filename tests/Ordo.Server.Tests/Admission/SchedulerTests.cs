@@ -8,14 +8,15 @@ public sealed class SchedulerTests
 {
     private readonly TestClock _clock = new();
     private readonly List<string> _order = [];
+    private readonly FairScheduler _scheduler;
     private readonly Flow _heavy;
     private readonly Flow _light;
 
     public SchedulerTests()
     {
-        var scheduler = new FairScheduler(maxWorkers: 1, _clock);
-        _heavy = new Flow(scheduler, new FairPool(1));
-        _light = new Flow(scheduler, new FairPool(1));
+        _scheduler = new FairScheduler(maxWorkers: 1, _clock);
+        _heavy = new Flow(_scheduler, new FairPool(1));
+        _light = new Flow(_scheduler, new FairPool(1));
     }
 
     [Fact]
@@ -29,6 +30,26 @@ public sealed class SchedulerTests
         await Task.WhenAll(backlog.Concat(requests));
 
         Assert.Equal(20, _order.LastIndexOf("light"));
+    }
+
+    [Fact]
+    public async Task Slow_step_throttles_only_flows_that_have_exceeded_their_allowance()
+    {
+        await RunAsync(_heavy, "before", costMs: 60_000);
+        await RunAsync(_heavy, "before", costMs: 0);
+        await _light.WaitForTurn();
+        _order.Clear();
+
+        _scheduler.OnStepEnded(TimeSpan.FromSeconds(1));
+        var throttled = RunAsync(_heavy, "heavy", costMs: 1);
+        for (var i = 0; i < 30; i++)
+        {
+            await RunAsync(_light, "light", costMs: 5);
+        }
+
+        Assert.DoesNotContain("heavy", _order);
+        _clock.Advance(TimeSpan.FromMilliseconds(100));
+        await throttled;
     }
 
     [Fact]

@@ -44,7 +44,7 @@ internal sealed class ZooKeeperMember : IAsyncDisposable, IConnectionSocketFeatu
             _host,
             options,
             authenticator,
-            new AdmissionControl(authenticator, options.EffectiveMemoryBytes),
+            new AdmissionControl(authenticator, _host.Scheduler, options.EffectiveMemoryBytes),
             NullLogger<ZooKeeperServer>.Instance,
             CancellationToken.None
         );

@@ -32,11 +32,13 @@ internal sealed partial class ConnectionAdmission
         _log = log;
         _logThrottle = new LogThrottle(clock);
         UserMemory = new FairPool(Math.Max(heapBytes / 5, MinUserMemoryBytes));
-        _accepts = new InputFlow(new Flow(scheduler, AnonymousMemory));
-        BurstInput = new InputFlow(new Flow(scheduler, AnonymousMemory));
-        NewInput = new InputFlow(new Flow(scheduler, AnonymousMemory));
         AnonymousInput = new InputFlow(new Flow(scheduler, AnonymousMemory));
         ProxyInput = CreateUserInput();
+
+        // The new connections of all users pass through these flows, so throttling them would delay everyone.
+        _accepts = new InputFlow(new Flow(scheduler, AnonymousMemory) { Allowance = null });
+        BurstInput = new InputFlow(new Flow(scheduler, AnonymousMemory) { Allowance = null });
+        NewInput = new InputFlow(new Flow(scheduler, AnonymousMemory) { Allowance = null });
     }
 
     /// <summary>Returns the number of slots. It shrinks when more members start in this process.</summary>

@@ -220,5 +220,16 @@ internal sealed class OperationCall(OperationHost host, Caller caller, DateTime 
     public long GetReplyBytes(object reply) => CallMemory.CopiesPerMessage * MeasureReply((IMessage)reply);
 
     /// <summary>Reserves memory for a reply. Returns false if the caller has used up its share.</summary>
-    public bool TryHoldReply(object reply) => Memory is null || Memory.TryHoldReply(GetReplyBytes(reply));
+    /// <remarks>It also rejects a large reply to an abandoned call, which would be encoded for nobody.</remarks>
+    public bool TryHoldReply(object reply)
+    {
+        if (Memory is null)
+        {
+            return true;
+        }
+
+        var bytes = GetReplyBytes(reply);
+        var isWasted = bytes > CallMemory.BaseBytes && Cancellation.IsCancellationRequested;
+        return !isWasted && Memory.TryHoldReply(bytes);
+    }
 }

@@ -1,3 +1,5 @@
+using Ordo.Primitives;
+
 namespace Ordo.Server.Runtime;
 
 /// <summary>Shares the CPU time of the front ends between flows. It is thread-safe.</summary>
@@ -10,14 +12,28 @@ namespace Ordo.Server.Runtime;
 /// A worker runs the oldest item of the flow that has used the least time. The time is measured, so no operation has
 /// to declare its cost. See Goyal, Vin and Cheng, "Start-time Fair Queueing", SIGCOMM 1996.
 /// </para>
+/// <para>
+/// The operating system gives the event loop no more CPU time than a worker. If the member has only a fraction of a
+/// core, busy workers would slow down every step, and with it every user. After a slow step, the scheduler therefore
+/// throttles the flows that have exceeded their <see cref="CpuAllowance"/>.
+/// </para>
 /// </remarks>
 internal sealed class FairScheduler(int maxWorkers, TimeProvider clock) : IThreadPoolWorkItem
 {
+    /// <summary>Throttling lasts this many times as long as a step has exceeded <see cref="SlowStepTime"/>.</summary>
+    private const int ThrottlingFactor = 8;
+
     /// <summary>How long a worker keeps its thread before it goes to the back of the thread pool's queue.</summary>
     private static readonly TimeSpan TimeSlice = TimeSpan.FromMilliseconds(1);
 
     /// <summary>The least time that an item is charged, so that flows take turns even with a coarse clock.</summary>
     private static readonly TimeSpan MinItemTime = TimeSpan.FromMicroseconds(1);
+
+    /// <summary>A step is planned to take less than half of this time.</summary>
+    private static readonly TimeSpan SlowStepTime = TimeSpan.FromMilliseconds(30);
+
+    private static readonly TimeSpan MaxThrottlingTime = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ThrottledRetryInterval = TimeSpan.FromMilliseconds(10);
 
     /// <summary>What this thread's item is charged beyond its measured time, or null outside of an item.</summary>
     [ThreadStatic]
@@ -29,6 +45,10 @@ internal sealed class FairScheduler(int maxWorkers, TimeProvider clock) : IThrea
     /// <summary>The virtual time of the flow that was served last.</summary>
     private TimeSpan _virtualTime;
     private int _workerCount;
+    private Instant _throttlesUntil = Instant.DistantPast;
+
+    /// <summary>The most threads that work for clients at once.</summary>
+    public static int DefaultMaxWorkers { get; } = Math.Max(Environment.ProcessorCount, 2);
 
     public static bool IsInTurn => _extraTime is not null;
 
@@ -38,6 +58,23 @@ internal sealed class FairScheduler(int maxWorkers, TimeProvider clock) : IThrea
     /// </summary>
     public static void ChargeCurrentTurn(TimeSpan time) => _extraTime += time;
 
+    /// <summary>Reports how long a step of the event loop has taken.</summary>
+    public void OnStepEnded(TimeSpan duration)
+    {
+        if (duration <= SlowStepTime)
+        {
+            return;
+        }
+
+        // A step that was only slightly slow throttles briefly, so that a member at full load loses little.
+        var now = clock.GetInstant();
+        var end = Instant.Min(now + ((duration - SlowStepTime) * ThrottlingFactor), now + MaxThrottlingTime);
+        lock (_lock)
+        {
+            _throttlesUntil = Instant.Max(_throttlesUntil, end);
+        }
+    }
+
     public void Enqueue(Flow flow, SendOrPostCallback callback, object? state)
     {
         lock (_lock)
@@ -45,17 +82,13 @@ internal sealed class FairScheduler(int maxWorkers, TimeProvider clock) : IThrea
             flow.Items.Enqueue((callback, state));
             if (flow.Items.Count == 1)
             {
-                // A flow earns no credit while it is idle.
-                flow.VirtualTime = flow.VirtualTime > _virtualTime ? flow.VirtualTime : _virtualTime;
-                _waitingFlows.Enqueue(flow, flow.VirtualTime);
+                Activate(flow);
             }
 
-            if (_workerCount == maxWorkers)
+            if (!TryAddWorker())
             {
                 return;
             }
-
-            _workerCount++;
         }
 
         ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
@@ -66,22 +99,24 @@ internal sealed class FairScheduler(int maxWorkers, TimeProvider clock) : IThrea
         var usedTime = TimeSpan.Zero;
         while (usedTime < TimeSlice)
         {
-            if (DequeueOrRetire() is not var (flow, callback, state))
+            var startedAt = clock.GetInstant();
+            if (DequeueOrRetire(startedAt) is not var (flow, callback, state))
             {
                 return;
             }
 
             // The thread pool resets the context when this method returns.
             SynchronizationContext.SetSynchronizationContext(flow);
-            var startedAt = clock.GetTimestamp();
             _extraTime = MinItemTime;
             callback(state);
-            var itemTime = clock.GetElapsedTime(startedAt) + _extraTime.Value;
+            var endedAt = clock.GetInstant();
+            var itemTime = endedAt - startedAt + _extraTime.Value;
             _extraTime = null;
             usedTime += itemTime;
             lock (_lock)
             {
                 flow.VirtualTime += itemTime;
+                flow.Allowance?.Spend(itemTime, endedAt);
             }
         }
 
@@ -89,7 +124,7 @@ internal sealed class FairScheduler(int maxWorkers, TimeProvider clock) : IThrea
     }
 
     /// <summary>Returns the next item. If there is none, the calling worker no longer counts and must end.</summary>
-    private (Flow Flow, SendOrPostCallback Callback, object? State)? DequeueOrRetire()
+    private (Flow Flow, SendOrPostCallback Callback, object? State)? DequeueOrRetire(Instant now)
     {
         lock (_lock)
         {
@@ -99,6 +134,12 @@ internal sealed class FairScheduler(int maxWorkers, TimeProvider clock) : IThrea
                 {
                     // The flow has been charged since it was queued, so it may no longer be first.
                     _waitingFlows.Enqueue(flow, flow.VirtualTime);
+                    continue;
+                }
+
+                if (now < _throttlesUntil && flow.Allowance?.IsExceeded(now) == true)
+                {
+                    _ = RetryLaterAsync(flow);
                     continue;
                 }
 
@@ -115,5 +156,36 @@ internal sealed class FairScheduler(int maxWorkers, TimeProvider clock) : IThrea
             _workerCount--;
             return null;
         }
+    }
+
+    private async Task RetryLaterAsync(Flow flow)
+    {
+        await Task.Delay(ThrottledRetryInterval, clock).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        lock (_lock)
+        {
+            Activate(flow);
+            if (TryAddWorker())
+            {
+                ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+            }
+        }
+    }
+
+    /// <summary>Lets a flow compete for turns. It has earned no credit while it was idle or throttled.</summary>
+    private void Activate(Flow flow)
+    {
+        flow.VirtualTime = flow.VirtualTime > _virtualTime ? flow.VirtualTime : _virtualTime;
+        _waitingFlows.Enqueue(flow, flow.VirtualTime);
+    }
+
+    private bool TryAddWorker()
+    {
+        if (_workerCount == maxWorkers || _waitingFlows.Count == 0)
+        {
+            return false;
+        }
+
+        _workerCount++;
+        return true;
     }
 }

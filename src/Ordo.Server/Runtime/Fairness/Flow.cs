@@ -20,6 +20,9 @@ internal sealed class Flow(FairScheduler scheduler, FairPool memory) : Synchroni
     /// <summary>Grows with the time that the flow uses. Only the scheduler uses it, under its lock.</summary>
     public TimeSpan VirtualTime { get; set; }
 
+    /// <summary>Null if the flow is never throttled. Only the scheduler uses it, under its lock.</summary>
+    public CpuAllowance? Allowance { get; init; } = new();
+
     /// <summary>Opens an empty reservation of memory, which counts against this flow's share.</summary>
     public FairPool.Reservation OpenReservation() => memory.Open(this);
 
